@@ -53,7 +53,8 @@ export function nameEndpoint({ metadata, gate, accounts }: NameParts): ApiEndpoi
     query: z.strictObject({ kind: nameKinds, part: z.string().max(200).default('') }),
     reply: nameList,
     handle: async ({ query: { kind, part }, principal }) => {
-      if ((kind === 'user' || kind === 'group') && !knowsPeople(principal)) throw accessRefused(gate, principal, 'Names of people are shown to those who can give rights')
+      if ((kind === 'user' || kind === 'group') && !knowsPeople(principal))
+        throw accessRefused(gate, principal, 'Names of people are shown to those who can give rights')
       const typed = part.toLowerCase()
       const rank = ({ name }: Name) => (name === part ? 0 : name.toLowerCase().startsWith(typed) ? 1 : 2)
       const found = named[kind](principal).filter(({ name, title }) => `${name} ${title}`.toLowerCase().includes(typed))
