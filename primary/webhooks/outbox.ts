@@ -7,6 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { RegistryEvent } from '../events/event.js'
 import type { EventLog } from '../events/event-log.js'
+import { Follower, pageAfter, retryMs } from '../events/follower.js'
 import { ATTEMPTS_IF_REFUSED, type Sent } from './send.js'
 import { type Delivery, type Webhook, wants } from './webhook.js'
 import type { DeliveryDraft, WebhookTable } from './webhook-table.js'
@@ -23,10 +24,6 @@ export interface OutboxParts {
   nowMs: () => number
 }
 
-const FIRST_RETRY_MS = 5_000
-const LONGEST_RETRY_MS = 3_600_000
-/** After a failure of the database. */
-const RECOVERY_MS = 10_000
 /** A receiver that fails for longer pauses its webhook. */
 const PATIENCE_MS = 3 * 86_400_000
 const GONE = 410
@@ -35,30 +32,24 @@ export class Outbox {
   readonly #name: string
   readonly #parts: OutboxParts
   readonly #turn = new SerialQueue()
-  #timer: NodeJS.Timeout | undefined
-  #running: Promise<void> | undefined
-  #mustLookAgain = false
-  #isOpen = true
+  readonly #follower: Follower
 
   constructor(name: string, parts: OutboxParts) {
     this.#name = name
     this.#parts = parts
+    this.#follower = new Follower(
+      () => this.#sendDue(),
+      (error) => parts.onError(error, name),
+    )
   }
 
   /** Sends what is due. */
   wake(): void {
-    if (!this.#isOpen) return
-    this.#mustLookAgain = true
-    this.#running ??= this.#run().finally(() => {
-      this.#running = undefined
-      if (this.#mustLookAgain) this.wake()
-    })
+    this.#follower.wake()
   }
 
-  async close(): Promise<void> {
-    this.#isOpen = false
-    clearTimeout(this.#timer)
-    await this.#running
+  close(): Promise<void> {
+    return this.#follower.close()
   }
 
   /** Sends a delivery at once, also while the webhook is disabled. Returns it with its outcome. */
@@ -73,25 +64,10 @@ export class Outbox {
     })
   }
 
-  async #run(): Promise<void> {
-    let waitMs: number | undefined
-    while (this.#mustLookAgain && this.#isOpen) {
-      this.#mustLookAgain = false
-      try {
-        waitMs = await this.#sendDue()
-      } catch (error) {
-        this.#parts.onError(error, this.#name)
-        waitMs = RECOVERY_MS
-      }
-    }
-    clearTimeout(this.#timer)
-    if (waitMs !== undefined && this.#isOpen) this.#timer = setTimeout(() => this.wake(), waitMs).unref()
-  }
-
   /** Returns after how many milliseconds the next event is due; undefined: after another change. */
   async #sendDue(): Promise<number | undefined> {
     const { table, nowMs } = this.#parts
-    while (this.#isOpen) {
+    while (this.#follower.isOpen) {
       const webhook = await table.get(this.#name)
       if (!webhook?.isEnabled) return undefined
       const next = await table.next(this.#name)
@@ -106,16 +82,10 @@ export class Outbox {
   /** Returns false at the end of the log. */
   async #takeFromLog(webhook: Webhook): Promise<boolean> {
     const { table, events, draft, nowMs } = this.#parts
-    const { name, position } = webhook
-    const at = new Date(nowMs()).toISOString()
-    if (position.epoch !== events.head.epoch) {
-      await table.advance(name, await events.locate(position), [], at)
-      return true
-    }
-    const page = await events.after(position.number)
+    const page = await pageAfter(events, webhook.position)
     if (!page) return false
     const wanted = page.events.filter((event) => wants(webhook, event))
-    await table.advance(name, page.end, wanted.map(draft), at)
+    await table.advance(webhook.name, page.end, wanted.map(draft), new Date(nowMs()).toISOString())
     return true
   }
 
@@ -129,7 +99,7 @@ export class Outbox {
     const { table, send, nowMs, onPaused } = this.#parts
     const sent = await send(webhook, delivery)
     // The end of this process interrupted the attempt, which says nothing about the receiver.
-    if (!this.#isOpen && sent.error !== undefined) return
+    if (!this.#follower.isOpen && sent.error !== undefined) return
     const attempt = await this.#obeyed(webhook, delivery, sent)
     const isAccepted = attempt.error === undefined
     const isWaiting = delivery.state === 'waiting'
@@ -156,9 +126,4 @@ export class Outbox {
       return { ...sent, error: sentence, mostAttempts: isWrong ? ATTEMPTS_IF_REFUSED : undefined }
     }
   }
-}
-
-/** Doubles with each attempt. */
-function retryMs(attempts: number, askedMs = 0): number {
-  return Math.min(LONGEST_RETRY_MS, Math.max(askedMs, FIRST_RETRY_MS * 2 ** Math.min(attempts, 20)))
 }
