@@ -13,6 +13,10 @@ const SENTENCES: Readonly<Record<EventType | 'test', (data: EventData, text: (va
     const what = [data.name ?? data.digest ?? data.licence ?? 'every package', data.versions].filter(Boolean).join(' ')
     return `${data.by} blocked ${text(what)} in ${data.repository}: ${text(data.reason)}`
   },
+  'version.held': (data, text) => `${versionOf(data, text)} is held in ${data.repository}: ${text(data.reason)}`,
+  'version.released': (data, text) => `${data.by} released ${versionOf(data, text)} in ${data.repository}`,
+  'version.rejected': (data, text) =>
+    `${data.by} rejected ${versionOf(data, text)} in ${data.repository}: ${text(data.reason)}`,
   'tag.moved': ({ by, repository, package: name, tag, version }, text) =>
     version
       ? `${by} set the tag ${text(tag)} of ${text(name)} in ${repository} to ${text(short(String(version)))}`

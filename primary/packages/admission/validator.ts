@@ -1,0 +1,66 @@
+/**
+ * Validators decide about a version before anybody can download it. They run at the primary, after the bytes are stored and checked and
+ * before the ledger decides. Their supplier enforces deadlines, and chooses the verdict of a validator that is broken or late.
+ */
+import type { ArchiveListing, EntryBeginning } from '../../../protocol/api/contents.js'
+import type { VersionFacts } from '../../../protocol/format/facts.js'
+import type { Provenance } from '../../../protocol/format/provenance.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+
+export interface Validator {
+  /** Shown before its sentences. */
+  readonly name: string
+  /** True if no version may get in without its answer. Its repositories then give no leases, since nodes run no validators. */
+  readonly mustAgree: boolean
+  /** Asked for local and remote repositories. The answer for a record stays the same until `setValidators` is called again. */
+  appliesTo(repository: RepositoryRecord): boolean
+  /** If it throws, the request fails, nothing is recorded, and the next request asks again. */
+  validate(candidate: AdmissionCandidate, signal: AbortSignal): Promise<ValidatorVerdict>
+}
+
+/** `reason`: one sentence for the publisher, or for reviewers. */
+export type ValidatorVerdict = { verdict: 'pass' } | { verdict: 'refuse' | 'hold'; reason: string }
+
+/** A version as it will be if it is admitted. A version that gains or changes files is a candidate again, with all its files. */
+export interface AdmissionCandidate {
+  repository: RepositoryRecord
+  format: string
+  /** The name and version as people know them. The version is '' in formats without versions, and a digest for images. */
+  package: string
+  version: string
+  /** Tags that are set together with the version. */
+  tags: readonly string[]
+  /** Name of the principal that publishes; '' for versions of upstreams, and for stored versions. */
+  publisher: string
+  isFromUpstream: boolean
+  facts: VersionFacts
+  /** What attestations say about the files. `path`: the file that one is about. */
+  provenance: readonly (Provenance & { path: string })[]
+  /** The artifact first. For a version of an upstream: the files that have been fetched so far. */
+  files: readonly CandidateFile[]
+  /** The first bytes of a file, at most `most` and at most `MAX_READ_BYTES`. undefined: the candidate has no such file. */
+  read(path: string, most: number, signal: AbortSignal): Promise<EntryBeginning | undefined>
+  /** undefined: there is no such file, or it is no archive. Throws `invalid` for a broken archive. */
+  entries(path: string, signal: AbortSignal): Promise<ArchiveListing | undefined>
+  /** Like `read`, for an entry of an archive. Throws `too_large` if the entry is too far behind in the archive. */
+  readEntry(path: string, entry: string, most: number, signal: AbortSignal): Promise<EntryBeginning | undefined>
+}
+
+export interface CandidateFile {
+  path: string
+  /** In bytes. */
+  size: number
+  sha256: string
+  /** The file arrives with this request. Maven sends a version file by file, so its POM may still be missing. */
+  isNew: boolean
+}
+
+export const MAX_READ_BYTES = 4 * 1024 * 1024
+
+/** What the supplier of validators uses. It is `admission` of the primary's open repositories. */
+export interface ValidatorHost {
+  /** Replaces all validators. Call it before the primary listens, and whenever one is added, removed or configured. */
+  setValidators(validators: readonly Validator[]): void
+  /** The versions that are stored in a local or remote repository, by package name, for trying a validator without effect. */
+  storedCandidates(repository: RepositoryRecord): AsyncIterable<AdmissionCandidate>
+}
