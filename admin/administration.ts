@@ -3,6 +3,7 @@
  * A visitor without a session is redirected to the log-in page. When REST refuses a form, the page shows the reason and keeps
  * the input.
  */
+import { readForm } from '../protocol/api/body.js'
 import { endpointMatcher } from '../protocol/api/match.js'
 import { RegistryError } from '../protocol/errors.js'
 import { parsePath } from '../protocol/http/path.js'
@@ -11,11 +12,12 @@ import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
 import { questionBefore } from './confirmation.js'
 import type { Visitor } from './console-accounts.js'
 import { handleFileForm } from './file-form.js'
-import { Forms, type RefusedForm } from './form.js'
+import { EFFECT, Forms, type RefusedForm } from './form.js'
 import { formatName } from './format-name.js'
 import { type Content, html } from './html.js'
-import { type NavigationArea, pageHeading } from './layout.js'
+import { type NavigationArea, pageHeading, pageReply } from './layout.js'
 import { navigationOf } from './navigation.js'
+import { noticeIn, withNotice } from './notice.js'
 import { headed } from './page-head.js'
 import { pages } from './pages/index.js'
 import type { AdminPage, FormResult, FormSubmission, LiveContext } from './pages/page.js'
@@ -102,6 +104,7 @@ export async function submitForm(
   visitor: Visitor,
   frame: PageReplies,
 ): Promise<Reply> {
+  if (new URLSearchParams(request.query).has(EFFECT)) return tellEffect(visit, request, visitor)
   let failed: RefusedForm | undefined
   try {
     const done = await handleFileForm(request, visit.page.maxFormBytes, (form, file) => {
@@ -111,14 +114,24 @@ export async function submitForm(
       return handleForm(visit, request, { rest, form, file, visitor })
     })
     if ('show' in done) return frame.page({ title: done.title, content: done.show })
-    const { path, query } = splitTarget(done.redirect)
-    query.set('said', done.notice)
-    return empty(303, { location: `${path}?${query}`, 'cache-control': 'no-store' })
+    const location = withNotice(done.redirect, NOTICES[done.notice] ?? done.notice, visitor)
+    return empty(303, { location, 'cache-control': 'no-store' })
   } catch (error) {
     const { problem, status, headers } = frame.refused(error)
     if (!failed) return frame.page({ title: 'Error', content: problemPage('Error', problem), status, headers })
     return renderPage(visit, request, visitor, frame, { failed: { ...failed, problem }, status, headers })
   }
+}
+
+/** What the form would do if it were sent now. */
+async function tellEffect(
+  { source, page }: PageVisit<ConsoleSiteSource>,
+  request: HttpRequest,
+  visitor: Visitor,
+): Promise<Reply> {
+  const form = await readForm(request, page.maxFormBytes)
+  source.console.demandOwn(request, visitor, form.get('csrf') ?? '')
+  return pageReply(html`${named(page.effects, form.get('do'), 'form')(form)}`.text)
 }
 
 /** Whether a page's script sends the request. Browsers do not let other pages set this header. */
@@ -134,9 +147,7 @@ export async function transfer(
 ): Promise<Reply> {
   source.console.demandOwn(request, visitor, undefined)
   const query = new URLSearchParams(request.query)
-  const name = query.get('do') ?? ''
-  const asked = Object.hasOwn(page.transfers ?? {}, name) ? page.transfers?.[name] : undefined
-  if (!asked) throw new RegistryError('invalid', 'This page has no such request; load it again')
+  const asked = named(page.transfers, query.get('do'), 'request')
   return relay(source.rest, request, visitor, asked({ params, query }))
 }
 
@@ -146,8 +157,7 @@ async function handleForm(
   { rest, form, file, visitor }: Omit<FormSubmission, 'params' | 'of' | 'chosen'>,
 ): Promise<FormResult> {
   const name = form.get('do') ?? ''
-  const change = Object.hasOwn(page.handlers ?? {}, name) ? page.handlers?.[name] : undefined
-  if (!change) throw new RegistryError('invalid', 'This page has no such form; load it again')
+  const change = named(page.handlers, name, 'form')
   const { console } = source
   const question = page.needsFreshLogin?.includes(name) && (await questionBefore(form, { console, request, visitor }))
   if (question) return question
@@ -155,6 +165,12 @@ async function handleForm(
     ...{ rest, form, file, params, visitor, of: form.get('of') ?? '' },
     chosen: (work) => doEach(form.getAll('of'), work),
   })
+}
+
+function named<T>(all: Readonly<Record<string, T>> | undefined, name: string | null, what: string): T {
+  const one = all && name !== null && Object.hasOwn(all, name) ? all[name] : undefined
+  if (one === undefined) throw new RegistryError('invalid', `This page has no such ${what}; load it again`)
+  return one
 }
 
 async function doEach(items: readonly string[], work: (item: string) => Promise<unknown>): Promise<void> {
@@ -175,7 +191,7 @@ async function renderPage(
   frame: PageReplies,
   after: { failed: RefusedForm; status: number; headers: Record<string, string> } | undefined,
 ): Promise<Reply> {
-  const forms = new Forms(request.path, visitor, after?.failed ?? interruptedForm(page, request))
+  const forms = new Forms(request.path, visitor, after?.failed ?? interruptedForm(page, request), page.effects)
   const context = liveContext({ source, page, params }, request, visitor)
   const isLoggedIn = visitor.session !== undefined
   const changes = (key: string, action: 'write' | 'delete') => {
@@ -216,8 +232,7 @@ async function renderPage(
       // Auditors see how everything works.
       standingIn: (key) => ({ ...standingIn(key), ...(audits && { configures: true }) }),
     })
-    const said = after ? undefined : NOTICES[context.query.get('said') ?? '']
-    const whole = html`${head}${said && html`<p class="said" role="status">${said}</p>`}${forms.unshownProblem}${content}`
+    const whole = html`${head}${!after && noticeIn(context.query, visitor)}${forms.unshownProblem}${content}`
     if (!after) return frame.page({ title, content: whole, status: shown.status, areas })
     // Screen readers read the title first.
     return frame.page({ title: `Error: ${title}`, content: whole, status: after.status, headers: after.headers, areas })
@@ -252,11 +267,6 @@ function interruptedForm({ needsFreshLogin = [] }: AdminPage, request: HttpReque
   return needsFreshLogin.includes(name)
     ? { name, of, problem: 'You are logged in again: send the form now', typed }
     : undefined
-}
-
-function splitTarget(target: string): { path: string; query: URLSearchParams } {
-  const [path = '', query] = target.split('?', 2)
-  return { path, query: new URLSearchParams(query) }
 }
 
 /** The decoded path without a trailing slash, or undefined if the path is not valid. */

@@ -1,10 +1,10 @@
 /** Plain HTML forms, posted to the page that they are on. A refused form shows the reason and keeps the input. */
 import type { Visitor } from './console-accounts.js'
+import { FieldBuilder } from './fields.js'
 import { type Content, type Html, html } from './html.js'
 import { csrfField } from './layout.js'
 import { problemAlert } from './login.js'
 import { queryOf, type RestQuery } from './rest.js'
-import { type NameKind, suggestions } from './suggestions.js'
 
 /** A form that was refused, with the reason and the submitted values. */
 export interface RefusedForm {
@@ -13,30 +13,6 @@ export interface RefusedForm {
   of: string
   problem: string
   typed: URLSearchParams
-}
-
-export interface FieldOptions {
-  value?: string | undefined
-  hint?: string
-  required?: boolean
-  type?: 'text' | 'password' | 'number' | 'email' | 'date' | 'datetime-local'
-}
-
-export interface FieldBuilder {
-  text(name: string, label: string, options?: FieldOptions): Html
-  /** The name of something that exists, with suggestions. `of`: the repository that a package is in. */
-  choose(name: string, label: string, kind: NameKind, options?: Omit<FieldOptions, 'type'> & { of?: string }): Html
-  /** Text of several lines, over the whole width of the form. */
-  area(name: string, label: string, options?: FieldOptions & { rows?: number }): Html
-  select(
-    name: string,
-    label: string,
-    options: readonly (string | [value: string, label: string])[],
-    value?: string,
-  ): Html
-  check(name: string, label: string, options?: { on?: boolean; value?: string; required?: boolean }): Html
-  /** A group of checkboxes that share one name. */
-  checks(name: string, label: string, values: readonly string[], on?: readonly string[]): Html
 }
 
 export interface FormOptions {
@@ -55,6 +31,12 @@ export interface FormOptions {
   danger?: string
 }
 
+/** For each form that has one: says in a sentence what the form will do with these values, whatever they are. */
+export type FormEffects = Readonly<Record<string, (typed: URLSearchParams) => Content>>
+
+/** Query parameter with which a form asks for its effect, while somebody types. */
+export const EFFECT = 'effect'
+
 /** Browsers scroll to the element that has the focus, so that the reason for a refusal is seen on a long page. */
 const IN_VIEW = html` tabindex="-1" autofocus`
 
@@ -62,10 +44,12 @@ export class Forms {
   readonly #path: string
   readonly #visitor: Visitor
   readonly #failed: RefusedForm | undefined
+  readonly #effects: FormEffects
   #told = false
-  #fields = 0
+  #ids = 0
 
-  constructor(path: string, visitor: Visitor, failed: RefusedForm | undefined) {
+  constructor(path: string, visitor: Visitor, failed: RefusedForm | undefined, effects: FormEffects = {}) {
+    this.#effects = effects
     this.#path = path
     this.#visitor = visitor
     this.#failed = failed
@@ -90,11 +74,13 @@ export class Forms {
     const { button, of = '', query, hidden = {}, isMain, label, danger } = options
     const failed = this.wasRefused(name, of) ? this.#failed : undefined
     if (failed) this.#told = true
-    const content = fields?.(this.#fieldsOf(failed?.typed))
+    const builder = this.#fieldsOf(failed?.typed)
+    const content = fields?.(builder)
+    const effect = this.#effect(name, new URLSearchParams([...Object.entries(hidden), ...builder.shown]))
     const action = query ? `${this.#path}?${new URLSearchParams(query)}` : this.#path
-    const form = html`<form method="post" action="${action}" class="${fields || danger ? 'fields' : 'one'}"${failed && IN_VIEW}>
+    const form = html`<form method="post" action="${action}" class="${fields || danger ? 'fields' : 'one'}"${effect?.attributes}${failed && IN_VIEW}>
 ${problemAlert(failed?.problem)}${csrfField(this.#visitor)}<input type="hidden" name="do" value="${name}">${of !== '' && html`<input type="hidden" name="of" value="${of}">`}
-${Object.entries(hidden).map(([field, value]) => html`<input type="hidden" name="${field}" value="${value}">`)}${content}${danger && html`<label class="check"><input type="checkbox" name="sure" value="yes" required> I am sure</label>`}
+${Object.entries(hidden).map(([field, value]) => html`<input type="hidden" name="${field}" value="${value}">`)}${content}${effect?.sentence}${danger && html`<label class="check"><input type="checkbox" name="sure" value="yes" required> I am sure</label>`}
 <button${isMain && html` class="main"`}${label === undefined ? undefined : html` aria-label="${label}"`}>${button}</button></form>`
     return danger ? html`<details${failed && html` open`}><summary>${danger}</summary>${form}</details>` : form
   }
@@ -145,47 +131,18 @@ ${problemAlert(failed?.problem)}${csrfField(this.#visitor)}<input type="hidden" 
     return html`<form method="get" action="${this.#path}" class="fields" hx-get="${this.#path}" hx-trigger="submit, input delay:300ms" hx-target="#list" hx-select="#list" hx-swap="outerHTML" hx-push-url="true">${fields(this.#fieldsOf(query))}<button>${button}</button></form>`
   }
 
-  /** Fields show what was submitted, or else what is saved. Browsers send nothing for an empty box, so only a whole form can say so. */
   #fieldsOf(submitted: URLSearchParams | undefined): FieldBuilder {
-    const typed = submitted?.size ? submitted : undefined
-    const builder: FieldBuilder = {
-      text: (name, label, options = {}) => {
-        const { value = '', hint, required = false, type = 'text' } = options
-        // Passwords are never sent back to the browser.
-        const shown = type === 'password' ? '' : (typed?.get(name) ?? value)
-        // Browsers remove line breaks from a field of one line.
-        if (shown.includes('\n')) return builder.area(name, label, options)
-        const id = `field-${++this.#fields}`
-        return html`<div class="field"><label for="${id}">${label}</label><input id="${id}" name="${name}" type="${type}" value="${shown}" maxlength="4000" autocomplete="${type === 'password' ? 'new-password' : 'off'}" autocapitalize="none"${required && html` required`}${hint && html` aria-describedby="${id}-hint"`}>${hint && html`<small id="${id}-hint">${hint}</small>`}</div>`
-      },
-      choose: (name, label, kind, { value = '', hint, required = false, of } = {}) => {
-        const id = `field-${++this.#fields}`
-        const { attributes, list } = suggestions(id, kind, of)
-        return html`<div class="field"><label for="${id}">${label}</label><input id="${id}" name="${name}" value="${typed?.get(name) ?? value}" maxlength="4000" autocomplete="off" autocapitalize="none"${attributes}${required && html` required`}${hint && html` aria-describedby="${id}-hint"`}>${hint && html`<small id="${id}-hint">${hint}</small>`}${list}</div>`
-      },
-      area: (name, label, { value = '', hint, required = false, rows = 4 } = {}) => {
-        const id = `field-${++this.#fields}`
-        // The first line break of a text area is not part of its value.
-        return html`<div class="field wide"><label for="${id}">${label}</label><textarea id="${id}" name="${name}" rows="${rows}" spellcheck="false" autocomplete="off" autocapitalize="none"${required && html` required`}${hint && html` aria-describedby="${id}-hint"`}>\n${typed?.get(name) ?? value}</textarea>${hint && html`<small id="${id}-hint">${hint}</small>`}</div>`
-      },
-      select: (name, label, options, value) => {
-        const chosen = typed?.get(name) ?? value
-        const offered = options.map((one): [string, string] => (typeof one === 'string' ? [one, one] : one))
-        // Browsers would send the first choice in place of a value that is not offered.
-        if (chosen !== undefined && !offered.some(([key]) => key === chosen)) offered.push([chosen, chosen])
-        const id = `field-${++this.#fields}`
-        return html`<div class="field"><label for="${id}">${label}</label><select id="${id}" name="${name}">${offered.map(([key, text]) => html`<option value="${key}"${key === chosen && html` selected`}>${text}</option>`)}</select></div>`
-      },
-      check: (name, label, { on = false, value = 'yes', required = false } = {}) => {
-        const checked = typed ? typed.getAll(name).includes(value) : on
-        return html`<label class="check"><input type="checkbox" name="${name}" value="${value}"${checked && html` checked`}${required && html` required`}> ${label}</label>`
-      },
-      checks: (name, label, values, on = []) => {
-        const chosen = typed ? typed.getAll(name) : on
-        return html`<fieldset><legend>${label}</legend>${[...new Set([...values, ...chosen])].map((value) => html`<label class="check"><input type="checkbox" name="${name}" value="${value}"${chosen.includes(value) && html` checked`}> ${value}</label>`)}</fieldset>`
-      },
+    return new FieldBuilder(submitted, () => `field-${++this.#ids}`)
+  }
+
+  #effect(name: string, shown: URLSearchParams): { attributes: Html; sentence: Html } | undefined {
+    const effect = this.#effects[name]
+    if (!effect) return undefined
+    const id = `effect-${++this.#ids}`
+    return {
+      attributes: html` hx-post="${this.#path}?${EFFECT}=yes" hx-trigger="input delay:200ms" hx-target="#${id}" hx-validate="false" hx-sync="this:replace" hx-status:4xx="swap:none" hx-status:5xx="swap:none"`,
+      sentence: html`<p id="${id}" class="effect" aria-live="polite">${effect(shown)}</p>`,
     }
-    return builder
   }
 }
 

@@ -1,6 +1,7 @@
 /** Tables, and the links to the next part of a long one. */
 import { type Content, type Html, html } from './html.js'
 import { queryOf, type RestQuery } from './rest.js'
+import { duration } from './units.js'
 
 export interface Row {
   cells: readonly Content[]
@@ -11,18 +12,31 @@ export interface Column {
   text: string
   content?: Content
   order?: 'ascending' | 'descending' | undefined
+  /** The cells are aligned to the right, so that they can be compared. */
+  isNumber?: boolean
+}
+
+export function numbers(text: string): Column {
+  return { text, isNumber: true }
 }
 
 /** The first cell of each row is its header. On phones, each row is a card, and each cell says what it is. `empty` is shown when there are no rows. */
 export function table(columns: readonly (string | Column)[], rows: readonly Row[], empty: Content): Html {
   if (rows.length === 0) return html`<p class="empty">${empty}</p>`
   const known = columns.map((column): Column => (typeof column === 'string' ? { text: column } : column))
-  const heads = known.map(({ text, content = text, order }) =>
-    text === '' ? html`<td></td>` : html`<th scope="col"${order && html` aria-sort="${order}"`}>${content}</th>`,
+  const heads = known.map(({ text, content = text, order, isNumber }) =>
+    text === ''
+      ? html`<td></td>`
+      : html`<th scope="col"${isNumber && html` class="number"`}${order && html` aria-sort="${order}"`}>${content}</th>`,
   )
-  const label = (i: number) => known[i]?.text && html` data-label="${known[i]?.text}"`
   return html`<div class="scroll dense" tabindex="0" role="region" aria-label="${known[0]?.text}"><table><thead><tr>${heads}</tr></thead>
-<tbody>${rows.map(({ cells: [head, ...cells] }) => html`<tr><th scope="row">${head}</th>${cells.map((cell, i) => html`<td${label(i + 1)}>${cell}</td>`)}</tr>\n`)}</tbody></table></div>`
+<tbody>${rows.map(({ cells: [head, ...cells] }) => html`<tr><th scope="row">${head}</th>${cells.map((one, i) => cell(one, known[i + 1]))}</tr>\n`)}</tbody></table></div>`
+}
+
+/** A card leaves out the cells that have only a dash. */
+function cell(content: Content, column: Column | undefined): Html {
+  const name = content === '—' ? 'none' : column?.isNumber ? 'number' : undefined
+  return html`<td${name && html` class="${name}"`}${column?.text && html` data-label="${column.text}"`}>${content}</td>`
 }
 
 export function row(...cells: [head: Content, ...Content[]]): Row {
@@ -67,7 +81,21 @@ export function properties(...known: [name: string, value: Content][]): Html {
   return html`<dl class="facts">${known.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`
 }
 
-/** For example '2026-11-26 11:50', in UTC; `exactly` adds seconds. */
+/** For example '2026-11-26 11:50 UTC'; `exactly` adds seconds. For deadlines, and where the minute matters. */
 export function moment(iso: string | null | undefined, exactly = false): Content {
-  return iso ? html`<time datetime="${iso}">${iso.slice(0, exactly ? 19 : 16).replace('T', ' ')}</time>` : '—'
+  return iso ? html`<time datetime="${iso}">${inUtc(iso, exactly)}</time>` : '—'
+}
+
+const MONTH_MS = 30 * 86_400_000
+
+/** For example '9 min ago' or 'in 3 days', and the day for what is more than a month away. Lists tell time this way. */
+export function ago(iso: string | null | undefined, nowMs: number): Content {
+  if (!iso) return '—'
+  const ms = nowMs - Date.parse(iso)
+  const relative = Math.abs(ms) < 60_000 ? 'just now' : ms > 0 ? `${duration(ms)} ago` : `in ${duration(-ms)}`
+  return html`<time datetime="${iso}" title="${inUtc(iso, true)}">${Math.abs(ms) > MONTH_MS ? iso.slice(0, 10) : relative}</time>`
+}
+
+function inUtc(iso: string, exactly: boolean): string {
+  return `${iso.slice(0, exactly ? 19 : 16).replace('T', ' ')} UTC`
 }

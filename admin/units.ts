@@ -1,4 +1,5 @@
-/** Numbers with units, for people to read. */
+/** Numbers with units, for people to read. A line never breaks between the two. */
+const JOINT = '\u00a0'
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 
 export function bytes(count: number): string {
@@ -8,16 +9,16 @@ export function bytes(count: number): string {
     value /= 1024
     unit++
   }
-  return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${UNITS[unit] ?? ''}`
+  return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)}${JOINT}${UNITS[unit] ?? ''}`
 }
 
 /** For example '3 min'; only the largest unit is shown. */
 export function duration(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000))
-  if (seconds < 60) return `${seconds} s`
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`
-  if (seconds < 2 * 86_400) return `${Math.floor(seconds / 3600)} h`
-  return `${Math.floor(seconds / 86_400)} days`
+  if (seconds < 60) return `${seconds}${JOINT}s`
+  if (seconds < 3600) return `${Math.floor(seconds / 60)}${JOINT}min`
+  if (seconds < 2 * 86_400) return `${Math.floor(seconds / 3600)}${JOINT}h`
+  return `${Math.floor(seconds / 86_400)}${JOINT}days`
 }
 
 export function count(value: number, noun: string): string {

@@ -61,7 +61,7 @@ it('formats touch neither disk nor network', () => {
 })
 
 it('a page of the console has no way to anything but REST, and describes no reply itself', () => {
-  const own = ['console-accounts', 'copy', 'form', 'html', 'markdown', 'rest', 'table', 'units'].map(
+  const own = ['console-accounts', 'copy', 'fields', 'form', 'html', 'markdown', 'rest', 'table', 'units'].map(
     (name) => `admin/${name}.ts`,
   )
   const pure = ['access/path', 'api/shapes', 'errors', 'runtime/shell-command'].map((name) => `protocol/${name}.ts`)

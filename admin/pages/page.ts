@@ -2,7 +2,7 @@
 import type { Reply } from '../../protocol/http/reply.js'
 import type { Visitor } from '../console-accounts.js'
 import type { FormFile } from '../file-form.js'
-import type { Forms } from '../form.js'
+import type { FormEffects, Forms } from '../form.js'
 import type { Content, Html } from '../html.js'
 import type { RestClient, RestQuery, RestReader } from '../rest.js'
 import type { LivePart } from '../table.js'
@@ -23,6 +23,8 @@ export interface AdminPage {
   live?(context: LiveContext): Promise<LivePart>
   /** Handlers by form name. */
   readonly handlers?: Readonly<Record<string, (change: FormSubmission) => Promise<FormResult>>>
+  /** Sentences above the buttons of forms, by form name. They follow while somebody types. */
+  readonly effects?: FormEffects
   /** Forms whose effect outlasts the session, such as creating a token. They require a log-in within the last ten minutes. */
   readonly needsFreshLogin?: readonly string[]
   /** Largest form that the page accepts. Default: 64 KiB. */
@@ -116,13 +118,8 @@ export interface FormSubmission {
   file: FormFile | undefined
 }
 
-/** The result of a form: a redirect with a notice, or a page that is shown only once. */
-export type FormResult =
-  | {
-      redirect: string
-      notice: 'made' | 'saved' | 'removed' | 'started' | 'done' | 'restorable' | 'restored' | 'checked'
-    }
-  | { title: string; show: Content }
+/** The result of a form: a redirect with a sentence that says what was done, or a page that is shown only once. */
+export type FormResult = { redirect: string; notice: string } | { title: string; show: Content }
 
 /** Builds a path below `/admin`. */
 export function adminPath(parts: TemplateStringsArray, ...values: string[]): string {

@@ -29,23 +29,7 @@ export const OPERATIONS = `
 .hero { max-width: 46rem; }
 @media (max-width: 40rem) { .hero > [type=search] { flex-basis: 10rem; font-size: 1rem; } }
 
-/* What only the pages for operation and administration have: wide fields, groups of fields, and the map of the mesh. */
-form.fields .field.wide { flex: 1 1 100%; max-width: 60rem; }
-.field textarea { font-family: var(--mono); font-size: .875rem !important; line-height: 1.5; resize: vertical; }
-form.fields .field.wide + button { margin-top: 0; }
-form.fields > .wide ~ label.check { margin-top: 0; }
-form.fields > .wide ~ label.check + button { margin-top: 0; }
-fieldset.card { flex: 1 1 100%; align-items: start; gap: .9rem; padding: .8rem 1rem 1rem; }
-fieldset.card legend { float: left; width: 100%; font-size: .9375rem; font-weight: 650; }
-form.fields fieldset.card .field { flex: 0 1 13rem; }
-fieldset.card > label.check { align-self: end; min-height: 4.5rem; }
-.actions + section { margin-top: 2.25rem; }
-thead td { background: var(--raised); }
-tbody th time { white-space: nowrap; }
-@media (max-width: 40rem) {
-  form.fields fieldset.card .field { flex: 1 1 100%; }
-  fieldset.card > label.check { min-height: 1.6rem; }
-}
+/* The map of the mesh. */
 .map svg { display: block; margin: .5rem auto; }
 .map .band { fill: var(--raised); opacity: .6; }
 .map .box { fill: var(--card); stroke: var(--field); }

@@ -55,11 +55,14 @@ thead th { color: var(--soft); font-size: .8125rem; font-weight: 600; white-spac
 thead a { color: inherit; }
 tbody tr { border-top: 1px solid var(--line); }
 tbody tr:hover { background: color-mix(in srgb, var(--raised) 45%, transparent); }
-tbody th { font-weight: 600; min-width: 8rem; overflow-wrap: anywhere; }
+tbody th { font-weight: 600; min-width: 8rem; max-width: 40rem; overflow-wrap: break-word; }
+tbody th > small:last-child:not(:first-child) { display: block; }
+thead td { background: var(--raised); }
+time { white-space: nowrap; }
 td { overflow-wrap: break-word; }
 td.number, th.number { text-align: right; white-space: nowrap; }
-td code, td small, th small { overflow-wrap: anywhere; }
-td time, td .state, td button { white-space: nowrap; }
+td code { overflow-wrap: anywhere; }
+td .state, td button { white-space: nowrap; }
 td:last-child:has(form) { text-align: right; }
 .format { display: inline-flex; align-items: center; gap: .45rem; white-space: nowrap; }
 .format svg { flex: none; font: 700 10px var(--mono); }
@@ -86,13 +89,23 @@ input, select, textarea { font: inherit; color: var(--ink); background: var(--ca
 input[type=checkbox], input[type=radio] { width: 1.05rem; height: 1.05rem; margin: 0; padding: 0; accent-color: var(--accent); }
 ::placeholder { color: var(--soft); opacity: 1; }
 /* A form has one column, as wide as its content needs. A filter is a row above its list. */
-form.fields { display: grid; justify-items: start; gap: .9rem; margin: 0 0 1rem; }
+form.fields, .more > .fields { display: grid; justify-items: start; gap: .9rem; margin: 0 0 1rem; }
 form.fields > * { margin: 0; }
 .field { display: grid; gap: .25rem; width: min(100%, 30rem); min-width: 0; font-size: .875rem; }
-.field.wide { width: min(100%, 60rem); }
+.field:has(> textarea) { width: min(100%, 48rem); }
+.field > textarea { font: .875rem/1.5 var(--mono); resize: vertical; }
+/* While names are offered, the visitor is probably on the way to one of them. */
+.known:not(:has(small)), :focus + .known:has(option) { position: absolute; visibility: hidden; }
+.known small { color: var(--wait); }
+details.more { justify-self: stretch; border: 0; background: none; }
+.more > summary { width: fit-content; padding: .2rem 0; color: var(--accent); font-size: .9375rem; }
+details.more > .fields { margin: .6rem 0 0; }
+.effect { max-width: 48rem; padding: .6rem .9rem; border-left: 3px solid var(--accent); border-radius: 0 .4rem .4rem 0; background: var(--accent-ground); overflow-wrap: anywhere; }
+.effect:empty { display: none; }
 .field > label, fieldset legend { font-weight: 500; padding: 0; }
 .field small { line-height: 1.35; font-size: .8125rem; }
-.field > :is(input, select, textarea) { width: 100%; font-size: 1rem; }
+.field > :is(input, select, textarea) { width: 100%; }
+.field > :is(input, select) { font-size: 1rem; }
 .field > select { width: auto; justify-self: start; }
 .field > input[type=number] { max-width: 12rem; }
 .field > :is(input[type=date], input[type=datetime-local]) { width: auto; justify-self: start; }
@@ -101,8 +114,12 @@ form.fields[method=get] .field { width: auto; flex: 0 1 14rem; }
 form.fields[method=get] .field > select { width: 100%; }
 .panel { background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); padding: 1rem; }
 form.one { display: inline; }
-label.check { display: inline-flex; align-items: center; gap: .45rem; min-height: 1.6rem; font-size: .9375rem; }
+label.check { display: inline-flex; align-items: start; gap: .5rem; min-height: 1.6rem; max-width: 48rem; font-size: .9375rem; }
+label.check input { flex: none; margin-top: .2rem; }
+label.check small { display: block; }
 fieldset { border: 0; padding: 0; margin: 0; min-width: 0; display: flex; flex-wrap: wrap; gap: .1rem 1.1rem; font-size: .875rem; }
+fieldset legend { margin-bottom: .3rem; }
+fieldset.list { display: grid; gap: .35rem; }
 .actions { display: flex; flex-wrap: wrap; gap: .5rem; margin: 0 0 1rem; }
 
 details { background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); margin: 0 0 .6rem; }
@@ -161,12 +178,15 @@ meter { width: 5rem; height: .8rem; vertical-align: middle; margin-right: .4rem;
   h1 { font-size: 1.35rem; }
   .scroll.dense { border: 0; background: none; overflow: visible; }
   .dense table, .dense tbody { display: block; }
-  .dense thead { position: absolute; clip-path: inset(50%); width: 1px; height: 1px; overflow: hidden; }
-  .dense tr { display: grid; gap: .15rem; margin: 0 0 .6rem; padding: .7rem .9rem; background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); }
-  .dense :is(th, td) { display: block; padding: 0; min-width: 0; }
-  .dense td[data-label] { display: grid; grid-template-columns: 7.5rem minmax(0, 1fr); gap: .6rem; }
-  .dense td[data-label]::before { content: attr(data-label); color: var(--soft); font-size: .8125rem; }
-  .dense td:empty { display: none; }
+  .dense thead :is(th, td):not(:has(a)) { position: absolute; clip-path: inset(50%); width: 1px; height: 1px; overflow: hidden; }
+  .dense thead, .dense thead tr { display: flex; flex-wrap: wrap; gap: .3rem; }
+  .dense thead th:has(a) { margin-bottom: .6rem; padding: .25rem .7rem; border-radius: 1rem; }
+  .dense tbody tr { display: grid; grid-template-columns: minmax(0, 1fr); gap: .15rem; margin: 0 0 .6rem; padding: .7rem .9rem; background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); }
+  .dense tbody :is(th, td) { display: flow-root; padding: 0; min-width: 0; text-align: left; }
+  .dense tbody td[data-label] { padding-left: 7rem; }
+  .dense td[data-label]::before { content: attr(data-label); float: left; width: 6.6rem; margin: .1rem 0 0 -7rem; color: var(--soft); font-size: .8125rem; white-space: normal; }
+  .dense tbody :is(td:empty, td.none) { display: none; }
+  .dense td .actions { justify-content: start; flex-wrap: wrap; margin-top: .3rem; }
   .dense td:last-child:has(form) { text-align: left; }
   .subject { min-width: 0; }
   form.fields[method=get] .field { flex: 1 1 8rem; }

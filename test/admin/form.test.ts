@@ -1,7 +1,8 @@
 /** Fields of forms show what is saved, so that a form that is sent as it is changes nothing. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { type FieldBuilder, Forms } from '../../admin/form.js'
+import type { FieldBuilder } from '../../admin/fields.js'
+import { Forms } from '../../admin/form.js'
 import type { Content } from '../../admin/html.js'
 
 describe('a form of the console', () => {

@@ -1,7 +1,8 @@
 /** Leads through the creation of a repository: the ecosystem, then what it is for, then its name. */
 import type { z } from 'zod'
 import { formatList, type formatShape, repositoryList, repositoryShape } from '../../../protocol/api/shapes.js'
-import { type FieldBuilder, filledValue } from '../../form.js'
+import type { FieldBuilder } from '../../fields.js'
+import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestClient, type RestReader } from '../../rest.js'
 import { address } from '../address.js'

@@ -1,6 +1,7 @@
 /** The form field for a storage quota, which projects and repositories have. */
 import { RegistryError } from '../../../protocol/errors.js'
-import { type FieldBuilder, filledValue } from '../../form.js'
+import type { FieldBuilder } from '../../fields.js'
+import { filledValue } from '../../form.js'
 import type { Html } from '../../html.js'
 
 const FIELD = 'quota'

@@ -2,7 +2,8 @@
 import type { z } from 'zod'
 import type { policyShape, ruleShape } from '../../../protocol/api/shapes/retention.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { type FieldBuilder, filledValue, linesOf } from '../../form.js'
+import type { FieldBuilder } from '../../fields.js'
+import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 
 type Rule = z.output<typeof ruleShape>

@@ -176,6 +176,6 @@ function save(draft: URLSearchParams, { forms }: Pick<PageContext, 'forms'>): Co
 /** The fields of a draft, from the address or from a form that was refused; empty: there is none. */
 function draftOf({ query, forms }: PageContext): URLSearchParams {
   const draft = new URLSearchParams(forms.typed('save')?.get('fields') ?? query)
-  for (const other of ['after', 'said']) draft.delete(other)
+  for (const other of ['after', 'said', 'seal']) draft.delete(other)
   return draft
 }

@@ -72,7 +72,7 @@ const one: AdminPage = {
     return {
       title: `Upstream of ${known.key}`,
       content: html`${known.repo_type !== 'remote' && html`<p class="empty">Only remote repositories have an upstream.</p>`}
-${status?.hosts[0] && context.query.get('said') === CHECKED && outcome(status.hosts[0])}
+${status?.hosts[0] && context.query.has(CHECKED) && outcome(status.hosts[0])}
 ${status && hostTable(status.hosts)}
 ${administers && known.repo_type === 'remote' && html`<div class="actions">${forms.form('check', { button: 'Check now' })}</div>${settings(known, status?.has_credentials ?? false, context)}${hasKeys && signingKeys(context)}`}`,
     }
@@ -85,7 +85,7 @@ ${administers && known.repo_type === 'remote' && html`<div class="actions">${for
       // Some addresses are refused before a request is sent, which is no problem of the other side.
       const isKnown = status !== null || items.some(({ hosts: [first] }) => first && first.problem !== null)
       if (!isKnown) throw new RegistryError('upstream', reason ?? 'It does not answer')
-      return { redirect: `${address.repository(key)}/upstream`, notice: CHECKED }
+      return { redirect: `${address.repository(key)}/upstream?${CHECKED}=yes`, notice: `Asked the upstream of ${key}.` }
     },
     edit: async ({ rest, params, form }) => {
       const [ttl, mirrors] = [filledValue(form, 'ttl'), linesOf(form, 'mirrors')]

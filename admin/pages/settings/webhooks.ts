@@ -9,7 +9,8 @@ import {
   webhookWithSecretShape,
 } from '../../../protocol/api/shapes/webhooks.js'
 import { copyable } from '../../copy.js'
-import { type FieldBuilder, filledValue } from '../../form.js'
+import type { FieldBuilder } from '../../fields.js'
+import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, pager, properties, row, table } from '../../table.js'
