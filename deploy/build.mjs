@@ -9,9 +9,11 @@ import { build } from 'esbuild'
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const outdir = resolve(root, process.argv[2] ?? 'dist')
 const SOURCES = ['protocol', 'primary', 'node', 'formats', 'admin', 'deploy', 'bench', 'test']
-/** What runs as a process or a thread. Threads lie beside the code that starts them. */
+/** What runs as a process or a thread, and what format modules import. Threads lie beside the code that starts them. */
 const PROGRAMS = {
   'deploy/cairn': 'deploy/cairn.ts',
+  'program/format': 'deploy/format-modules/format.ts',
+  'program/format-hooks': 'deploy/format-modules/format-hooks.ts',
   'program/scrypt-worker': 'primary/people/accounts/scrypt-worker.ts',
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',

@@ -4,12 +4,22 @@
 // `prepare`: after it has installed in a clone, and before it packs.
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const BUILDER = join(root, 'deploy', 'build.mjs')
+const DECLARER = join(root, 'deploy', 'declare.mjs')
 const BUNDLER = join(root, 'node_modules', 'esbuild')
 const SOURCES = ['protocol', 'primary', 'node', 'formats', 'admin', 'deploy', 'bench', 'test']
 const parent = process.ppid
@@ -41,7 +51,16 @@ async function install() {
 
 /** Without the development dependencies there is no bundler, and what was built before stays. */
 async function prepare() {
-  if (existsSync(BUNDLER)) await build()
+  if (!existsSync(BUNDLER)) return
+  await build()
+  if (isPacking() && (await run(process.execPath, [DECLARER, join(root, 'dist')])) !== 0)
+    fail('The types of cairn/format could not be made; the compiler says why above.')
+}
+
+/** npm also packs a clone of its own when it installs from Git. It then works for a project in another folder. */
+function isPacking() {
+  const { npm_command: command, npm_config_local_prefix: project = root } = process.env
+  return command === 'pack' || command === 'publish' || realpathSync(project) !== root
 }
 
 async function build() {

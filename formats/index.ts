@@ -14,7 +14,7 @@ import { pypi } from './pypi.js'
 import { rpm } from './rpm.js'
 import { rubygems } from './rubygems.js'
 
-export const formats: readonly Format[] = [
+const known: Format[] = [
   generic, //
   cargo,
   conan,
@@ -29,3 +29,10 @@ export const formats: readonly Format[] = [
   rpm,
   rubygems,
 ]
+
+/** The built-in formats, then those of the modules in CAIRN_FORMATS. These are added at the start: do not copy the list on import. */
+export const formats: readonly Format[] = known
+
+export function addFormat(format: Format): void {
+  known.push(format)
+}

@@ -60,9 +60,6 @@ const INDEX_CACHE_BYTES = 48 * 1024 * 1024
 const GRACE_MS = 5_000
 const KEEP_DOWNLOADS_MS = 300_000
 const MAX_COUNTED_PATHS = 100_000
-const HAVE_INDEX_SETS: ReadonlySet<string> = new Set(
-  formats.flatMap(({ name, indexSets, upstream }) => (indexSets || upstream?.indexSets ? [name] : [])),
-)
 
 export interface NodeProgram {
   version: string
@@ -241,6 +238,7 @@ async function compose(
     life,
     handle: (request) => registry.handle(request),
   })
+  const indexed = new Set(formats.filter((one) => one.indexSets || one.upstream?.indexSets).map(({ name }) => name))
   const registry = new Registry({
     metadata: state,
     access: gate,
@@ -257,7 +255,7 @@ async function compose(
     },
     count: ({ scope, format }, path, times) => {
       downloads.add(scope, path, times)
-      if (HAVE_INDEX_SETS.has(format)) prefetch.follow(scope, path)
+      if (indexed.has(format)) prefetch.follow(scope, path)
     },
     holders: async (digest) => [...pending.holders(digest), ...(await replica.holders(digest))],
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),

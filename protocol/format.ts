@@ -1,10 +1,10 @@
 /**
- * A format is a value: a name, routes, and a few optional functions. To add an ecosystem, add one file to formats/ and one line to its
- * list. Paths are relative to the repository, begin with '/', are percent-decoded once, and contain no '.', '..', empty or NUL segment
- * (http/path.ts rejects those before any route is tried).
+ * A format is a value: a name, routes, and a few optional functions. It is built in (formats/), or comes from a module that
+ * CAIRN_FORMATS names. Paths are relative to the repository, are percent-decoded once, and contain no '.', '..', empty or NUL segment
+ * (http/path.ts rejects those before any route is tried). Patterns of routes begin with '/'; paths of files and lists do not.
  */
 
-import type { RegistryError } from './errors.js'
+import { RegistryError } from './errors.js'
 import type { BareFileSupport } from './format/bare-file.js'
 import type { ClientEnvironment, ClientTarget } from './format/client-environment.js'
 import type { ClientGuide, GuideTarget } from './format/client-guide.js'
@@ -19,7 +19,7 @@ import type { Reply } from './http/reply.js'
 import type { HttpRequest } from './http/request.js'
 import type { LockSupport } from './lock-files/lock-file.js'
 import type { Principal } from './ports.js'
-import type { FileRecord, HashName, Manifest, Package, Step, VersionKey } from './records.js'
+import type { FileRecord, HashName, Manifest, Package, RepositoryRecord, Step, VersionKey } from './records.js'
 import type { PackageRecords, Repository } from './repository.js'
 import type { RetainablePackage } from './retention.js'
 import type { RootRoute } from './serving/root-route.js'
@@ -122,4 +122,10 @@ export interface Format {
 /** The client's credentials as an Authorization value. */
 export function credentialsOf(format: Format, request: HttpRequest): string | undefined {
   return format.credentials?.(request) ?? request.headers.get('authorization')
+}
+
+/** The error for a repository whose format comes from a module that this process has not loaded. */
+export function formatMissingError({ key, format }: Pick<RepositoryRecord, 'key' | 'format'>): RegistryError {
+  const sentence = `${key} has the format ${format}, which this machine does not know; start it with the format's module in CAIRN_FORMATS`
+  return new RegistryError('unavailable', sentence, { code: 'format_missing', retryAfter: 0 })
 }

@@ -6,6 +6,7 @@ import type { LockedVersionState } from '../../protocol/lock-files/holding.js'
 import { type LockedVersion, versionKey } from '../../protocol/lock-files/lock-file.js'
 import { isWhole, type LockVerdict, sentenceOf, verdictOf } from '../../protocol/lock-files/verdict.js'
 import { record } from '../client.js'
+import { loadClientFormats } from '../format-modules/setting.js'
 import { type FleetNode, type NodeAway, withNodes } from '../lock/fleet.js'
 import { Holder } from '../lock/holder.js'
 import { readLockFile } from '../lock/lock-file.js'
@@ -71,6 +72,7 @@ async function judge(
   terminal: Terminal,
   of: (holder: Holder, locked: readonly LockedVersion[]) => Promise<Holding>,
 ): Promise<void> {
+  await loadClientFormats(terminal)
   const client = await connect(flags, terminal)
   const { repository, platform } = flags
   const { format } = record(await client.json('GET', `/api/v1/repositories/${encodeURIComponent(repository)}`))

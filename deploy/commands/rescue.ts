@@ -6,6 +6,7 @@ import { parseRecoveryKey } from '../../protocol/recovery/key.js'
 import { claim } from '../claim.js'
 import { primarySettings } from '../config/parts.js'
 import { EXIT } from '../exit-code.js'
+import { loadFormats } from '../format-modules/setting.js'
 import { packageRoot } from '../root.js'
 import { print, settingsFor, size, type Terminal, table } from '../terminal.js'
 import { programVersion } from '../version.js'
@@ -36,7 +37,9 @@ export function rescueCommand(terminal: Terminal, ended: (code: number) => void)
   return addSettings(command, 'primary').action(async (flags: Flags) => {
     const recovery = parseRecoveryKey(await readTextFile(flags.recoveryKeyFile, terminal))
     const nodes = flags.node.map(originOf)
-    const settings = primarySettings((await settingsFor('primary', typedSettings({ ...flags }), terminal)).values)
+    const { values } = await settingsFor('primary', typedSettings({ ...flags }), terminal)
+    await loadFormats(values)
+    const settings = primarySettings(values)
     const claimed = await claim(settings.data, 'primary')
     try {
       const { runRescue } = await import('../../primary/rescue.js')

@@ -14,6 +14,7 @@ import { Client } from '../client.js'
 import { nodeSettings } from '../config/parts.js'
 import { credentialFor } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
+import { loadClientFormats } from '../format-modules/setting.js'
 import { settingsFor, type Terminal } from '../terminal.js'
 import { programVersion } from '../version.js'
 import { repeatable } from './options.js'
@@ -58,6 +59,7 @@ async function runBeside(
   const client = await settingsFor('client', {}, terminal)
   const home = client.values.url[0] ?? ''
   const token = client.values.token ?? (await credentialFor(home, terminal))?.token
+  await loadClientFormats(terminal)
   const { startNode } = await import('../../node/main.js')
   const { formats } = await import('../../formats/index.js')
   const node = await startNode(nodeSettings(values), { version: programVersion() })

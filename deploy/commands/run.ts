@@ -5,6 +5,7 @@ import { claim, type PartName } from '../claim.js'
 import { nodeSettings, primarySettings } from '../config/parts.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { EXIT } from '../exit-code.js'
+import { loadFormats } from '../format-modules/setting.js'
 import { requireFreePorts } from '../ports.js'
 import { built, packageRoot } from '../root.js'
 import { endingSignals } from '../signals.js'
@@ -23,6 +24,7 @@ export function upCommand(terminal: Terminal): Command {
   return addSettings(command, 'up').action(async (flags: { nodes: number; json?: boolean }) => {
     const options = typedSettings({ ...flags })
     const { values } = await settingsFor('up', options, terminal)
+    await loadFormats(values)
     const [{ up }, { plan }, welcome, { machineUpstreams, privateAddresses }] = await Promise.all([
       import('../up.js'),
       import('../up/plan.js'),
@@ -50,6 +52,7 @@ export function primaryCommand(terminal: Terminal): Command {
   const command = new Command('primary').description('run a primary')
   return addSettings(command, 'primary').action(async (flags: object) => {
     const { values } = await settingsFor('primary', typedSettings({ ...flags }), terminal)
+    await loadFormats(values)
     const settings = primarySettings(values)
     await runPart(
       'primary',
@@ -84,6 +87,7 @@ export function addRunNode(command: Command, terminal: Terminal): Command {
 
 async function runNode(typed: Record<string, string>, terminal: Terminal): Promise<void> {
   const { values } = await settingsFor('node', typed, terminal)
+  await loadFormats(values)
   const settings = nodeSettings(values)
   await runPart(
     'node',

@@ -18,6 +18,7 @@ import {
 import { sentenceOf } from '../../protocol/lock-files/verdict.js'
 import { parseVerifierKey } from '../../protocol/log/checkpoint.js'
 import { type Client, record } from '../client.js'
+import { loadClientFormats } from '../format-modules/setting.js'
 import { pagesOf } from '../lock/holder.js'
 import { readLockFile } from '../lock/lock-file.js'
 import { judgePublished, type LockException, type LockProofs, type PublishedLock } from '../lock/published.js'
@@ -41,6 +42,7 @@ export function isOfLock(saved: unknown): boolean {
 
 /** `saved`: contents of the file that `--proof` names, if it is given. */
 export async function verifyLock(file: string, saved: unknown, flags: Flags, terminal: Terminal): Promise<void> {
+  await loadClientFormats(terminal)
   const { locked, elsewhere, unchecked, proofs, key } =
     saved === undefined
       ? await lockFromRegistry(file, flags, terminal)

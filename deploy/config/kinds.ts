@@ -44,6 +44,11 @@ export const folder: Kind<string> = {
 
 export const file: Kind<string> = { ...folder, takes: 'a file' }
 
+export const files: Kind<string[]> = {
+  takes: 'files, separated by commas',
+  parse: (given, context) => list(given, (entry) => file.parse(entry, context)),
+}
+
 export const host: Kind<string> = {
   takes: 'an address to listen on, such as 127.0.0.1 or 0.0.0.0',
   parse: (given) =>

@@ -61,6 +61,7 @@ export const SETTINGS = {
   anonymous: setting(kinds.flag, SERVERS, 'yes', {
     help: 'Whether requests without credentials may read public repositories',
   }),
+  formats: setting(kinds.files, [...SERVERS, 'client'], '', { help: 'Trusted modules that add package formats' }),
   secondFactor: setting(kinds.demand, PRIMARY, 'optional', {
     help: 'Who must have a second factor besides the password',
   }),

@@ -5,6 +5,7 @@ import { unknownEntry } from '../catalogue/entry.js'
 import { parseQuery } from '../catalogue/query.js'
 import { type PackageHit, searchDependents, searchPackages } from '../catalogue/search.js'
 import { CatalogueView } from '../catalogue/view.js'
+import { formatMissingError } from '../format.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
@@ -79,16 +80,18 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
   ]
 }
 
-/** The repositories to search. A virtual one stands for its members. */
+/** The repositories to search. A virtual one stands for its members. Those of formats that this machine lacks are skipped. */
 function repositoriesToSearch(
-  { metadata, gate, members }: ReadOptions,
+  { metadata, gate, members, formats }: ReadOptions,
   principal: Principal,
   { format, repository }: { format?: string | undefined; repository?: string | undefined },
 ): RepositoryRecord[] {
   const named = repository === undefined ? undefined : metadata.repository(repository)
   if (repository !== undefined && (!named || !gate.sees(principal, named))) return []
   if (named) refuseStale(gate, named)
-  const records = named ? members(named).map(({ record }) => record) : metadata.repositories()
+  const isKnown = (record: RepositoryRecord) => formats.some(({ name }) => name === record.format)
+  if (named && !isKnown(named)) throw formatMissingError(named)
+  const records = named ? members(named).map(({ record }) => record) : metadata.repositories().filter(isKnown)
   return records.filter(
     (record) =>
       record.type !== 'virtual' && (format ?? record.format) === record.format && gate.sees(principal, record),

@@ -6,6 +6,7 @@ import { z } from 'zod'
 import type { Gate } from '../access/gate.js'
 import { refuseStale } from '../access/refusal.js'
 import { RegistryError } from '../errors.js'
+import type { Format } from '../format.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Digest, FileRecord, RepositoryRecord } from '../records.js'
 import type { Repository } from '../repository.js'
@@ -48,6 +49,8 @@ interface SearchContext {
   /** Opens a repository as the principal sees it. */
   open: (record: RepositoryRecord, principal: Principal) => Repository
   holders?: FindHolders
+  /** A search over all repositories skips those of other formats. Default: it skips none. */
+  formats?: readonly Pick<Format, 'name'>[]
 }
 
 /** Throws `invalid` for a cursor that was not returned by this function, and for a search without any term. */
@@ -60,12 +63,13 @@ export async function searchArtifacts(
   if (!query.name && !query.version && !query.path && !query.checksum)
     throw new RegistryError('invalid', 'Search for a name, version, path or checksum')
   const wanted = filterOf(query)
+  const isKnown = ({ format }: RepositoryRecord) => over.formats?.some(({ name }) => name === format) ?? true
   const repositories = over.metadata
     .repositories()
     .filter(
       (record) =>
         record.type !== 'virtual' &&
-        (query.repository ?? record.key) === record.key &&
+        (query.repository === undefined ? isKnown(record) : query.repository === record.key) &&
         over.gate.sees(principal, record),
     )
   // A search over all repositories skips those whose data is too old; a search in one repository reports it.

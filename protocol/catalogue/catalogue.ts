@@ -159,7 +159,7 @@ export class Catalogue {
 
   /** Writes all changes that were noted so far, then pauses. */
   async #run(): Promise<void> {
-    const { everyMs = EVERY_MS, metadata, store } = this.#options
+    const { everyMs = EVERY_MS, metadata, store, formats } = this.#options
     const startedMs = performance.now()
     // Both are read before anything else can happen, so the changes up to this position are among the noted ones.
     const { epoch, number } = metadata.head
@@ -170,7 +170,9 @@ export class Catalogue {
       for (const [scope, names] of changed) await this.#refresh(scope, [...names])
       for (const [scope, since] of missed) await this.#compare(scope, since)
       for (const scope of this.#listed) await this.#readOffers(scope)
-      await store.write(new Map([[POSITION, JSON.stringify([VERSION, epoch, number])]]))
+      await store.write(
+        new Map([[POSITION, JSON.stringify([VERSION, epoch, number, ...formats.map(({ name }) => name)])]]),
+      )
       this.#isComplete = true
       this.#report(noted)
     } catch (error) {
@@ -195,12 +197,14 @@ export class Catalogue {
   async #findMissed(): Promise<void> {
     const { store, metadata } = this.#options
     const { head } = metadata
-    const [version, epoch, number] = readPosition(await store.get(POSITION))
+    const { version, epoch, number, formats } = readPosition(await store.get(POSITION))
     const isUsable = epoch === head.epoch && number <= head.number
     if (!isUsable) await store.clear({ from: '', to: '\u{10ffff}' })
     // After an upgrade, searches use the earlier entries until they are replaced.
     const since = isUsable && version === VERSION ? number : 0
-    if (since === head.number) {
+    // Entries that were made before a format's module was loaded lack what only the format can read.
+    const isNew = (record: RepositoryRecord) => this.#formatOf(record) !== undefined && !formats.includes(record.format)
+    if (since === head.number && !metadata.repositories().some(isNew)) {
       this.#isComplete = true
       return
     }
@@ -208,8 +212,9 @@ export class Catalogue {
     for (const lines of [this.texts, this.needs])
       for await (const scope of lines.scopes()) if (!scopes.has(scope)) await lines.clear(scope)
     for await (const scope of this.offers.texts.scopes()) if (!scopes.has(scope)) await this.offers.clear(scope)
-    for (const { scope, type } of metadata.repositories()) {
-      if (type !== 'virtual') this.#missed.set(scope, since)
+    for (const record of metadata.repositories()) {
+      const { scope, type } = record
+      if (type !== 'virtual') this.#missed.set(scope, isNew(record) ? 0 : since)
       if (version !== VERSION) await this.offers.clear(scope)
       if (type === 'remote') this.#listed.add(scope)
     }
@@ -318,10 +323,12 @@ export class Catalogue {
   }
 }
 
-function readPosition(text: string | undefined): [version: number, epoch: number, number: number] {
-  const numbers: unknown = text === undefined ? undefined : JSON.parse(text)
-  const [version = 0, epoch = 0, number = 0] = Array.isArray(numbers) ? numbers.map(Number) : []
-  return [version, epoch, number]
+/** `formats`: names of those that the program had when it wrote the position. */
+function readPosition(text: string | undefined) {
+  const parsed: unknown = text === undefined ? undefined : JSON.parse(text)
+  const fields: unknown[] = Array.isArray(parsed) ? parsed : []
+  const [version = 0, epoch = 0, number = 0] = fields.slice(0, 3).map(Number)
+  return { version, epoch, number, formats: fields.slice(3) }
 }
 
 async function* namesIn(blocks: AsyncIterable<string>): AsyncGenerator<string, void, undefined> {

@@ -12,7 +12,7 @@ import {
   requireAllMembers,
 } from '../access/refusal.js'
 import { RegistryError } from '../errors.js'
-import type { Format } from '../format.js'
+import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, isRead, withRequestView } from '../http/request.js'
@@ -84,6 +84,7 @@ export class Registry {
     this.#callers = new Callers(access, formats, () => primary?.reachable === true)
     this.#views = new RepositoryViews({
       ...options,
+      lacksFormat: ({ format }) => this.#resolver.format(format) === undefined,
       grammar: ({ format }) => this.#resolver.format(format)?.grammar,
       hasIndexSets: ({ format }) => this.#resolver.format(format)?.indexSets !== undefined,
       mergedIndexes: ({ format }) => {
@@ -99,7 +100,8 @@ export class Registry {
     this.#hot = new HotReplies(metadata, access)
     const owners = new Map(formats.flatMap(({ root, name }) => (root === undefined ? [] : [[root, name]])))
     this.#forms = {
-      isFormat: (name) => this.#resolver.format(name) !== undefined,
+      isFormat: (name) =>
+        this.#resolver.format(name) !== undefined || metadata.repositories().some(({ format }) => format === name),
       rootOf: (segment) => owners.get(segment),
     }
   }
@@ -161,7 +163,7 @@ export class Registry {
   /** The reply for a recorded file, as the format's own route gives it. */
   file(repository: Repository, file: FileRecord, request: HttpRequest): Promise<Reply> {
     const format = this.#resolver.format(repository.record.format)
-    if (!format) throw new RegistryError('missing', `There is no format ${repository.record.format} here`)
+    if (!format) throw formatMissingError(repository.record)
     return fileReply({ format, repository, request, count: this.#options.count }, file)
   }
 
@@ -186,6 +188,9 @@ export class Registry {
         )
       // The primary is asked alike about what is hidden and about what never existed.
       if (this.#callers.mayPrimaryKnowMore(request, named)) return await this.#forwarding.send(request)
+      const record = this.#options.metadata.repository(address.key)
+      if (record && !this.#resolver.format(record.format) && access.sees(principal, record))
+        throw formatMissingError(record)
       throw hiddenRepositoryError(access, principal, address.key)
     } catch (error) {
       const explained = withExplanation(error, request, address.key)

@@ -5,6 +5,7 @@ import { staleDataError } from '../access/refusal.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { UpstreamIndexSupport } from '../format/index-set.js'
+import { formatMissingError } from '../format.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
 import { ScreenedRepository } from '../kinds/screened.js'
 import { VirtualRepository } from '../kinds/virtual.js'
@@ -23,6 +24,8 @@ export interface ViewOptions {
   metadata: Pick<Metadata, 'repository' | 'scope' | 'file'>
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
+  /** Whether the format comes from a module that is not loaded. Default: all formats are known. */
+  lacksFormat?: (record: RepositoryRecord) => boolean
   grammar: (record: RepositoryRecord) => Grammar | undefined
   nowMs: () => number
   /**
@@ -62,7 +65,9 @@ export class RepositoryViews {
     this.#options = options
   }
 
+  /** Throws `unavailable` without the format, since rules and rights could then not be applied. */
   repository(record: RepositoryRecord, principal: Principal): Repository {
+    if (this.#options.lacksFormat?.(record)) throw formatMissingError(record)
     if (record.type !== 'virtual') return this.#screened(record)
     const all = this.members(record)
     this.#refuseHalfKnown(record, all)
@@ -175,8 +180,17 @@ export class RepositoryViews {
   #rulesOf(record: RepositoryRecord): RuleSet[] {
     const { rules } = record
     if (!rules) return []
-    const made = this.#ruleSets.get(rules) ?? new RuleSet(record.key, rules, this.#options.grammar(record))
+    const { lacksFormat, grammar } = this.#options
+    const made =
+      this.#ruleSets.get(rules) ??
+      new RuleSet(record.key, lacksFormat?.(record) ? withoutComparisons(rules) : rules, grammar(record))
     this.#ruleSets.set(rules, made)
     return [made]
   }
+}
+
+/** A machine without the format cannot order versions. It still passes bytes on to nodes, which apply all rules to their clients. */
+function withoutComparisons(rules: RepositoryRules): RepositoryRules {
+  const blocked = rules.blocked.filter(({ versions = '' }) => !/[<>]/.test(versions))
+  return { ...rules, blocked, cooldownExceptions: [] }
 }

@@ -16,7 +16,7 @@ const PARTS = {
   'Primary and nodes': /primary node/,
   Primary: /primary$/,
   Node: /^(up )?node$/,
-  'Client commands': /client/,
+  'Client commands': /^client/,
 }
 
 export interface ManualScreen {

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
-import type { Format } from '../../../protocol/format.js'
+import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import {
@@ -168,8 +168,10 @@ export class Repositories {
         ...(rules === undefined ? {} : { rules }),
         ...(retention === undefined ? {} : { retention }),
       }
-      checkRules(record, this.#options.grammar)
-      checkRetention(record, this.#options.grammar)
+      if (this.#options.formats.includes(record.format)) {
+        checkRules(record, this.#options.grammar)
+        checkRetention(record, this.#options.grammar)
+      } else if (changes.rules || changes.retention) throw formatMissingError(record)
       // A credential belongs to one host. With a new host it is removed, unless a new one is given.
       const moved = originOf(record.upstream) !== originOf(rest.upstream)
       if (changes.credential !== undefined || moved) await this.#keep(record, changes.credential)

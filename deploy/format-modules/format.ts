@@ -1,0 +1,72 @@
+/**
+ * `cairn/format`: everything that a format module may import, as formats/adding-a-format.md describes. Modules outside of this repository
+ * depend on these names, so they are never removed or changed.
+ */
+export { type ArMember, ArReader, type ArVisitor } from '../../formats/archive/ar.js'
+export { type InflateLimits, type TgzLimits, watchTar, watchTgz } from '../../formats/archive/gunzip.js'
+export type { TarFile, TarLimits, TarVisitor } from '../../formats/archive/tar.js'
+export { readTarFiles, type StreamedFile } from '../../formats/archive/tar-files.js'
+export { unpackXz } from '../../formats/archive/xz.js'
+export { readDirectory, type ZipEntry, type ZipLimits } from '../../formats/archive/zip.js'
+export { readEntries, readEntry, type ZipVisitor } from '../../formats/archive/zip-content.js'
+export { unpackZstd } from '../../formats/archive/zstd.js'
+export { preferred } from '../../formats/text/accept.js'
+export { readBody, readJson } from '../../formats/text/body.js'
+export { factsOf, fieldsIn, linksOf, objectsIn, personOf, textOr, textsIn } from '../../formats/text/facts.js'
+export { type FormFields, type FormLimits, readForm, single } from '../../formats/text/form.js'
+export { sendForm } from '../../formats/text/form-body.js'
+export { escapeHtml } from '../../formats/text/html.js'
+export { htmlTags } from '../../formats/text/html-tags.js'
+export { isObject, type JsonObject, parseJson } from '../../formats/text/json.js'
+export { linkFrom } from '../../formats/text/link.js'
+export { compareSemver } from '../../formats/text/semver.js'
+export { isoTime } from '../../formats/text/time.js'
+export { parseToml, type TomlTable, type TomlValue, tableAt, tablesAt, textAt } from '../../formats/text/toml.js'
+export { child, childText, escapeXml, parseXml, type XmlLimits, type XmlNode } from '../../formats/text/xml.js'
+export { isYamlObject, parseYaml, type YamlObject, type YamlValue } from '../../formats/text/yaml.js'
+export { type ErrorDetails, type ErrorKind, RegistryError } from '../../protocol/errors.js'
+export { type BareFile, type BareFileSupport, type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
+export type { ClientEnvironment, ClientTarget } from '../../protocol/format/client-environment.js'
+export {
+  ANY_PACKAGE,
+  type ClientGuide,
+  exactly,
+  fileAddress,
+  type GuideTarget,
+  linesOf,
+  shell,
+  TOKEN,
+  withCredentials,
+} from '../../protocol/format/client-guide.js'
+export type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
+export type { Grammar } from '../../protocol/format/grammar.js'
+export type {
+  IndexFile,
+  IndexSetParts,
+  IndexSetSupport,
+  ListEntry,
+  StoredList,
+  UpstreamIndexSupport,
+} from '../../protocol/format/index-set.js'
+export type { ProvenanceSupport } from '../../protocol/format/provenance.js'
+export { ask, type FormatRoute, type RenderedIndex, type RouteCall, read, write } from '../../protocol/format/route.js'
+export type { UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
+export type { Format, FormatSetting } from '../../protocol/format.js'
+export { empty, json, type Reply, text } from '../../protocol/http/reply.js'
+export type { HttpRequest } from '../../protocol/http/request.js'
+export { changePackage } from '../../protocol/kinds/change-package.js'
+export type { LockSupport } from '../../protocol/lock-files/lock-file.js'
+export type { Bytes, Principal } from '../../protocol/ports.js'
+export type {
+  Digest,
+  FileRecord,
+  HeldFile,
+  Manifest,
+  Package,
+  RepositoryRecord,
+  Step,
+  StoredBlob,
+  VersionRecord,
+} from '../../protocol/records.js'
+export type { PublishTarget, Repository } from '../../protocol/repository.js'
+export { type RootRoute, rootRoute } from '../../protocol/serving/root-route.js'

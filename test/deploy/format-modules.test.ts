@@ -1,0 +1,92 @@
+/** What the program says about modules in CAIRN_FORMATS that it cannot use. It stops before it opens any data or port. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, it } from 'node:test'
+import { promisify } from 'node:util'
+import { built } from '../../deploy/root.js'
+import { formats } from '../../formats/index.js'
+import { cairn, scripted } from './scripted.js'
+
+let folder: string
+before(async () => {
+  folder = await realpath(await mkdtemp(join(tmpdir(), 'cairn-modules-')))
+  await writeFile(join(folder, 'package.json'), '{ "type": "commonjs" }')
+})
+after(() => rm(folder, { recursive: true, force: true }))
+
+const exporting = (fields: string) => `export const mine = { name: 'mine', hashes: [], routes: [], ${fields} }`
+
+const FAULTS: [title: string, source: string | undefined, sentence: string][] = [
+  ['is missing', undefined, 'does not exist'],
+  ['throws', "\nthrow new Error('no licence')", 'failed to load in line 2: Error: no licence'],
+  ['has a syntax error', 'export const = 1', 'failed to load: SyntaxError'],
+  ['imports a name that cairn/format lacks', "import { nothing } from 'cairn/format'", "export named 'nothing'"],
+  ['has no format', 'export const limits = { bytes: 1 }', 'exports no format'],
+  ['has a format without hashes', exporting('hashes: undefined'), 'contract of formats: hashes must be a list'],
+  ['has a misspelt field', exporting('indexSet: {}'), 'a format has no field indexSet'],
+  ['has a name with a slash', exporting("name: 'a/b'"), 'name must be 1 to 32 of a-z'],
+  ['has half of an index', exporting('indexSets: { lists() {} }'), 'indexSets.entries must be a function'],
+  [
+    'has a route without a handler',
+    `import { read } from 'cairn/format'\n${exporting("routes: [read('/:name')]")}`,
+    'routes.0.handle must be a function',
+  ],
+  ['takes the name of a format', exporting("name: 'npm'"), '"npm", which belongs to the format npm'],
+  ['takes the root of a format', exporting("root: 'v2'"), '"v2", which belongs to the format oci'],
+  ['takes an address of the registry', exporting("name: 'api'"), 'the registry needs for its own addresses'],
+  ['shares a root that nobody has', exporting("sharesRootOf: 'npm'"), 'which is not a format with a root'],
+]
+
+for (const [index, [title, source, sentence]] of FAULTS.entries())
+  it(`a node does not start with a module that ${title}`, async () => {
+    const file = join(folder, `fault-${index}.js`)
+    if (source !== undefined) await writeFile(file, source)
+    const { code, err } = await cairn(['node', '--port', '0', '--formats', file], { folder })
+    assert.notEqual(code, 0)
+    assert.ok(err.startsWith(`cairn: The format module ${file} `) && err.includes(sentence), err)
+    assert.equal(existsSync(join(folder, 'data')), false)
+  })
+
+it('a module may be named twice, but two modules may not have the same format', async () => {
+  for (const file of ['one.js', 'two.js']) await writeFile(join(folder, file), exporting("name: 'twice'"))
+  const { err } = await cairn(['node', '--port', '0'], {
+    folder,
+    environment: { CAIRN_FORMATS: 'one.js, ./one.js,two.js' },
+  })
+  assert.match(err, /two\.js takes the name "twice", which belongs to the format twice/)
+  assert.equal(formats.filter(({ name }) => name === 'twice').length, 1)
+})
+
+it('a client command loads the modules of the environment, and none that a file in its folder names', async (t) => {
+  const registry = await scripted()
+  t.after(() => registry.close())
+  const project = join(folder, 'project')
+  await mkdir(project)
+  await writeFile(join(project, 'cairn.config.json'), '{ "formats": ["of-file.js"] }')
+  await writeFile(join(project, 'some.lock'), '')
+  const line = ['verify', 'some.lock', '--repository', 'some', '--url', registry.url]
+  assert.doesNotMatch((await cairn(line, { folder: project })).err, /format module/)
+  const environment = { CAIRN_FORMATS: 'of-variable.js' }
+  assert.match((await cairn(line, { folder: project, environment })).err, /of-variable\.js does not exist/)
+})
+
+it('a module gets cairn/format from the running program, even if another copy lies beside it', async () => {
+  const other = join(folder, 'beside', 'node_modules', 'cairn')
+  await mkdir(other, { recursive: true })
+  await writeFile(join(other, 'package.json'), '{ "exports": { "./format": "./format.mjs" } }')
+  await writeFile(join(other, 'format.mjs'), "throw new Error('the other copy')")
+  const file = join(folder, 'beside', 'mine.js')
+  await writeFile(file, `import { RegistryError } from 'cairn/format'\n${exporting('title: RegistryError')}`)
+  const started = promisify(execFile)(
+    process.execPath,
+    [built('deploy/cairn.js'), 'up', '--port', '0', '--formats', file],
+    {
+      cwd: folder,
+    },
+  )
+  await assert.rejects(started, /mine\.js breaks the contract of formats: title must be a text/)
+})
