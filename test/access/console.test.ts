@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { navigationOf } from '../../admin/navigation.js'
 import { pages } from '../../admin/pages/index.js'
 import { type ConsoleSiteSource, openConsoleSite } from '../../admin/site.js'
 import { formats } from '../../formats/index.js'
@@ -35,6 +36,8 @@ type Asks =
 
 /** What a page shows first, and what each of its forms does. */
 const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
+  '/': { shows: 'anyone', does: {} },
+  '/admin/operations': { shows: 'authenticated', does: {} },
   '/browse': { shows: 'anyone', does: {} },
   '/search': { shows: 'anyone', does: {} },
   '/admin/users': { shows: 'auditor', does: all('administrator', 'create suspend') },
@@ -61,23 +64,22 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     shows: 'manages a project',
     does: all('manages a project', 'create rotate revoke remove'),
   },
-  '/admin/repositories': { shows: 'authenticated', does: {} },
   '/admin/new/repository': { shows: 'authenticated', does: { create: 'administrator' } },
   '/admin/new/identity-provider': { shows: 'auditor', does: { create: 'administrator' } },
-  '/admin/repositories/{repository}': {
+  '/browse/{repository}/settings': {
     shows: 'sees a repository',
     does: { ...all('administers a repository', 'edit system member leave'), remove: 'administrator' },
   },
   '/admin/upstreams': { shows: 'auditor', does: {} },
-  '/admin/repositories/{repository}/upstream': {
+  '/browse/{repository}/upstream': {
     shows: 'sees a repository',
     does: { check: 'administrator', ...all('administers a repository', 'edit credentials forget keys') },
   },
-  '/admin/repositories/{repository}/rules': {
+  '/browse/{repository}/rules': {
     shows: 'sees a repository',
     does: all('administers a repository', 'block unblock cooldown names'),
   },
-  '/admin/repositories/{repository}/withheld': {
+  '/browse/{repository}/withheld': {
     shows: 'audits a repository',
     does: { allow: 'administers a repository' },
   },
@@ -85,11 +87,11 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/trust-rules/{name}': { shows: 'auditor', does: all('administrator', 'save remove') },
   '/admin/backups': { shows: 'auditor', does: all('administrator', 'create verify restore') },
   '/admin/audit/export': { shows: 'auditor', does: {} },
-  '/admin/repositories/{repository}/retention': {
+  '/browse/{repository}/retention': {
     shows: 'audits a repository',
     does: { save: 'administers a repository' },
   },
-  '/admin/repositories/{repository}/retention/removed': {
+  '/browse/{repository}/retention/removed': {
     shows: 'audits a repository',
     does: { restore: 'administers a repository' },
   },
@@ -105,8 +107,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
   '/admin/expiring': { shows: 'auditor', does: {} },
   '/admin/usage': { shows: 'auditor', does: {} },
-  '/admin/usage/{repository}': { shows: 'audits a repository', does: {} },
-  '/admin/usage/{repository}/versions': { shows: 'audits a repository', does: {} },
+  '/browse/{repository}/space': { shows: 'audits a repository', does: {} },
+  '/browse/{repository}/space/versions': { shows: 'audits a repository', does: {} },
   '/admin/jobs': { shows: 'auditor', does: all('administrator', 'run cancel retry') },
   '/admin/jobs/{name}': { shows: 'auditor', does: all('administrator', 'cancel retry') },
   '/admin/jobs/schedules/{name}': { shows: 'auditor', does: all('administrator', 'edit run') },
@@ -284,8 +286,7 @@ describe('who may do what on the pages for administration', () => {
       const who = await visits(visitor)
       for (const { key } of REPOSITORIES.filter((one) => !sees(garden.world, visitor, one)))
         if (
-          (await told(`/admin/repositories/${key}`, who, key)) !==
-          (await told(`/admin/repositories/${ABSENT}`, who, ABSENT))
+          (await told(`/browse/${key}/settings`, who, key)) !== (await told(`/browse/${ABSENT}/settings`, who, ABSENT))
         )
           differences.push(`${visitor.name}: ${key}`)
       if (answerFor(garden, visitor, 'sees a project', false) !== '404') continue
@@ -314,15 +315,12 @@ describe('who may do what on the pages for administration', () => {
   })
 
   it('the navigation leads to what the visitor may read', async () => {
-    const site = await siteOf()
     const differences: string[] = []
     for (const visitor of garden.everybody.filter(({ is }) => is !== 'invalid')) {
-      const text = (
-        await bodyOf((await site(requestOf('GET', '/'), await visits(visitor))) ?? assert.fail())
-      ).toString()
+      const links = navigationOf(fleet, await visits(visitor)).flatMap((area) => area.links)
       for (const { path, link } of pages) {
         if (!link) continue
-        const shown = text.includes(`<a href="${path}"`)
+        const shown = links.some((one) => one.path === path)
         const standing = ({ anybody: 'anyone', user: 'authenticated', auditor: 'auditor' } as const)[link.for]
         const may = stands(garden.world, visitor, standing) === 'answered'
         if (shown !== may) differences.push(`${visitor.name}: ${path}`)
