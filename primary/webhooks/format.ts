@@ -38,11 +38,25 @@ export const isWebhookFormat = (text: string): text is WebhookFormat => Object.h
 
 /** A sentence, and a link to what it is about. Users' text is marked as code, so that it neither formats the message nor calls anybody. */
 function chatText({ type, data, source }: CloudEvent): string {
-  const code = (text: unknown) => `\`${String(text).replace(/\s+/g, ' ').replaceAll('`', "'")}\``
-  const sentence = sentenceOf(type, data, code).replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
-  const { repository, package: name } = data
-  if (!source.startsWith('http') || typeof repository !== 'string' || type === 'repository.removed') return sentence
+  const sentence = escapedForSlack(sentenceOf(type, data, asCode))
+  const page = source.startsWith('http') ? pageAbout(type, data) : undefined
+  return page === undefined ? sentence : `${sentence}\n${source.replace(/\/$/, '')}${page}`
+}
+
+export function asCode(text: unknown): string {
+  return `\`${String(text).replace(/\s+/g, ' ').replaceAll('`', "'")}\``
+}
+
+export function escapedForSlack(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
+}
+
+/** The path of the console's page that shows what an event is about. undefined: there is none. */
+export function pageAbout(
+  type: CloudEvent['type'],
+  { repository, package: name }: CloudEvent['data'],
+): string | undefined {
+  if (typeof repository !== 'string' || type === 'repository.removed') return undefined
   const isThere = typeof name === 'string' && type !== 'version.removed'
-  const page = isThere ? address.package(repository, name) : address.repository(repository)
-  return `${sentence}\n${source.replace(/\/$/, '')}${page}`
+  return isThere ? address.package(repository, name) : address.repository(repository)
 }

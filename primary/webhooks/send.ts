@@ -42,24 +42,39 @@ const MOST_ATTEMPTS: Readonly<Record<number, number>> = {
 const PLAIN_ID = /^[\x21-\x7e]+$/
 
 /** Never throws. `signal`: ends the attempt, as a failure. */
-export async function send(
-  { url: address, secret, previous, header, format = 'cloudevents' }: WebhookAddress & Pick<WebhookSettings, 'format'>,
+export function send(
+  { url, secret, previous, header, format = 'cloudevents' }: WebhookAddress & Pick<WebhookSettings, 'format'>,
   { event, body: cloudEvent }: Pick<Delivery, 'event' | 'body'>,
+  parts: SendParts,
+  signal: AbortSignal,
+): Promise<Sent> {
+  const atMs = parts.nowMs()
+  const id = PLAIN_ID.test(event) ? event : hashedId(event)
+  const secrets = [secret, ...(previous && Date.parse(previous.until) > atMs ? [previous.secret] : [])]
+  const { contentType, bodyOf } = WEBHOOK_FORMATS[format]
+  const body = bodyOf(cloudEvent)
+  const headers = {
+    ...(header ? { [header.name]: header.value } : {}),
+    'content-type': contentType,
+    ...signedHeaders(secrets, { id, atMs, body }),
+  }
+  return post(new URL(url), { headers, body }, parts, signal)
+}
+
+/** Like `send`, for any body. */
+export async function post(
+  url: URL,
+  request: { headers: Record<string, string>; body: string },
   { egress, nowMs, deadlineMs = DEADLINE_MS }: SendParts,
   signal: AbortSignal,
 ): Promise<Sent> {
-  const url = new URL(address)
   const startMs = nowMs()
-  const id = PLAIN_ID.test(event) ? event : hashedId(event)
-  const secrets = [secret, ...(previous && Date.parse(previous.until) > startMs ? [previous.secret] : [])]
   const done = (sent: Partial<Sent>): Sent => ({
     ...{ at: new Date(startMs).toISOString(), tookMs: nowMs() - startMs, status: undefined, reply: '' },
     ...{ error: undefined, whole: undefined, retryAfterMs: undefined, mostAttempts: undefined },
     ...sent,
   })
   try {
-    const { contentType, bodyOf } = WEBHOOK_FORMATS[format]
-    const body = bodyOf(cloudEvent)
     const {
       statusCode,
       headers,
@@ -68,13 +83,8 @@ export async function send(
       origin: url.origin,
       path: url.pathname + url.search,
       method: 'POST',
-      headers: {
-        ...(header ? { [header.name]: header.value } : {}),
-        'content-type': contentType,
-        'user-agent': 'cairn',
-        ...signedHeaders(secrets, { id, atMs: startMs, body }),
-      },
-      body,
+      headers: { ...request.headers, 'user-agent': 'cairn' },
+      body: request.body,
       signal: deadline(deadlineMs, signal),
     })
     const { bytes, isWhole } = await beginningOf(replied)

@@ -1,0 +1,20 @@
+/** Puts the parts of messages together. This module, with all that it imports, is loaded only when somebody needs it. */
+import type pg from 'pg'
+import { Audience, type AudienceParts } from './audience.js'
+import { MessageBacklog } from './backlog.js'
+import { Messages, type MessagesParts } from './messages.js'
+import { SubscriptionTable } from './subscription-table.js'
+import { Subscriptions, type SubscriptionsParts } from './subscriptions.js'
+
+export type AssembledParts = AudienceParts &
+  Omit<MessagesParts & SubscriptionsParts, 'table' | 'backlog' | 'audience' | 'messages'> & {
+    pool: Pick<pg.Pool, 'query'>
+    /** Encrypts the addresses of channels. */
+    sealingKey: Uint8Array
+  }
+
+export function assembleMessages(given: AssembledParts): { messages: Messages; subscriptions: Subscriptions } {
+  const parts = { ...given, audience: new Audience(given), backlog: new MessageBacklog(given.pool) }
+  const messages = new Messages({ ...parts, table: new SubscriptionTable(given.pool, given.sealingKey) })
+  return { messages, subscriptions: new Subscriptions({ ...parts, messages }) }
+}
