@@ -15,6 +15,7 @@ import { leaseCommand } from './commands/lease.js'
 import { prefetchCommand, readyCommand } from './commands/lock.js'
 import { logCommand } from './commands/log.js'
 import { nodeCommand } from './commands/node.js'
+import { notifyCommand } from './commands/notify.js'
 import { projectCommand } from './commands/project.js'
 import { recoveryCommand } from './commands/recovery.js'
 import { repoCommand } from './commands/repo.js'
@@ -84,6 +85,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     retentionCommand(terminal),
     jobCommand(terminal),
     webhookCommand(terminal),
+    notifyCommand(terminal),
     storageCommand(terminal),
     statusCommand(terminal),
     configCommand(terminal),

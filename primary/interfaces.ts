@@ -19,6 +19,7 @@ import type { Escrow } from './backups/rescue/escrow.js'
 import { provableLog } from './database/log/postgres-log.js'
 import type { OpenFleet } from './fleet/open.js'
 import type { Jobs } from './jobs/jobs.js'
+import type { LoadSubscriptions } from './messages/open.js'
 import type { OpenRepositories } from './packages/repositories/open.js'
 import type { Retentions } from './packages/retention/retentions.js'
 import type { PrimaryUpstreams } from './packages/upstream/open.js'
@@ -54,6 +55,7 @@ export interface InterfacesParts {
   repositoryRestores: RepositoryRestores
   retentions: Retentions
   webhooks: Webhooks
+  subscriptions: LoadSubscriptions
   version: string
   startedAtMs: number
   /** Aborted when the process ends. */

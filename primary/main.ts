@@ -20,6 +20,7 @@ import { openFleet } from './fleet/open.js'
 import { openInterfaces } from './interfaces.js'
 import { Jobs } from './jobs/jobs.js'
 import { listen } from './listening.js'
+import { openMessages } from './messages/open.js'
 import { primaryMetrics } from './metrics.js'
 import { openRepositories } from './packages/repositories/open.js'
 import { maintainStore } from './packages/repositories/store-maintenance.js'
@@ -111,6 +112,7 @@ async function compose(
   const webhooks = openWebhooks(settings, {
     ...{ storage, access, repositories, outside, jobs, backups, expiring, log, life },
   })
+  const subscriptions = await openMessages(settings, { storage, access, outside, log, life })
 
   // The fleet, and what nodes can give back after a loss.
   const fleet = openFleet(settings, { storage, access, upstreams, repositories, snapshots, webhooks, log })
@@ -135,6 +137,7 @@ async function compose(
     repositoryRestores,
     retentions,
     webhooks,
+    subscriptions,
     version,
     startedAtMs,
     ending: life.ending,

@@ -61,6 +61,10 @@ export interface PrimarySettings extends PartSettings {
   passwordList: string | undefined
   /** Syslog server that also receives the audit trail: `udp://`, `tcp://` or `tls://` with host and port; undefined: none. */
   syslog: string | undefined
+  /** Mail server for messages: `smtp://` or `smtps://`, with its credentials; undefined: no mail is sent. */
+  smtpUrl?: string | undefined
+  /** Address that mails come from. */
+  mailFrom?: string | undefined
   /** Name of a local account for emergencies, when no other way to log in works. Every use is reported. */
   breakGlass: string | undefined
   /** Number of days in which a removed version can be restored. */

@@ -124,6 +124,23 @@ export const syslog: Kind<string> = {
   },
 }
 
+export const smtp: Kind<string> = {
+  takes: 'a URL such as smtp://user:password@host:587 or smtps://host, which may end in ?starttls=always or never',
+  parse: (given) => {
+    const url = URL.canParse(given) ? new URL(given) : undefined
+    if (!url || !/^smtps?:$/.test(url.protocol) || url.hostname === '') return undefined
+    const isEscaped = !/%(?![0-9a-f]{2})/i.test(url.username + url.password)
+    return isEscaped && /^\/?(\?starttls=(always|never))?$/.test(url.pathname + url.search + url.hash)
+      ? given
+      : undefined
+  },
+}
+
+export const mailAddress: Kind<string> = {
+  takes: 'an e-mail address such as cairn@example.com',
+  parse: (given) => (/^[\w.+-]+@[\w.-]+$/.test(given) ? given : undefined),
+}
+
 export const databaseUrl: Kind<string> = {
   takes: 'a URL such as postgres://user:password@host:5432/database',
   parse: (given) => (/^(postgres(ql)?|socket):\/?\/?\S+$/.test(given) ? given : undefined),

@@ -75,6 +75,11 @@ export const SETTINGS = {
   syslog: optional(kinds.syslog, PRIMARY, 'nowhere', {
     help: 'Syslog server that gets a copy of the audit trail (RFC 5424)',
   }),
+  smtpUrl: optional(kinds.smtp, PRIMARY, 'no e-mail', {
+    secret: true,
+    help: 'Mail server: smtp://user:password@host:587 (STARTTLS), or smtps:// (TLS)',
+  }),
+  mailFrom: optional(kinds.mailAddress, PRIMARY, 'cairn@ and the public host', { help: 'Sender of e-mail' }),
   breakGlass: optional(kinds.text, PRIMARY, 'none', {
     help: 'Local administrator account for emergencies; each use raises an alarm in the log',
   }),

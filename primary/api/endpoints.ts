@@ -32,6 +32,7 @@ import { removedEndpoint } from './removed.js'
 import { repositoryEndpoints } from './repositories.js'
 import { retentionEndpoints } from './retention.js'
 import { logKeyEndpoints, signingKeyEndpoints } from './signing-keys.js'
+import { subscriptionEndpoints } from './subscriptions.js'
 import { tokenEndpoints } from './tokens.js'
 import { trustEndpoints } from './trust.js'
 import { uploadEndpoints } from './uploads.js'
@@ -68,6 +69,7 @@ const PRIMARY_ENDPOINTS = [
   auditEndpoints,
   jobEndpoints,
   webhookEndpoints,
+  subscriptionEndpoints,
   backupEndpoints,
   activityEndpoints,
   usageEndpoints,

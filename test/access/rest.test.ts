@@ -80,6 +80,11 @@ const ASKS: Record<string, Asks> = {
   'tokens.list': 'authenticated',
   'tokens.rotate': 'authenticated',
   'tokens.revoke': 'authenticated',
+  'subscriptions.list': 'authenticated',
+  'subscriptions.create': 'authenticated',
+  'subscriptions.test': 'authenticated',
+  'subscriptions.update': 'authenticated',
+  'subscriptions.delete': 'authenticated',
   // Everybody who is given a role may know its name.
   'roles.list': 'authenticated',
   // The replies contain only what the visitor may see.

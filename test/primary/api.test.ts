@@ -738,6 +738,7 @@ async function build({ pool }: TestDatabase) {
     escrow: { refresh: async () => 0 },
     retentions: over({}) as Retentions,
     webhooks: over({}) as Webhooks,
+    subscriptions: () => assert.fail('not used here'),
     catalogue: over({}) as Catalogue,
     reports: over({}) as UsageReports,
     upstreams: over({}) as UpstreamEndpointsParts['upstreams'],

@@ -36,6 +36,7 @@ const KINDS: Record<string, Part[]> = {
   upstream: [{ table: 'upstream_credential', by: 'scope' }],
   'signing-key': [{ table: 'signing_key', by: 'scope' }],
   webhook: [{ table: 'webhook', by: 'name', reset: { ...AT_THE_END, failing_since: null } }],
+  subscription: [{ table: 'subscription', by: 'id' }],
   node: [
     { table: 'node_join', by: 'id' },
     { table: 'node_policy', by: 'id' },
