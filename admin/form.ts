@@ -27,6 +27,8 @@ export interface FormOptions {
   isMain?: boolean
   /** Accessible name of the button, for users of screen readers. */
   label?: string
+  /** Title of a collapsed section around a form that is rarely needed. It is open after a refusal. */
+  closed?: string
   /** Title of a collapsed section around a form that cannot be undone. The form also asks for confirmation. */
   danger?: string
 }
@@ -71,7 +73,7 @@ export class Forms {
   }
 
   form(name: string, options: FormOptions, fields?: (fields: FieldBuilder) => Content): Html {
-    const { button, of = '', query, hidden = {}, isMain, label, danger } = options
+    const { button, of = '', query, hidden = {}, isMain, label, danger, closed = danger } = options
     const failed = this.wasRefused(name, of) ? this.#failed : undefined
     if (failed) this.#told = true
     const builder = this.#fieldsOf(failed?.typed)
@@ -82,7 +84,7 @@ export class Forms {
 ${problemAlert(failed?.problem)}${csrfField(this.#visitor)}<input type="hidden" name="do" value="${name}">${of !== '' && html`<input type="hidden" name="of" value="${of}">`}
 ${Object.entries(hidden).map(([field, value]) => html`<input type="hidden" name="${field}" value="${value}">`)}${content}${effect?.sentence}${danger && html`<label class="check"><input type="checkbox" name="sure" value="yes" required> I am sure</label>`}
 <button${isMain && html` class="main"`}${label === undefined ? undefined : html` aria-label="${label}"`}>${button}</button></form>`
-    return danger ? html`<details${failed && html` open`}><summary>${danger}</summary>${form}</details>` : form
+    return closed ? html`<details${failed && html` open`}><summary>${closed}</summary>${form}</details>` : form
   }
 
   /** The form that the buttons of `buttonOf` submit. It stands outside of the part of the page that has the buttons. */

@@ -46,7 +46,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     shows: 'authenticated',
     // A token may be one's own: REST looks.
     does: {
-      ...all('administrator', 'edit suspend activate sessions factor passkey remove'),
+      ...all('administrator', 'edit join leave suspend activate sessions factor passkey remove'),
       ...all('authenticated', 'revoke password'),
     },
   },

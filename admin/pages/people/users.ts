@@ -2,14 +2,19 @@
 import type { z } from 'zod'
 import { passkeyList } from '../../../protocol/api/shapes/passkeys.js'
 import { tokenList, userList, userShape } from '../../../protocol/api/shapes.js'
+import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { listing, moment, pager, properties, row, table } from '../../table.js'
-import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { ago, listing, pager, properties, row, table } from '../../table.js'
+import { count } from '../../units.js'
+import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { tokenTable } from './tokens.js'
 
 type User = z.output<typeof userShape>
+
+const GROUPS_SHOWN = 4
+const ADMINISTRATOR = 'May do everything, in all repositories'
 
 const list: AdminPage = {
   path: '/admin/users',
@@ -17,34 +22,29 @@ const list: AdminPage = {
   show: async ({ rest, query, forms, path, administers }) => {
     const [prefix, after] = [query.get('prefix') ?? undefined, query.get('after')]
     const users = await rest.get(api`/users`, userList, { prefix, after: after ?? undefined })
-    const chosen = administers && users.items.length > 1 ? forms.selection('suspend', 'Suspend') : undefined
+    const chosen = administers && users.items.length > 1 ? forms.selection('suspend', 'Suspend', { prefix }) : undefined
+    const rows = users.items.map((user) => userRow(user, chosen?.box(user.username, user.username)))
     return {
       title: 'Users',
+      ...(administers && {
+        create: { text: 'New user', form: forms.form('create', { button: 'Create user' }, newUserFields) },
+      }),
       content: html`${forms.filterForm('Find', query, (fields) => fields.text('prefix', 'User name begins with'))}
-${listing(
-  table(
-    ['User', 'E-mail', 'Kind', 'Groups', 'Status'],
-    users.items.map((user) => userRow(user, chosen?.box(user.username, user.username))),
-    'No matching users.',
-  ),
-  chosen?.form,
-  pager(path, { prefix }, users, after),
-)}
-${administers && html`<section><h2>New user</h2>${forms.form('create', { button: 'Create user' }, (fields) => [fields.text('username', 'User name', { required: true }), fields.text('email', 'E-mail', { type: 'email' }), fields.text('password', 'Password', { type: 'password', hint: 'Empty: the user can log in only through an identity provider or with a token' }), fields.check('admin', 'Administrator')])}</section>`}`,
+${listing(table(['User', 'E-mail', 'Groups', 'Status'], rows, 'No matching users.'), chosen?.form, pager(path, { prefix }, users, after))}`,
     }
   },
   handlers: {
     create: async ({ rest, form }) => {
-      const username = form.get('username') ?? ''
+      const username = filledValue(form, 'username') ?? ''
       // Passwords are not trimmed, since they may begin with a space.
       const password = form.get('password') || undefined
-      const more = { email: filledValue(form, 'email'), is_admin: form.has('admin'), password }
-      await rest.send('POST', api`/users`, { username, ...more })
-      return { redirect: adminPath`/users/${username}`, notice: 'made' }
+      const email = filledValue(form, 'email')
+      await rest.send('POST', api`/users`, { username, email, password, is_admin: form.has('admin') })
+      return { redirect: adminPath`/users/${username}`, notice: `Created the user ${username}.` }
     },
-    suspend: async ({ rest, chosen }) => {
+    suspend: async ({ rest, form, chosen }) => {
       await chosen((name) => rest.send('PATCH', api`/users/${name}`, { is_disabled: true }))
-      return { redirect: adminPath`/users`, notice: 'done' }
+      return { redirect: adminPath`/users`, notice: `Suspended ${form.getAll('of').join(', ')}.` }
     },
   },
 }
@@ -52,89 +52,110 @@ ${administers && html`<section><h2>New user</h2>${forms.form('create', { button:
 const one: AdminPage = {
   path: '/admin/users/{name}',
   show: async (context) => {
-    const { rest, params, query, path, audits } = context
+    const { rest, params, query, path, administers } = context
     const user = await rest.get(api`/users/${params.name ?? ''}`, userShape)
     const after = query.get('after')
     const tokens = await rest.find(api`/users/${user.username}/tokens`, tokenList, { after: after ?? undefined })
     const passkeys = await rest.find(api`/users/${user.username}/passkeys`, passkeyList)
     return {
       title: user.username,
-      content: html`${userProperties(user, audits)}
-${audits && html`<p><a href="${adminPath`/rights?user=${user.username}`}">Rights of ${user.username}</a> · <a href="${adminPath`/grants?user=${user.username}`}">Grants</a> · <a href="${adminPath`/audit?username=${user.username}`}">Activity of ${user.username}</a></p>`}
-${context.administers && changes(user, context)}
+      content: html`${userProperties(user, context)}
+<section><h2>Groups</h2>${groupTable(user, context)}</section>
 ${tokens && html`<section><h2>Tokens</h2>${tokenTable(tokens.items, context)}${pager(path, {}, tokens, after)}</section>`}
 ${passkeys && passkeys.items.length > 0 && html`<section><h2>Passkeys</h2>${passkeyTable(passkeys.items, context)}</section>`}
-${context.administers && accessSection(user, context)}`,
+${administers && html`<section><h2>Account</h2>${accountForms(user, context)}</section>`}`,
     }
   },
   handlers: {
-    edit: async ({ rest, params, form }) => {
-      const body = { email: form.get('email') ?? '', is_admin: form.has('admin') }
-      await rest.send('PATCH', api`/users/${params.name ?? ''}`, body)
-      return { redirect: adminPath`/users/${params.name ?? ''}`, notice: 'saved' }
-    },
-    suspend: ({ rest, params }) => setDisabled(rest, params.name ?? '', true),
-    activate: ({ rest, params }) => setDisabled(rest, params.name ?? '', false),
-    password: async ({ rest, params, form }) => {
-      const body = { password: form.get('password') ?? '' }
-      await rest.send('PUT', api`/users/${params.name ?? ''}/password`, body)
-      return { redirect: adminPath`/users/${params.name ?? ''}`, notice: 'saved' }
-    },
-    sessions: async ({ rest, params }) => {
-      await rest.send('DELETE', api`/users/${params.name ?? ''}/sessions`)
-      return { redirect: adminPath`/users/${params.name ?? ''}`, notice: 'done' }
-    },
-    factor: async ({ rest, params }) => {
-      await rest.send('DELETE', api`/users/${params.name ?? ''}/second-factor`)
-      return { redirect: adminPath`/users/${params.name ?? ''}`, notice: 'done' }
-    },
-    revoke: async ({ rest, params, chosen }) => {
+    edit: userChange(async ({ rest, form }, name) => {
+      await rest.send('PATCH', api`/users/${name}`, { email: form.get('email') ?? '', is_admin: form.has('admin') })
+      return `Saved the account of ${name}.`
+    }),
+    join: userChange(async ({ rest, form }, name) => {
+      const group = filledValue(form, 'group') ?? ''
+      await rest.send('PUT', api`/groups/${group}/members/${name}`)
+      return `Added ${name} to the group ${group}.`
+    }),
+    leave: userChange(async ({ rest, of }, name) => {
+      await rest.send('DELETE', api`/groups/${of}/members/${name}`)
+      return `Removed ${name} from the group ${of}.`
+    }),
+    suspend: userChange(async ({ rest }, name) => {
+      await rest.send('PATCH', api`/users/${name}`, { is_disabled: true })
+      return `Suspended ${name}, who can no longer log in or use a token.`
+    }),
+    activate: userChange(async ({ rest }, name) => {
+      await rest.send('PATCH', api`/users/${name}`, { is_disabled: false })
+      return `Activated ${name}.`
+    }),
+    password: userChange(async ({ rest, form }, name) => {
+      await rest.send('PUT', api`/users/${name}/password`, { password: form.get('password') ?? '' })
+      return `Set a new password for ${name}.`
+    }),
+    sessions: userChange(async ({ rest }, name) => {
+      await rest.send('DELETE', api`/users/${name}/sessions`)
+      return `Ended all sessions of ${name}. Tokens stay valid.`
+    }),
+    factor: userChange(async ({ rest }, name) => {
+      await rest.send('DELETE', api`/users/${name}/second-factor`)
+      return `Removed the second factor of ${name}.`
+    }),
+    revoke: userChange(async ({ rest, form, chosen }, name) => {
       await chosen((id) => rest.send('DELETE', api`/auth/tokens/${id}`))
-      return { redirect: adminPath`/users/${params.name ?? ''}`, notice: 'removed' }
-    },
-    passkey: async ({ rest, params, of }) => {
-      await rest.send('DELETE', api`/users/${params.name ?? ''}/passkeys/${of}`)
-      return { redirect: adminPath`/users/${params.name ?? ''}`, notice: 'removed' }
-    },
-    remove: async ({ rest, params }) => {
-      await rest.send('DELETE', api`/users/${params.name ?? ''}`)
-      return { redirect: adminPath`/users`, notice: 'removed' }
+      return `Revoked ${count(form.getAll('of').length, 'token')} of ${name}.`
+    }),
+    passkey: userChange(async ({ rest, of }, name) => {
+      await rest.send('DELETE', api`/users/${name}/passkeys/${of}`)
+      return `Removed a passkey of ${name}.`
+    }),
+    remove: async ({ rest, params: { name = '' } }) => {
+      await rest.send('DELETE', api`/users/${name}`)
+      return { redirect: adminPath`/users`, notice: `Removed the user ${name}.` }
     },
   },
 }
 
 export const userPages: readonly AdminPage[] = [list, one]
 
-async function setDisabled(
-  rest: { send: (m: 'PATCH', p: string, b: object) => Promise<unknown> },
-  name: string,
-  disabled: boolean,
-) {
-  await rest.send('PATCH', api`/users/${name}`, { is_disabled: disabled })
-  return { redirect: adminPath`/users/${name}`, notice: 'done' } as const
+/** A handler that leads back to the user's page. `change` returns the sentence that says what it has done. */
+function userChange(change: (submission: FormSubmission, name: string) => Promise<string>) {
+  return async (submission: FormSubmission): Promise<FormResult> => {
+    const name = submission.params.name ?? ''
+    return { redirect: adminPath`/users/${name}`, notice: await change(submission, name) }
+  }
+}
+
+function newUserFields(fields: FieldBuilder): Content {
+  return [
+    fields.text('username', 'User name', { required: true }),
+    fields.text('email', 'E-mail', { type: 'email' }),
+    fields.text('password', 'Password', {
+      type: 'password',
+      hint: 'Empty: the user logs in through an identity provider, or with a token',
+    }),
+    fields.check('admin', 'Administrator', { hint: ADMINISTRATOR }),
+  ]
 }
 
 function userRow(user: User, box: Content) {
+  const { username, email, groups } = user
+  const kind = kindOf(user)
   return row(
-    html`${box} <a href="${adminPath`/users/${user.username}`}">${user.username}</a>`,
-    user.email || '—',
-    kindOf(user),
-    user.groups.length === 0 ? '—' : user.groups.slice(0, 4).join(', ') + (user.groups.length > 4 ? ' …' : ''),
+    html`<span class="picked">${box}<a href="${adminPath`/users/${username}`}">${username}</a></span>${kind !== 'user' && html` <span class="tag">${kind}</span>`}`,
+    email || '—',
+    groups.slice(0, GROUPS_SHOWN).join(', ') + (groups.length > GROUPS_SHOWN ? ' …' : '') || '—',
     state(user),
   )
 }
 
-function userProperties(user: User, audits: boolean): Content {
-  const groups = user.groups.map((group, i) => [
-    i > 0 && ', ',
-    audits ? html`<a href="${adminPath`/groups/${group}`}">${group}</a>` : group,
-  ])
+function userProperties(user: User, { audits, nowMs }: PageContext): Content {
+  const activity = html`<a href="${adminPath`/audit?username=${user.username}`}">Audit trail</a>`
   return properties(
     ['Status', state(user)],
     ['Kind', kindOf(user)],
     ['E-mail', user.email || '—'],
-    ['Groups', groups.length === 0 ? '—' : groups],
-    ['Created', moment(user.created_at)],
+    ['Created', ago(user.created_at, nowMs)],
+    ['Activity', audits ? activity : '—'],
   )
 }
 
@@ -147,29 +168,50 @@ function state({ is_disabled }: User): Content {
   return html`<span class="state ${is_disabled ? 'offline' : 'online'}">${is_disabled ? 'suspended' : 'active'}</span>`
 }
 
-function changes(user: User, { forms }: PageContext): Content {
-  return html`<section><h2>Edit</h2>${forms.form('edit', { button: 'Save' }, (fields) => [
-    fields.text('email', 'E-mail', { type: 'email', value: user.email }),
-    user.project === undefined && fields.check('admin', 'Administrator', { on: user.is_admin }),
-  ])}</section>`
+function groupTable({ username, groups }: User, { forms, administers, audits }: PageContext): Content {
+  const rows = groups.map((group) =>
+    row(
+      audits ? html`<a href="${adminPath`/groups/${group}`}">${group}</a>` : group,
+      administers && forms.form('leave', { button: 'Remove', of: group, label: `Remove ${username} from ${group}` }),
+    ),
+  )
+  return [
+    table(['Group', ''], rows, `${username} is in no group.`),
+    administers &&
+      forms.form('join', { button: 'Add to group', closed: 'Add to a group' }, (fields) =>
+        fields.choose('group', 'Group', 'group', { required: true }),
+      ),
+  ]
 }
 
-function accessSection(user: User, { forms }: PageContext): Content {
-  const { username, is_disabled, project } = user
-  return html`<section><h2>Access</h2><div class="actions">
-${is_disabled ? forms.form('activate', { button: 'Activate' }) : forms.form('suspend', { button: 'Suspend' })}
-${forms.form('sessions', { button: 'End all sessions' })}</div>
-${project === undefined && forms.form('factor', { button: 'Remove second factor', danger: 'Remove a lost second factor' })}
-${project === undefined && html`<details><summary>Set a new password</summary>${forms.form('password', { button: 'Set password' }, (fields) => fields.text('password', 'New password', { type: 'password', required: true, hint: 'Ends all sessions' }))}</details>`}
-${forms.form('remove', { button: `Remove ${username}`, danger: 'Remove this user and their tokens, grants and sessions' })}</section>`
+function accountForms(user: User, { forms }: PageContext): Content {
+  const { username, email, is_admin, is_disabled } = user
+  const isPerson = user.project === undefined
+  return [
+    html`<div class="actions">${is_disabled ? forms.form('activate', { button: 'Activate' }) : forms.form('suspend', { button: 'Suspend' })}${forms.form('sessions', { button: 'End all sessions' })}</div>`,
+    forms.form('edit', { button: 'Save', closed: 'Edit the account' }, (fields) => [
+      fields.text('email', 'E-mail', { type: 'email', value: email }),
+      isPerson && fields.check('admin', 'Administrator', { on: is_admin, hint: ADMINISTRATOR }),
+    ]),
+    isPerson && [
+      forms.form('password', { button: 'Set password', closed: 'Set a new password' }, (fields) =>
+        fields.text('password', 'New password', { type: 'password', required: true, hint: 'Ends all sessions' }),
+      ),
+      forms.form('factor', { button: 'Remove second factor', danger: 'Remove a lost second factor' }),
+    ],
+    forms.form('remove', { button: `Remove ${username}`, danger: 'Remove this user, with tokens and rights' }),
+  ]
 }
 
-function passkeyTable(items: z.output<typeof passkeyList>['items'], { forms, administers }: PageContext): Content {
+function passkeyTable(
+  items: z.output<typeof passkeyList>['items'],
+  { forms, administers, nowMs }: PageContext,
+): Content {
   const rows = items.map(({ id, name, created_at, last_used_at }) =>
     row(
       name,
-      moment(created_at),
-      moment(last_used_at),
+      ago(created_at, nowMs),
+      ago(last_used_at, nowMs),
       administers && forms.form('passkey', { button: 'Remove', of: id, label: `Remove passkey ${name}` }),
     ),
   )
