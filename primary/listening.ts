@@ -21,6 +21,7 @@ import type { PrimarySettings } from '../protocol/settings.js'
 import { ORIGIN_HEADER, POSITION_HEADER } from '../protocol/wire/identity.js'
 import { isLogIn } from './api/auth.js'
 import type { PrimaryKeys } from './database/log/keys.js'
+import type { Signer } from './database/log/signer.js'
 import type { Fleet } from './fleet/fleet.js'
 import type { PrimaryAccounts } from './people/accounts/accounts.js'
 import type { FleetTraffic } from './storage/usage/traffic.js'
@@ -40,6 +41,7 @@ export interface ListenParts extends Omit<AppOptions, 'handlers'> {
   console: PrimaryAccounts['consoleSessions']
   tls: PrimaryKeys['tls']
   fleet: Fleet
+  signer: Pick<Signer, 'hurry'>
   traffic: FleetTraffic
   /** Below `/api/v1/`. */
   api: (request: HttpRequest, principal: Principal) => Promise<Reply> | undefined
@@ -85,6 +87,8 @@ export async function listen(
   const hot = (request: HttpRequest) => answering.registry.hot(request)
   const port = clientPort(settings, { ...answering, engine: engine.engine, hot })
   const observeNodes = (line: AccessLogEntry) => {
+    // The node may now wait for a change that its request has caused.
+    answering.signer.hurry(state.head.number)
     // Heartbeats and feeds are too frequent to log; forwarded requests are logged like any other.
     if (isFleetRequest(line) && line.status < 500) metrics.request(line.method, line.status, line.ms)
     else port.log(line)

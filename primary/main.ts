@@ -156,6 +156,7 @@ async function compose(
       console: access.accounts.consoleSessions,
       tls: keys.tls,
       fleet: fleet.endpoints,
+      signer: storage.signer,
       registry: repositories.registry,
       traffic: repositories.traffic,
       metrics: primaryMetrics({ storage, fleet, snapshots, maintenance, expiring, jobs, backups, webhooks }),

@@ -5,7 +5,7 @@ import type { RangeLog } from '../../../protocol/log/ranges.js'
 import { LogTree } from '../../../protocol/log/tree.js'
 import { readLog, type Signer } from './signer.js'
 
-type Signing = Pick<Signer, 'latest' | 'onBatch'>
+type Signing = Pick<Signer, 'latest' | 'onBatch' | 'hurry'>
 
 /** Longest wait for a signature on recent changes. They are normally signed within 20 ms. */
 const SIGNED_MS = 1_000
@@ -60,6 +60,7 @@ function treeOf(pool: Pick<pg.Pool, 'query'>): LogTree {
 }
 
 function waitUntilSigned(signer: Signing, least: number): Promise<void> {
+  signer.hurry(least)
   return new Promise((resolve) => {
     const done = () => {
       clearTimeout(timer)

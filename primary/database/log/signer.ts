@@ -1,17 +1,25 @@
 /**
  * Extends the Merkle tree over the log and signs checkpoints: soon after each commit, at most every 20 ms, and without delaying clients.
- * Listeners get each checkpoint together with the entries that it adds.
+ * Each checkpoint goes to the primary's own disk at once (tail.ts). Then it is announced: the database stores it, and listeners get it with
+ * the entries that it adds.
+ *
+ * An announcement costs a commit here and a sync at every node, however few entries it has. While packages pour in, announcements therefore
+ * follow each other up to 200 ms apart. Changes to rights and settings, and changes that somebody waits for, are never put off.
  */
 import type pg from 'pg'
 import type { Checkpoint } from '../../../protocol/log/checkpoint.js'
 import type { LogItem } from '../../../protocol/log/entry.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
+import { FLEET } from '../../../protocol/records.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import type { PostgresLedger } from '../postgres/ledger.js'
 import type { SigningKeys } from './signing.js'
-import { isBefore, type LogTail } from './tail.js'
+import { isBefore, type LogTail, type SignedEnd } from './tail.js'
 
 const BATCH_MS = 20
+/** Each entry may put off its announcement by this long, counted from the previous one. */
+const DELAY_PER_ENTRY_MS = 10
+const MAX_DELAY_MS = 200
 /** An idle log is signed again after this time, since nodes take the time from checkpoints. */
 const IDLE_MS = 15_000
 const RETRY_MS = 500
@@ -31,6 +39,7 @@ export class Signer {
   readonly #keys: SigningKeys
   readonly #tail: LogTail
   readonly #now: () => string
+  readonly #elapsedMs: () => number
   readonly #listeners = new Set<(batch: SignedBatch) => void>()
   readonly #onError: (error: unknown) => void
   #frontier = new Frontier()
@@ -39,7 +48,11 @@ export class Signer {
   #begun: readonly string[] = []
   /** Number of key replacements that listeners have been told of. */
   #replaced = 0
-  #pending: SignedBatch['items'] = []
+  #unsigned: SignedBatch['items'] = []
+  #unannounced: SignedBatch['items'] = []
+  /** Entries up to this number are announced as soon as they are signed. */
+  #awaited = 0
+  #announcedAtMs = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | undefined
   #signedAtMs = Number.NEGATIVE_INFINITY
   #idle: NodeJS.Timeout | undefined
@@ -54,12 +67,15 @@ export class Signer {
     keys: SigningKeys
     tail: LogTail
     now: () => string
+    /** A monotonic clock. */
+    elapsedMs?: () => number
     onError: (error: unknown) => void
   }) {
     this.#pool = options.pool
     this.#keys = options.keys
     this.#tail = options.tail
     this.#now = options.now
+    this.#elapsedMs = options.elapsedMs ?? (() => performance.now())
     this.#onError = options.onError
   }
 
@@ -76,6 +92,11 @@ export class Signer {
   onBatch(listener: (batch: SignedBatch) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
+  }
+
+  /** Somebody waits for the entries up to this number, so their announcement is not put off. */
+  hurry(number: number): void {
+    this.#awaited = Math.max(this.#awaited, number)
   }
 
   /**
@@ -98,8 +119,10 @@ export class Signer {
     const begun = await this.#pool.query<{ note: string }>('select note from epoch order by epoch')
     this.#begun = begun.rows.map(({ note }) => note)
     ledger.onCommit((entries) => {
-      for (const { number, salt, body, leaf, change } of entries)
-        this.#pending.push({ scope: change.scope, item: { number, salt, body }, leaf })
+      for (const { number, salt, body, leaf, change } of entries) {
+        this.#unsigned.push({ scope: change.scope, item: { number, salt, body }, leaf })
+        if (change.scope === FLEET) this.hurry(number)
+      }
       this.#schedule()
     })
     this.#onLoss = () => void ledger.check().catch(() => undefined)
@@ -116,10 +139,10 @@ export class Signer {
 
   #schedule(pauseMs = BATCH_MS): void {
     if (this.#timer || this.#closed) return
-    const waitMs = Math.max(0, this.#signedAtMs + pauseMs - performance.now())
+    const waitMs = Math.max(0, this.#signedAtMs + pauseMs - this.#elapsedMs())
     this.#timer = setTimeout(() => {
       this.#timer = undefined
-      this.#signedAtMs = performance.now()
+      this.#signedAtMs = this.#elapsedMs()
       this.#work = this.#work
         .then(() => this.#sign())
         .catch((error) => {
@@ -131,14 +154,18 @@ export class Signer {
 
   /** Signs everything that was committed. */
   async #sign(): Promise<void> {
-    while ((await this.#signNext()) === READ_PAGE);
+    for (let isMore = true; isMore; ) {
+      const items = await this.#next()
+      const end = await this.#signNext(items)
+      isMore = items.length === READ_PAGE
+      if (!isMore && this.#mayWait()) this.#schedule()
+      else await this.#announce(end)
+    }
   }
 
-  async #signNext(): Promise<number> {
-    const items = await this.#next()
+  async #signNext(items: SignedBatch['items']): Promise<SignedEnd> {
     if (items.length > 0) failpoint('before-sign')
-    const frontier = Frontier.fromJSON(this.#frontier.toJSON())
-    for (const { leaf } of items) frontier.append(leaf)
+    const frontier = this.#frontier.with(items.map(({ leaf }) => leaf))
     const checkpoint = {
       fleet: this.#keys.publicKeys.fleet,
       epoch: this.#epoch,
@@ -146,27 +173,44 @@ export class Signer {
       root: frontier.root(),
       time: this.#time(),
     }
-    const { successions } = this.#keys.publicKeys
-    const note = this.#keys.sign(checkpoint)
-    // Listeners need the new keys to verify the note.
-    const beginnings = successions.slice(this.#replaced).map((one) => one.note)
+    const end = { checkpoint, note: this.#keys.sign(checkpoint), frontier }
     // Written to the local disk first, so that acknowledged changes are kept even if the database fails at this moment.
-    const kept = { items: items.map(({ item }) => item), beginnings }
-    await this.#tail.add({ checkpoint, note, frontier }, kept).catch(this.#onError)
-    const { rowCount } = await this.#pool.query(
-      `insert into checkpoint (epoch, number, note, frontier)
-       select $1::bigint, $2::bigint, $3, $4 from head where (head.epoch, head.number) >= ($1::bigint, $2::bigint)
-       on conflict (epoch, number) do update set note = excluded.note`,
-      [checkpoint.epoch, checkpoint.number, note, JSON.stringify(frontier.toJSON())],
-    )
-    if (rowCount === 0) this.#onLoss()
-    if (items.length > 0) failpoint('before-feed')
+    await this.#tail
+      .add(end, { items: items.map(({ item }) => item), beginnings: this.#newKeys() })
+      .catch(this.#onError)
     this.#frontier = frontier
-    this.#latest = { checkpoint, note }
     this.#lastTime = checkpoint.time
-    this.#replaced = successions.length
+    this.#unannounced = this.#unannounced.concat(items)
+    return end
+  }
+
+  #mayWait(): boolean {
+    if (this.#awaited > (this.#latest?.checkpoint.number ?? -1)) return false
+    const delayMs = Math.min(MAX_DELAY_MS, this.#unannounced.length * DELAY_PER_ENTRY_MS)
+    return this.#elapsedMs() < this.#announcedAtMs + delayMs
+  }
+
+  async #announce({ checkpoint, note, frontier }: SignedEnd): Promise<void> {
+    const beginnings = this.#newKeys()
+    this.#announcedAtMs = this.#signedAtMs
+    const { rowCount } = await this.#pool.query({
+      name: 'checkpoint_add',
+      text: `insert into checkpoint (epoch, number, note, frontier)
+             select $1::bigint, $2::bigint, $3, $4 from head where (head.epoch, head.number) >= ($1::bigint, $2::bigint)
+             on conflict (epoch, number) do update set note = excluded.note`,
+      values: [checkpoint.epoch, checkpoint.number, note, JSON.stringify(frontier.toJSON())],
+    })
+    if (rowCount === 0) this.#onLoss()
+    const items = this.#unannounced.splice(0)
+    if (items.length > 0) failpoint('before-feed')
+    this.#latest = { checkpoint, note }
+    this.#replaced += beginnings.length
     for (const listener of this.#listeners) listener({ items, checkpoint, note, beginnings })
-    return items.length
+  }
+
+  /** Notes that introduce keys which were not announced yet. Listeners need them to verify a checkpoint. */
+  #newKeys(): string[] {
+    return this.#keys.publicKeys.successions.slice(this.#replaced).map(({ note }) => note)
   }
 
   /** Never earlier than in the last checkpoint, even if the clock was set back: a longer log with an earlier time looks like a rollback. */
@@ -178,12 +222,12 @@ export class Signer {
 
   /**
    * The entries to append to the tree: recent ones from memory, older ones from the database, a page at a time. Entries stay in memory
-   * until they are signed, since the database may lose them before that.
+   * until they are announced, since the database may lose them before that.
    */
   async #next(): Promise<SignedBatch['items']> {
     const { size } = this.#frontier
-    this.#pending = this.#pending.filter(({ item }) => item.number > size)
-    if (this.#pending[0]?.item.number === size + 1) return [...this.#pending]
+    this.#unsigned = this.#unsigned.filter(({ item }) => item.number > size)
+    if (this.#unsigned[0]?.item.number === size + 1) return [...this.#unsigned]
     return readLog(this.#pool, size, READ_PAGE)
   }
 }
