@@ -1,6 +1,8 @@
 /** Reads rows from Postgres, as they are or as they were at an earlier position of the log. */
+import { setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
 import {
+  compareKeys,
   isInScan,
   type RowKey,
   type RowScan,
@@ -46,24 +48,15 @@ export class PostgresRows implements Rows {
 
   /** The head of the log, and the existing rows among `keys`, by the text of the key. Both come from one query, so they belong together. */
   async current(keys: RowKey[]): Promise<{ head: Position; found: Map<string, Tables[Table]> }> {
-    type Row = {
-      epoch: string
-      number: string
-      kind: Table | null
-      scope: string
-      name: string
-      sub: string
-      value: string
-    }
+    type Row = { epoch: string; number: string; at: string | null; value: string }
     const { rows } = await this.#db.query<Row>({
       name: 'row_current',
       // The limit never cuts anything off. It makes the planner look each key up in the index instead of joining with all of it.
-      text: `select head.epoch, head.number, found.kind, found.scope, found.name, found.sub, found.value
+      text: `select head.epoch, head.number, found.at, found.value
              from head left join lateral (
-               select row.* from unnest($1::text[], $2::text[], $3::text[], $4::text[]) as t(k, s, n, u)
+               select t.at, row.value from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(k, s, n, u, at)
                cross join lateral (
-                 select kind, scope, name, sub, value from record
-                 where kind = t.k and scope = t.s and name = t.n and sub = t.u and until is null limit 1
+                 select value from record where kind = t.k and scope = t.s and name = t.n and sub = t.u and until is null limit 1
                ) as row
              ) as found on true`,
       values: [
@@ -76,8 +69,10 @@ export class PostgresRows implements Rows {
     const [first] = rows
     if (!first) throw new Error('the head row is missing')
     const found = new Map<string, Tables[Table]>()
-    for (const { kind, scope, name, sub, value } of rows)
-      if (kind !== null) found.set(rowKey(kind, scope, name, sub).text, JSON.parse(value) as Tables[Table])
+    for (const { at, value } of rows) {
+      const key = keys[Number(at) - 1]
+      if (key) found.set(key.text, JSON.parse(value) as Tables[Table])
+    }
     const head = { epoch: Number(first.epoch), number: Number(first.number) }
     this.#recent?.read(keys, found, head.number)
     return { head, found }
@@ -91,14 +86,15 @@ export class PostgresRows implements Rows {
     if (scan.anyCase !== undefined) {
       const { rows } = await this.#db.query<{ name: string; sub: string; value: string }>({
         name: `row_any_case_${table}`,
+        // With `=`, a planner without statistics may read the whole scope from another index. Only the right one gives this order.
         text: `select name, sub, value from record
-               where kind = '${table}' and scope = $1 and lower(name) = lower($2) and until is null order by name, sub`,
+               where kind = '${table}' and scope = $1 and lower(name) between lower($2) and lower($2) and until is null
+               order by lower(name)`,
         values: [scope, scan.anyCase],
       })
-      for (const row of rows) {
-        const key = rowKey(table, scope, row.name, row.sub)
-        if (isInScan(key, scan)) yield { key, value: JSON.parse(row.value) as Tables[T] }
-      }
+      const found = rows.map(({ name, sub, value }) => ({ key: rowKey(table, scope, name, sub), value }))
+      for (const { key, value } of found.sort((a, b) => compareKeys(a.key, b.key)))
+        if (isInScan(key, scan)) yield { key, value: JSON.parse(value) as Tables[T] }
       return
     }
     // To continue after a name, the scan begins after its last possible sub.
@@ -185,9 +181,9 @@ class Lookups<Value> {
   /** Never rejects: errors go to the waiting lookups. */
   async #run(): Promise<void> {
     this.#running = true
-    // Whoever needs several rows asks for all of them before this goes on.
-    await undefined
     while (this.#waiting.length > 0) {
+      // All requests that are served in this turn of the event loop add their keys first.
+      await setImmediate()
       const taken = this.#waiting.splice(0, MAX_KEYS)
       try {
         const found = await this.#read(taken.map(({ key }) => key))
