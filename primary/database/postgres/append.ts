@@ -16,9 +16,10 @@ export interface Appended {
   body: Uint8Array | null
 }
 
-/** Never occurs in JSON. The driver would escape each quote of an array's texts, which took longer than everything else in a commit. */
-const BETWEEN_VALUES = '\u0001'
-const PARAMETERS = Array.from({ length: 22 }, (_, i) => (i === 19 ? 'string_to_array($20, chr(1))' : `$${i + 1}`))
+const PARAMETERS = Array.from({ length: 22 }, (_, i) => `$${i + 1}`)
+/** The numbers by which Postgres knows these types. */
+const BYTEA = 17
+const TEXT = 25
 
 /**
  * `usage`: bytes by which each scope grows. `isNew`: true for keys that certainly have no row yet. Returns false if the log no longer ends at
@@ -42,15 +43,18 @@ export async function append(
       entries.map((entry) => entry.number),
       entries.map((entry) => entry.scope),
       entries.map((entry) => entry.at),
-      entries.map((entry) => entry.salt),
-      entries.map((entry) => entry.leaf),
-      entries.map((entry) => entry.body),
+      binaryArray(entries.map((entry) => entry.salt)),
+      binaryArray(entries.map((entry) => entry.leaf)),
+      binaryArray(entries.map((entry) => entry.body)),
       ...keyColumns(closed),
       closed.map((write) => write.number),
       ...keyColumns(opened),
       opened.map((write) => write.number),
       opened.map((write) => write.until),
-      opened.map((write) => JSON.stringify(write.value)).join(BETWEEN_VALUES),
+      binaryArray(
+        opened.map((write) => Buffer.from(JSON.stringify(write.value))),
+        TEXT,
+      ),
       [...usage.keys()],
       [...usage.values()],
     ],
@@ -81,6 +85,24 @@ function spans(
     opened.push(row)
   }
   return { closed: [...closed.values()], opened }
+}
+
+/**
+ * An array in the binary form of the wire protocol. The driver would write bytes in hexadecimal and escape each quote of a text, and the
+ * server would have to undo both.
+ */
+function binaryArray(items: readonly (Uint8Array | null)[], type = BYTEA): Buffer {
+  // One dimension, whether there are nulls, the type of the items, their number, and the index of the first one.
+  const header = [1, Number(items.includes(null)), type, items.length, 1]
+  const bytes = Buffer.allocUnsafe(items.reduce((size, item) => size + 4 + (item?.length ?? 0), header.length * 4))
+  let at = 0
+  for (const field of header) at = bytes.writeInt32BE(field, at)
+  for (const item of items) {
+    at = bytes.writeInt32BE(item?.length ?? -1, at)
+    if (item) bytes.set(item, at)
+    at += item?.length ?? 0
+  }
+  return bytes
 }
 
 function keyColumns(writes: RowWrite[]): string[][] {

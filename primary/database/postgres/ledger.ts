@@ -14,7 +14,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { setTimeout as delay } from 'node:timers/promises'
+import { setTimeout as delay, setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { changeOf, type Ledger, type Proposal } from '../../../protocol/ledger.js'
@@ -43,6 +43,9 @@ import { RecentRows } from './recent-rows.js'
 import { PostgresRows } from './rows.js'
 
 const MAX_BATCH = 64
+/** A commit costs as much as several proposals in it, so a batch that is smaller than this waits a moment for more. */
+const WORTHWHILE_BATCH = 6
+const GATHER_MS = 2
 const MAX_WAITING = 10_000
 const RETRY_MS = 250
 /** Deadline for a batch, since a database machine that has died closes no connections. */
@@ -96,6 +99,8 @@ export class PostgresLedger implements Ledger {
   #running: Promise<void> | undefined
   /** A transaction failed, and may have been committed before that. */
   #inDoubt = false
+  /** The last batch had several proposals, so several clients are writing. */
+  #isShared = false
   #isBehind = false
   readonly #kept: LocalLog | undefined
   readonly #stored: RepeatedBytes | undefined
@@ -163,10 +168,10 @@ export class PostgresLedger implements Ledger {
   }
 
   async #drain(): Promise<void> {
-    // A turn of the event loop lets proposals that arrived together share the transaction.
-    await new Promise((resolve) => setImmediate(resolve))
     while (this.#queue.length > 0 || (this.#inDoubt && !this.#stop.signal.aborted)) {
+      await this.#gather()
       const taken = this.#take()
+      this.#isShared = taken.length > 1
       try {
         await this.#write(taken)
         this.#inDoubt = false
@@ -179,6 +184,11 @@ export class PostgresLedger implements Ledger {
     }
     // In the same turn of the event loop as the last look at the queue, so that no proposal is missed.
     this.#running = undefined
+  }
+
+  /** Lets more proposals join the next batch. A lone writer waits for one turn of the event loop only, and so does a long queue. */
+  #gather(): Promise<void> {
+    return this.#isShared && this.#queue.length < WORTHWHILE_BATCH ? delay(GATHER_MS) : setImmediate()
   }
 
   /** A proposal that changes a repository, a lease or a key ends its batch, since later proposals are judged by the result. */
@@ -194,11 +204,7 @@ export class PostgresLedger implements Ledger {
     let broken: Error | undefined
     try {
       const { accepted, refused, entries } = await this.#transact(client, taken)
-      if (entries.length > 0)
-        this.#publish(
-          accepted.flatMap(({ group }) => group),
-          entries,
-        )
+      if (entries.length > 0) this.#publish(entries)
       for (const { waiting, group } of accepted)
         waiting.resolve({ epoch: this.#state.head.epoch, number: group.at(-1)?.number ?? 0 })
       for (const { waiting, error } of refused) waiting.reject(error)
@@ -261,7 +267,7 @@ export class PostgresLedger implements Ledger {
         refused.push({ waiting, error })
       }
     }
-    const entries = accepted.flatMap(({ group }) => group.map(seal))
+    const entries = seal(accepted.flatMap(({ group }) => group))
     if (entries.length === 0) return { accepted, refused, entries }
     failpoint('before-commit')
     const appended = entries.map((entry) => ({ ...entry, scope: entry.change.scope, at: entry.change.at }))
@@ -328,12 +334,12 @@ export class PostgresLedger implements Ledger {
       )
       if (entries.length === 0) throw new Error('the log is shorter than its head says')
       this.#recent.clear(last)
-      this.#publish(entries, entries)
+      this.#publish(entries)
     }
   }
 
-  #publish(changes: { change: Change; number: number }[], entries: Committed[]): void {
-    this.#state.note(changes, {
+  #publish(entries: Committed[]): void {
+    this.#state.note(entries, {
       epoch: this.#state.head.epoch,
       number: entries.at(-1)?.number ?? this.#state.head.number,
     })
@@ -354,7 +360,10 @@ function configures(step: Step): boolean {
   return step.kind === 'repository' || (step.kind === 'access' && ['lease', 'succession'].includes(step.subject))
 }
 
-function seal({ change, number }: { change: Change; number: number }): Committed {
-  const entry = { number, salt: randomBytes(SALT_BYTES), body: encodeChange(change) }
-  return { ...entry, change, leaf: leafOf(entry) }
+function seal(changes: { change: Change; number: number }[]): Committed[] {
+  const salts = randomBytes(changes.length * SALT_BYTES)
+  return changes.map(({ change, number }, i) => {
+    const entry = { number, salt: salts.subarray(i * SALT_BYTES, (i + 1) * SALT_BYTES), body: encodeChange(change) }
+    return { ...entry, change, leaf: leafOf(entry) }
+  })
 }
