@@ -32,16 +32,14 @@ export class FileChanges {
     this.#day = day
   }
 
-  /** The last change of the next page. undefined: no file has changed between these two. */
-  async endOfPage(after: number, last: number, rows: number): Promise<number | undefined> {
-    const found = await this.#client.query<{ end: string | null }>({
+  /** The last change of the next page. It is `last` if the files that changed up to there do not fill a page. */
+  async endOfPage(after: number, last: number, rows: number): Promise<number> {
+    const found = await this.#client.query<{ since: string }>({
       name: 'usage_page',
-      text: `select max(since) as end from (
-               select since from record where kind = 'file' and since > $1 and since <= $2 order by since limit $3) as page`,
-      values: [after, last, rows],
+      text: `select since from record where kind = 'file' and since > $1 and since <= $2 order by since offset $3 limit 1`,
+      values: [after, last, rows - 1],
     })
-    const end = found.rows[0]?.end ?? null
-    return end === null ? undefined : Number(end)
+    return Number(found.rows[0]?.since ?? last)
   }
 
   /** Takes in the changes after `after`, up to `end`. */

@@ -179,12 +179,12 @@ export class StoredUsage {
     const day = new Date(this.#parts.nowMs()).toISOString().slice(0, 10)
     const changes = new FileChanges(client, this.#parts.packageOf, day)
     if (await changes.forgetOthers(scopes, PAGE)) return false
-    const end = await changes.endOfPage(position.number, head.number, PAGE)
-    if (end !== undefined) await changes.apply(scopes, position.number, end)
-    const number = end ?? head.number
+    const number = await changes.endOfPage(position.number, head.number, PAGE)
+    await changes.apply(scopes, position.number, number)
     await client.query('update usage_position set epoch = $1, number = $2', [head.epoch, number])
-    if (end === undefined) this.#followed = { epoch: head.epoch, number, configured }
-    return end === undefined
+    // Changes that have arrived meanwhile are left to the next run, which takes many of them in one step.
+    if (number === head.number) this.#followed = { ...head, configured }
+    return number === head.number
   }
 }
 
