@@ -53,7 +53,9 @@ async function run(context: Context): Promise<Row[]> {
     if ('missing' in verdaccio) rows.push({ what, skipped: verdaccio.missing })
     else {
       const ours = publish(cairn.primary, '/repository/npm-local', { authorization })
-      rows.push(await compare(context, cairn, { what, must: 3, ours, theirs: publish(verdaccio.url, '', {}) }))
+      const theirs = publish(verdaccio.url, '', {})
+      const { row, mainThreadMs } = await compare(context, cairn, { what, must: 3, ours, theirs })
+      rows.push(row, mainThreadRow(clients, mainThreadMs))
     }
   }
 
@@ -74,26 +76,38 @@ async function run(context: Context): Promise<Row[]> {
   if (!nginx) rows.push({ what, skipped: 'nginx is not installed' })
   else {
     const ours = put(cairn.primary, '/repository/generic-local/bench', { authorization })
-    rows.push(await compare(context, cairn, { what, must: 0.4, ours, theirs: put(nginx.url, '/dav', {}) }))
+    const { row } = await compare(context, cairn, { what, must: 0.4, ours, theirs: put(nginx.url, '/dav', {}) })
+    rows.push(row)
   }
   return rows
+}
+
+function mainThreadRow(clients: number, ms: number[]): Row {
+  return {
+    what: `processor time of the primary's main thread per publish, ${clients} clients`,
+    value: median(ms),
+    unit: 'ms',
+    must: { be: 'at most', value: 1 },
+    raw: { ms },
+    notes: ['It includes signing the log, the audit trail and the catalogue, as far as they run during the publishes.'],
+  }
 }
 
 async function compare(
   { quick }: Context,
   cairn: Cairn,
   { what, must, ours, theirs }: { what: string; must: number; ours: Send; theirs: Send },
-): Promise<Row> {
+): Promise<{ row: Row; mainThreadMs: number[] }> {
   const pid = await cairn.primaryPid()
   const latencies: number[] = []
-  const processorMs: number[] = []
+  const mainThreadMs: number[] = []
   let round = 0
   const measured = await pairs(
     quick ? 2 : 5,
     async () => {
       const before = await threadSeconds(pid)
       const { count, seconds, ms } = await ours(round++)
-      processorMs.push((((await threadSeconds(pid)) - before) * 1000) / count)
+      mainThreadMs.push((((await threadSeconds(pid)) - before) * 1000) / count)
       latencies.push(percentile(ms, 0.99))
       return count / seconds
     },
@@ -102,7 +116,7 @@ async function compare(
       return count / seconds
     },
   )
-  return {
+  const row: Row = {
     what,
     value: median(measured.ratios),
     unit: 'x',
@@ -112,8 +126,9 @@ async function compare(
       'rival requests/s': measured.theirs,
       ratio: measured.ratios,
       'Cairn p99 ms': latencies,
-      "processor ms of the primary's main thread for each": processorMs,
+      "processor ms of the primary's main thread for each": mainThreadMs,
     },
     notes: ['The rivals check no credentials and do not sync. Cairn does both, and replicates to one node meanwhile.'],
   }
+  return { row, mainThreadMs }
 }
