@@ -57,8 +57,7 @@ async function storeNew(
     signal,
     ...(length === undefined ? {} : { length }),
   }
-  const digesting = new Digesting([])
-  const stored = await target.receive(digesting.watch(body), options)
+  const stored = await target.receive(body, options)
   checkDigests(expected, digestsOf(stored))
   return recordFile(call, target, stored, present)
 }

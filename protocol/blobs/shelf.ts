@@ -7,6 +7,7 @@ import { futimesSync, lstatSync, renameSync } from 'node:fs'
 import { lstat, mkdir, readdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { RegistryError } from '../errors.js'
+import { HASH_BYTES, LEAF_BYTES } from '../log/merkle.js'
 import type { ListedBlob } from '../ports.js'
 import type { Digest } from '../records.js'
 import { failpoint } from '../runtime/failpoint.js'
@@ -77,7 +78,7 @@ export class Shelf {
    * bytes.
    */
   async place(bytes: TemporaryFile, digest: Digest, leaves: Uint8Array): Promise<void> {
-    const withTree = statOf(bytes.descriptor).size > TREE_ABOVE_BYTES
+    const withTree = (leaves.length / HASH_BYTES) * LEAF_BYTES > TREE_ABOVE_BYTES
     const writing = withTree ? this.#writeTree(leaves, true) : Promise.resolve(undefined)
     const [synced, written] = await Promise.allSettled([this.syncBytes(bytes.descriptor), writing])
     const tree = written.status === 'fulfilled' ? written.value : undefined
