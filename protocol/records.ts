@@ -59,6 +59,48 @@ export type VersionKey = Pick<Manifest, 'package' | 'version'>
 export interface VersionRecord extends Manifest {
   /** Log number of the change that published it. Versions of a package are ordered by it. */
   first: number
+  /** Absent if nothing has held the version, or if it was published here and released. */
+  review?: VersionReview
+}
+
+/** Why a version waits for a reviewer, and what was decided. It is stored as a mark among the files (metadata/review-mark.ts). */
+export interface VersionReview {
+  /**
+   * `released` is recorded only for versions of upstreams. `follows`: the record has no files, and only lists a version whose revisions are
+   * all held or rejected (`Grammar.release`).
+   */
+  state: 'held' | 'rejected' | 'released' | 'follows'
+  reasons: ReviewReason[]
+  /** ISO 8601: when the version got this state. */
+  since: string
+  /** Who published the version that is held, or who decided about it. */
+  by: string
+  /** The files that nobody could download yet. A file of an upstream is recorded only here until it is admitted. */
+  arrived: HeldFile[]
+  /** Tags that will name the version when it is released. */
+  tags?: string[]
+  /** Held versions of the same package that this one consists of, such as the images of an index. They are released with it. */
+  needs?: string[]
+  /** The version as it could be used before it got other files. A rejection brings that back. */
+  before?: Manifest
+  /** What webhooks have allowed so far: the name of one and the digest of a file, with a space between. */
+  allowed?: string[]
+}
+
+export interface ReviewReason {
+  /** Name of the validator; absent if the reason is the repository's or a reviewer's. */
+  validator?: string
+  reason: string
+}
+
+/** Tells readers of the log what a step means for a review. Rows do not depend on it. */
+export interface ReviewNote {
+  outcome: 'held' | 'released' | 'rejected'
+  /** The version as people know it. */
+  shown: VersionKey
+  reason: string
+  tags: string[]
+  files: HeldFile[]
 }
 
 /** A package, without its versions. */
@@ -143,6 +185,8 @@ export interface RepositoryRules {
   reservedNames: string[]
   /** Names for which a virtual repository shows the versions of all members, whichever member publishes them. */
   mergedNames: string[]
+  /** Every new version is held until it is released. Not for virtual repositories. */
+  holdsNew?: true
 }
 
 /** Blocks the versions that match all of the given fields. */
@@ -394,14 +438,14 @@ export type AccessKind = keyof AccessRecords
 
 /** A change to a scope, before it has a place in the log. */
 export type Step =
-  | { kind: 'publish'; manifest: Manifest; tags?: string[] }
+  | { kind: 'publish'; manifest: Manifest; tags?: string[]; note?: ReviewNote }
   /** `files` are in the same order as in a manifest. */
-  | { kind: 'add'; package: string; version: string; files: PackageFile[] }
+  | { kind: 'add'; package: string; version: string; files: PackageFile[]; note?: ReviewNote }
   /** With `version: null`, amends the package. */
   | { kind: 'amend'; package: string; version: string | null; meta: string }
   | { kind: 'remove'; package: string; version: string }
   /** Removes one file of a version that has others. Only the same bytes may be stored under its path again. */
-  | { kind: 'withdraw'; package: string; version: string; path: string }
+  | { kind: 'withdraw'; package: string; version: string; path: string; note?: ReviewNote }
   | { kind: 'restore'; package: string; version: string }
   | { kind: 'tag'; package: string; tag: string; version: string | null }
   | { kind: 'hold'; package: string; version: string; file: HeldFile }

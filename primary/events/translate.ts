@@ -10,7 +10,10 @@ import {
   type PackageFile,
   type Position,
   type RepositoryRecord,
+  type ReviewNote,
 } from '../../protocol/records.js'
+import { isMark, REVIEW_PATH } from '../../protocol/metadata/review-mark.js'
+import { hasReviews, ownBlocks } from '../../protocol/rules/review.js'
 import type { EventType, RegistryEvent } from './event.js'
 
 export interface TranslationParts {
@@ -44,8 +47,7 @@ async function ofPackage(
   if (change.scope === FLEET) return []
   const repository = await find(change.scope)
   const format = formats.find(({ name }) => name === repository?.format)
-  // What remote repositories record are copies of what others published.
-  if (repository?.type !== 'local' || !format) return []
+  if (!repository || !format) return []
   const { by } = change
   const isShown = (name: string, version: string) =>
     !isIndexSet(name) && format.isVersion?.({ package: name, version }) !== false
@@ -55,6 +57,20 @@ async function ofPackage(
     repository: { key: repository.key, project: repository.project },
     data: { repository: repository.key, format: format.name, package: name, version, by, ...more },
   })
+  const note = 'note' in change ? change.note : undefined
+  const reviewed = note ? [about(`version.${note.outcome}`, note.shown.package, note.shown.version, reviewOf(note))] : []
+  // What remote repositories record are copies of what others published. A decision changes no files.
+  if (repository.type !== 'local' || (note && note.outcome !== 'held')) return reviewed
+  return [...ofStep(change, later, { format, isShown, about }), ...reviewed]
+}
+
+interface Describing {
+  format: Format
+  isShown: (name: string, version: string) => boolean
+  about: (type: EventType, name: string, version: string, more?: object) => Draft
+}
+
+function ofStep(change: Change, later: readonly Change[], { format, isShown, about }: Describing): Draft[] {
   const tagged = (name: string, tag: string, version: string | null) =>
     about('tag.moved', name, version ?? '', { version, tag })
   switch (change.kind) {
@@ -65,17 +81,17 @@ async function ofPackage(
       const shown = format.grammar?.version?.(manifest.meta) ?? version
       return [
         about('version.published', name, shown, {
-          tags: [...tags, ...tagsAfter(change, later)],
-          files: manifest.files.flatMap(fileOf),
+          tags: change.note?.tags ?? [...tags, ...tagsAfter(change, later)],
+          ...filesOf(manifest.files),
         }),
         ...tags.map((tag) => tagged(name, tag, shown)),
       ]
     }
     case 'add':
-      if (!isShown(change.package, change.version)) return []
-      return [about('files.added', change.package, change.version, { files: change.files.flatMap(fileOf) })]
+      if (!isShown(change.package, change.version) || change.files.every(isMark)) return []
+      return [about('files.added', change.package, change.version, filesOf(change.files))]
     case 'withdraw':
-      if (!isShown(change.package, change.version)) return []
+      if (!isShown(change.package, change.version) || change.path === REVIEW_PATH) return []
       return [about('files.removed', change.package, change.version, { files: [{ path: change.path }] })]
     case 'remove':
     case 'restore':
@@ -95,6 +111,15 @@ function tagsAfter({ at, scope, manifest }: Change & { kind: 'publish' }, later:
     if (next.package === manifest.package && next.version === manifest.version) tags.push(next.tag)
   }
   return tags
+}
+
+function reviewOf({ reason, tags, files }: ReviewNote): object {
+  return { reason, tags, files: files.flatMap(fileOf) }
+}
+
+/** `held`: clients cannot download the files yet. */
+function filesOf(files: readonly PackageFile[]): object {
+  return { files: files.flatMap(fileOf), ...(files.some(isMark) ? { held: true } : {}) }
 }
 
 function fileOf(file: PackageFile): object[] {
@@ -118,12 +143,15 @@ async function ofRepository(
   if (!record) return [about('repository.removed')]
   const blocks = newBlocks(before, record).map((block) => about('version.blocked', { ...block }))
   if (!before) return [about('repository.created', { repo_type: record.type }), ...blocks]
-  return [about('repository.changed', { settings: changedFields(before, record) }), ...blocks]
+  const settings = changedFields(before, record)
+  // Preparing a repository for reviews changes nothing that people see.
+  if (settings.length === 0 && hasReviews(record) && !hasReviews(before)) return []
+  return [about('repository.changed', { settings }), ...blocks]
 }
 
 function newBlocks(before: RepositoryRecord | undefined, after: RepositoryRecord): BlockRule[] {
   const known = new Set(before?.rules?.blocked.map((block) => JSON.stringify(block)))
-  return (after.rules?.blocked ?? []).filter((block) => !known.has(JSON.stringify(block)))
+  return ownBlocks(after.rules).filter((block) => !known.has(JSON.stringify(block)))
 }
 
 /** Names of REST fields, without their values, which may be internal, such as the address of an upstream. */

@@ -31,6 +31,8 @@ export interface LeasesOptions {
   ledger: Pick<Ledger, 'commit'>
   /** How names of a format are spelled. */
   grammar: (format: string) => Grammar | undefined
+  /** Why a repository gives no leases; undefined: it does. Default: all do. */
+  forbidden?: (repository: RepositoryRecord) => string | undefined
   turn: SerialQueue
   nowMs: () => number
 }
@@ -60,6 +62,7 @@ export class Leases {
     return this.#options.turn.run(async () => {
       const nowMs = this.#options.nowMs()
       const record = this.#repository(repository)
+      this.#refuseForbidden(record)
       const until = new Date(nowMs + days * DAY_MS).toISOString()
       return this.#write(
         {
@@ -84,6 +87,7 @@ export class Leases {
       const nowMs = this.#options.nowMs()
       const until = new Date(nowMs + days * DAY_MS).toISOString()
       if (Date.parse(lease.until) <= nowMs) throw new RegistryError('conflict', 'The lease has ended; make another one')
+      this.#refuseForbidden(this.#options.metadata.scope(lease.scope))
       if (until < lease.until) throw new RegistryError('conflict', `The lease lasts until ${lease.until} already`)
       return this.#write({ ...lease, until, promised: until }, by)
     })
@@ -95,6 +99,18 @@ export class Leases {
       const lease = this.#open(id)
       const now = new Date(this.#options.nowMs()).toISOString()
       return now < lease.until ? this.#write({ ...lease, until: now }, by) : lease
+    })
+  }
+
+  /** Ends the leases of repositories that no longer give any. The primary judges what their nodes still return. */
+  endForbidden(by: string): Promise<void> {
+    const { metadata, forbidden, turn, nowMs } = this.#options
+    return turn.run(async () => {
+      const now = new Date(nowMs()).toISOString()
+      for (const lease of this.list()) {
+        const record = !lease.closed && now < lease.until && metadata.scope(lease.scope)
+        if (record && forbidden?.(record) !== undefined) await this.#write({ ...lease, until: now }, by)
+      }
     })
   }
 
@@ -149,6 +165,11 @@ export class Leases {
     const lease = this.get(id)
     if (lease.closed) throw new RegistryError('conflict', `The lease was closed at ${lease.closed.at}`)
     return lease
+  }
+
+  #refuseForbidden(record: RepositoryRecord | undefined): void {
+    const reason = record && this.#options.forbidden?.(record)
+    if (reason) throw new RegistryError('conflict', `${reason}, so no node can publish there by itself`, { code: 'no_leases' })
   }
 
   #isRemoved(node: string): boolean {

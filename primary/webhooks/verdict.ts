@@ -1,6 +1,7 @@
 /**
  * What plugins may answer to the event of a published version: that it is blocked, with a reason, or that it is not. A block is an ordinary
  * rule of the repository, so it holds at every node, and every refusal explains it. Its reason begins with the name of the plugin.
+ * Where the repository holds every new version, the answer also decides about the held version.
  */
 import { z } from 'zod'
 import { changedRules, MAX_RULES } from '../../protocol/api/rules.js'
@@ -10,13 +11,18 @@ import type { Format } from '../../protocol/format.js'
 import type { BlockRule, Digest, RepositoryRecord } from '../../protocol/records.js'
 import type { Repositories } from '../packages/repositories/repositories.js'
 import type { Sent } from './send.js'
-import type { Delivery, Webhook } from './webhook.js'
+import { type Delivery, type Webhook, wants } from './webhook.js'
+import { ownBlocks } from '../../protocol/rules/review.js'
+import type { Admission } from '../packages/admission/admission.js'
+import { obeyWebhook } from '../packages/admission/webhook-release.js'
 
 export interface VerdictParts {
   repositories: Pick<Repositories, 'update'>
   find: (key: string) => RepositoryRecord | undefined
   formats: readonly Format[]
   audit: (entry: AuditEntry) => Promise<void>
+  admission: Pick<Admission, 'contextOf'>
+  webhooks: () => Promise<Webhook[]>
 }
 
 const ABOUT_VERSIONS = ['version.published', 'files.added']
@@ -37,12 +43,42 @@ const judged = z.object({
 
 /** Throws `invalid` for a reply that is neither empty nor a verdict. */
 export async function obeyVerdict(webhook: Webhook, { type, body }: Delivery, sent: Sent, parts: VerdictParts) {
-  if (!ABOUT_VERSIONS.includes(type) || sent.whole === '') return
+  // A plugin that receives all events may allow whatever it does not know.
+  const isAsked = ABOUT_VERSIONS.includes(type) || (type === 'version.held' && webhook.types.includes(type))
+  if (!isAsked || sent.whole === '') return
   const answer = verdict.safeParse(parsed(sent.whole))
   if (!answer.success) throw new RegistryError('invalid', 'The reply is no verdict')
   const { data } = judged.parse(JSON.parse(body))
   const record = parts.find(data.repository)
   if (!record) return
+  if (type !== 'version.held') await changeBlock(webhook, record, data, answer.data, parts)
+  if (!record.rules?.holdsNew) return
+  const others = (await parts.webhooks()).filter((other) => other.name !== webhook.name && isWaitedFor(other, record))
+  await obeyWebhook(parts.admission.contextOf(record), {
+    ...answer.data,
+    webhook: webhook.name,
+    package: data.package,
+    version: data.version,
+    digests: data.files.map(({ sha256 }) => sha256),
+    asked: [webhook.name, ...others.map(({ name }) => name)],
+  })
+}
+
+/** A plugin that was paused because it failed has not answered yet. */
+function isWaitedFor(webhook: Webhook, { key, project, type }: RepositoryRecord): boolean {
+  if (!webhook.mayBlock || !(webhook.isEnabled || webhook.pauseReason !== undefined)) return false
+  const event = { id: '', time: '', subject: '', repository: { key, project }, data: {} }
+  if (webhook.types.includes('version.held')) return wants(webhook, { ...event, type: 'version.held' })
+  return type === 'local' && wants(webhook, { ...event, type: 'version.published' })
+}
+
+async function changeBlock(
+  webhook: Webhook,
+  record: RepositoryRecord,
+  data: z.output<typeof judged>['data'],
+  answer: z.output<typeof verdict>,
+  parts: VerdictParts,
+): Promise<void> {
   const prefix = `${webhook.name}: `
   const rule = ruleFor(data, record, parts.formats)
   const isOwn = (block: BlockRule) =>
@@ -50,15 +86,15 @@ export async function obeyVerdict(webhook: Webhook, { type, body }: Delivery, se
     block.versions === rule.versions &&
     block.digest === rule.digest &&
     block.reason.startsWith(prefix)
-  const blocks = answer.data.verdict === 'block'
-  const reason = prefix + answer.data.reason
+  const blocks = answer.verdict === 'block'
+  const reason = prefix + answer.reason
   const own = (record.rules?.blocked ?? []).filter(isOwn)
   if (blocks ? own.some((block) => block.reason === reason) : own.length === 0) return
   const by = `webhook:${webhook.name}`
   await parts.repositories.update(
     record.key,
     ({ rules }) => {
-      const others = (rules?.blocked ?? []).filter((block) => !isOwn(block))
+      const others = ownBlocks(rules).filter((block) => !isOwn(block))
       if (blocks && others.length >= MAX_RULES)
         throw new RegistryError('conflict', `${record.key} has ${MAX_RULES} rules that block versions already`)
       return { rules: changedRules(rules, { blocked: blocks ? [...others, { ...rule, reason }] : others }) ?? null }

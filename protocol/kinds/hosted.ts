@@ -3,7 +3,7 @@ import { amount } from '../amount.js'
 import { writeUnlessSame } from '../blobs/compared-write.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
-import type { Ledger } from '../ledger.js'
+import type { Ledger, Proposal } from '../ledger.js'
 import { checkQuota, quotasOf } from '../metadata/conditions.js'
 import type { Blobs, Metadata, Principal, Upload, WriteOptions } from '../ports.js'
 import type { Position, RemovedFile, RepositoryRecord, Step, StoredBlob, TokenRecord, VersionKey } from '../records.js'
@@ -40,17 +40,29 @@ class HostedTarget implements PublishTarget {
   readonly #metadata: Metadata
   readonly #parts: HostedParts
   readonly #known: StoredBlob | undefined
+  readonly #onHeld: Proposal['onHeld']
 
-  constructor(record: RepositoryRecord, metadata: Metadata, parts: HostedParts, known?: StoredBlob) {
+  constructor(
+    record: RepositoryRecord,
+    metadata: Metadata,
+    parts: HostedParts,
+    known?: StoredBlob,
+    onHeld?: Proposal['onHeld'],
+  ) {
     this.record = record
     this.#metadata = metadata
     this.now = parts.now
     this.#parts = parts
     this.#known = known
+    this.#onHeld = onHeld
   }
 
   knowing(stored: StoredBlob): PublishTarget {
-    return new HostedTarget(this.record, this.#metadata, this.#parts, stored)
+    return new HostedTarget(this.record, this.#metadata, this.#parts, stored, this.#onHeld)
+  }
+
+  telling(onHeld: (sentence: string) => void): PublishTarget {
+    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, onHeld)
   }
 
   async lookUp(name: string, version: string, path: string): Promise<void> {
@@ -115,6 +127,7 @@ class HostedTarget implements PublishTarget {
       ...(by.token ? { token: tokenOf(by.token) } : {}),
       present,
       ...(unchanged ? { unchanged } : {}),
+      onHeld: this.#onHeld,
     })
   }
 

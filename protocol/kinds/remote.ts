@@ -17,6 +17,7 @@ import type {
 } from '../ports.js'
 import type { FileRecord, Package, RepositoryRecord, VersionRecord } from '../records.js'
 import type { SingleRepository, UpstreamFreshness } from '../repository.js'
+import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 import { type HeldState, OriginChecks, type OriginInquiry } from './checks.js'
@@ -143,13 +144,18 @@ export class RemoteRepository extends RecordedRepository {
   override async *versions(name: string): AsyncIterable<VersionRecord> {
     if (!this.#lists) return yield* super.versions(name)
     const listing = await this.#listing(name)
-    if (listing) yield* listing.all()
+    if (!listing) return
+    if (!hasReviews(this.record)) return yield* listing.all()
+    const reviewed = new Map<string, VersionRecord>()
+    for await (const own of super.versions(name)) reviewed.set(own.version, own)
+    for (const listed of listing.all()) yield withReviewOf(listed, reviewed.get(listed.version))
   }
 
   override async version(name: string, version: string): Promise<VersionRecord | undefined> {
     if (this.#looksUp) await this.#refreshIfOld(name, version)
     if (!this.#lists) return super.version(name, version)
-    return (await this.#listing(name))?.version(version)
+    const listed = (await this.#listing(name))?.version(version)
+    return listed && hasReviews(this.record) ? withReviewOf(listed, await super.version(name, version)) : listed
   }
 
   override async tags(name: string): Promise<Record<string, string>> {
@@ -182,7 +188,11 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   override async recorded(name: string, version: string): Promise<VersionRecord | undefined> {
-    return this.#lists ? (await this.#held(name))?.listing.version(version) : super.recorded(name, version)
+    if (!this.#lists) return super.recorded(name, version)
+    const listed = (await this.#held(name))?.listing.version(version)
+    if (!hasReviews(this.record)) return listed
+    const own = await super.recorded(name, version)
+    return listed ? withReviewOf(listed, own) : own
   }
 
   override async file(path: string): Promise<FileRecord | undefined> {
@@ -428,6 +438,11 @@ export class RemoteRepository extends RecordedRepository {
     if (this.#parts) return this.#parts
     throw new RegistryError('unavailable', `${this.key} has no origin here`)
   }
+}
+
+/** A version in a listing has a record of its own only for its review. */
+function withReviewOf(listed: VersionRecord, own: VersionRecord | undefined): VersionRecord {
+  return own?.review ? { ...listed, review: own.review } : listed
 }
 
 function inByteOrder(a: string, b: string): number {

@@ -7,7 +7,7 @@ import { type RefusedVersion, RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Bytes, OriginCheck, PageRequest } from '../ports.js'
-import type { FileRecord, HeldFile, Package, RepositoryRecord, VersionRecord } from '../records.js'
+import type { FileRecord, HeldFile, Package, PackageFile, RepositoryRecord, VersionRecord } from '../records.js'
 import type { PublishTarget, SingleRepository, UpstreamFreshness } from '../repository.js'
 import {
   type JudgedVersion,
@@ -277,7 +277,10 @@ export class ScreenedRepository implements SingleRepository {
   /** A package that names itself is judged by that, whatever its path looks like. */
   async #judgedAs(expected: JudgedVersion, file: FileRecord | Arrival): Promise<JudgedVersion> {
     const identity = await this.identify?.(file)
-    return identity ? { ...(await this.#judged(identity.package, identity.version)), ...identity } : expected
+    if (identity) return { ...(await this.#judged(identity.package, identity.version)), ...identity }
+    // The version may have been published again since it was read.
+    const isReplaced = !this.#isRemote && 'digest' in file && !expected.files.some((one) => isSame(one, file))
+    return isReplaced ? this.#judged(file.package, file.version) : expected
   }
 
   async #judged(name: string, version: string): Promise<JudgedVersion> {
@@ -330,7 +333,11 @@ export class ScreenedRepository implements SingleRepository {
   }
 }
 
-function errorOf({ rule, reason }: VersionRefusal, { package: name, version }: RefusedVersion): RegistryError {
+function isSame(one: PackageFile, file: FileRecord): boolean {
+  return 'digest' in one && one.digest === file.digest && one.path === file.path
+}
+
+export function errorOf({ rule, reason }: VersionRefusal, { package: name, version }: RefusedVersion): RegistryError {
   return new RegistryError('forbidden', reason, { code: rule, about: { package: name, version } })
 }
 

@@ -3,6 +3,7 @@ import { RegistryError } from '../errors.js'
 import type { Principal } from '../ports.js'
 import type { Step } from '../records.js'
 import type { PublishTarget, Repository } from '../repository.js'
+import { hasReviews } from '../rules/review.js'
 
 const PAGE = 500
 
@@ -13,7 +14,10 @@ export interface SurplusRule {
   decidedBy?(name: string): string
 }
 
-/** A package that changes meanwhile, or that a node holds on lease, is left as it is until the next run. */
+/**
+ * A package that changes meanwhile, or that a node holds on lease, is left as it is until the next run. So is one with a version that waits
+ * for a reviewer, because that version must not displace those that can be used.
+ */
 export async function removeSurplus(repository: Repository, by: Principal, rule: SurplusRule): Promise<void> {
   const { target } = repository
   if (!target) return
@@ -23,7 +27,7 @@ export async function removeSurplus(repository: Repository, by: Principal, rule:
       const decisive = rule.decidedBy?.(name) ?? name
       const last = (await repository.package(decisive))?.last ?? 0
       const steps = await rule.surplus(name, target)
-      if (steps.length === 0) continue
+      if (steps.length === 0 || (await hasHeldVersion(repository, decisive))) continue
       try {
         await target.commit(steps, by, { package: decisive, last })
       } catch (error) {
@@ -33,4 +37,10 @@ export async function removeSurplus(repository: Repository, by: Principal, rule:
     after = packages.at(-1)?.name
     if (packages.length < PAGE) return
   }
+}
+
+async function hasHeldVersion(repository: Repository, name: string): Promise<boolean> {
+  if (!hasReviews(repository.record)) return false
+  for await (const { review } of repository.versions(name)) if (review?.state === 'held') return true
+  return false
 }

@@ -1,11 +1,12 @@
 /**
  * May a version be used here, and if not, why and until when? Sources of reasons answer this, such as the rules of a repository
- * (rule-set.ts). `ScreenedRepository` alone asks them, and everything that lists, sends or explains versions asks `ScreenedRepository`.
+ * (rule-set.ts) and reviews (review.ts). `ScreenedRepository` alone asks them, and everything that lists, sends or explains versions asks
+ * `ScreenedRepository`.
  */
-import type { PackageFile, VersionKey } from '../records.js'
+import type { PackageFile, VersionKey, VersionReview } from '../records.js'
 
 /** What can refuse a version. */
-export const REFUSING = ['reserved', 'blocked', 'cooldown', 'withdrawn'] as const
+export const REFUSING = ['reserved', 'blocked', 'cooldown', 'withdrawn', 'held', 'rejected'] as const
 
 export interface VersionRefusal {
   rule: (typeof REFUSING)[number]
@@ -21,6 +22,7 @@ export interface JudgedVersion extends VersionKey {
   publishedAt: string
   files: readonly PackageFile[]
   meta: string
+  review?: VersionReview
 }
 
 /** The answer depends on the version's age or files, and is known when a file has arrived. Until then, the version is listed. */

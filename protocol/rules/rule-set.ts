@@ -9,6 +9,7 @@ import { blockJudge } from './block.js'
 import { cooldownJudge, DAY_MS } from './cooldown.js'
 import { parseRange, type VersionRange } from './range.js'
 import { firstOf, type ReasonSource, type VersionJudge } from './reason.js'
+import { ownBlocks } from './review.js'
 
 /** What the rules say about a package name. */
 interface NameRules {
@@ -40,7 +41,7 @@ export class RuleSet implements ReasonSource {
       .update(JSON.stringify([key, rules]))
       .digest('base64url')
       .slice(0, 8)
-    this.#blocks = rules.blocked.map((block) => ({ name: block.name, judge: blockJudge(key, block, grammar) }))
+    this.#blocks = ownBlocks(rules).map((block) => ({ name: block.name, judge: blockJudge(key, block, grammar) }))
     this.#exceptions = rules.cooldownExceptions.map((text) => parseException(text, grammar))
   }
 

@@ -33,6 +33,8 @@ export interface AdmissionCandidate {
   /** Name of the principal that publishes; '' for versions of upstreams, and for stored versions. */
   publisher: string
   isFromUpstream: boolean
+  /** False while a version that arrives file by file lacks a main file, as a Maven jar without its POM. Its facts may be unknown then. */
+  isComplete: boolean
   facts: VersionFacts
   /** What attestations say about the files. `path`: the file that one is about. */
   provenance: readonly (Provenance & { path: string })[]
@@ -51,7 +53,7 @@ export interface CandidateFile {
   /** In bytes. */
   size: number
   sha256: string
-  /** The file arrives with this request. Maven sends a version file by file, so its POM may still be missing. */
+  /** The file arrives with this request. */
   isNew: boolean
 }
 

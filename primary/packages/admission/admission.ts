@@ -1,0 +1,149 @@
+/**
+ * Stands before the ledger, for everything that brings versions: publishes, proposals that nodes return, and files of upstreams. Where a
+ * repository has no validator and has never held a version, a proposal goes straight through.
+ */
+import { archiveReader } from '../../../formats/contents.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Ledger, Proposal } from '../../../protocol/ledger.js'
+import type { MetadataState } from '../../../protocol/metadata/state.js'
+import type { Blobs } from '../../../protocol/ports.js'
+import type { Position, RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { SingleRepository } from '../../../protocol/repository.js'
+import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
+import type { Repositories } from '../repositories/repositories.js'
+import { admitArrival } from './arrivals.js'
+import type { CandidateParts } from './candidate.js'
+import type { AdmissionContext } from './context.js'
+import { ValidatorPanel } from './panel.js'
+import { admitPublish } from './publishes.js'
+import { storedCandidates } from './stored.js'
+import type { AdmissionCandidate, Validator, ValidatorHost } from './validator.js'
+import { VersionLocks } from './version-locks.js'
+import { isAdmitted, storedFiles } from './versions.js'
+
+export interface AdmissionParts extends Pick<AdmissionContext, 'rows' | 'blobs' | 'now'> {
+  metadata: MetadataState
+  ledger: Ledger
+  formats: readonly Format[]
+  /** Aborted when the primary ends. */
+  ending: AbortSignal
+  onError: (error: unknown) => void
+}
+
+/** What exists only after the repositories, which write through the admission. */
+export interface AdmittingRepositories {
+  repositories: Pick<Repositories, 'update'>
+  /** Opens a local or remote repository without its rules. */
+  recorded: (record: RepositoryRecord) => SingleRepository
+}
+
+/** Author of the changes in the log. */
+const BY = 'admission'
+
+export class Admission implements Ledger, ValidatorHost {
+  readonly #parts: AdmissionParts
+  readonly #reading: CandidateParts
+  readonly #locks = new VersionLocks()
+  readonly #listeners: (() => Promise<void>)[] = []
+  #panel: ValidatorPanel
+  #opened: AdmittingRepositories | undefined
+
+  constructor(parts: AdmissionParts & { blobs: Pick<Blobs, 'open'> }) {
+    this.#parts = parts
+    this.#reading = { blobs: parts.blobs, contents: archiveReader() }
+    this.#panel = new ValidatorPanel([], this.#reading, parts.ending)
+  }
+
+  start(opened: AdmittingRepositories): void {
+    this.#opened = opened
+    this.#parts.metadata.onChange((change) => {
+      if (change.kind === 'repository' && change.record) this.#prepare([change.record])
+    })
+  }
+
+  setValidators(validators: readonly Validator[]): void {
+    this.#panel = new ValidatorPanel(validators, this.#reading, this.#parts.ending)
+    this.#prepare(this.#parts.metadata.repositories())
+  }
+
+  storedCandidates(repository: RepositoryRecord): AsyncIterable<AdmissionCandidate> {
+    return storedCandidates(this.contextOf(repository), this.#reading)
+  }
+
+  commit(proposal: Proposal): Promise<Position> {
+    const record = this.#parts.metadata.scope(proposal.scope)
+    const isAdmitting = record && (hasReviews(record) || this.#panel.of(record).length > 0)
+    return isAdmitting ? this.#admit(record, proposal) : this.#parts.ledger.commit(proposal)
+  }
+
+  usage(...scopes: string[]): Promise<number> {
+    return this.#parts.ledger.usage(...scopes)
+  }
+
+  async recount(): Promise<void> {
+    await this.#parts.ledger.recount?.()
+  }
+
+  /** Whether a file of an upstream may be refused once it is complete, so that clients must not get it while it arrives. */
+  judges(repository: RepositoryRecord, key: VersionKey): boolean {
+    const isAdmitting = hasReviews(repository) || this.#panel.of(repository).length > 0
+    return isAdmitting && isAdmitted(this.#formatOf(repository), key)
+  }
+
+  /** Why nodes may not publish in the repository by themselves; undefined: they may. */
+  forbidsLeases(repository: RepositoryRecord): string | undefined {
+    if (repository.rules?.holdsNew) return `${repository.key} holds every new version`
+    const validator = this.#panel.of(repository).find(({ mustAgree }) => mustAgree)
+    return validator && `The validator ${validator.name} must agree to every version in ${repository.key}`
+  }
+
+  /** Calls the listener when `forbidsLeases` may have a new answer. */
+  onStricter(listener: () => Promise<void>): void {
+    this.#listeners.push(listener)
+  }
+
+  contextOf(repository: RepositoryRecord): AdmissionContext {
+    const { metadata, rows, blobs, ledger, now } = this.#parts
+    const [format, recorded] = [this.#formatOf(repository), this.#requireOpened().recorded(repository)]
+    return { repository, format, recorded, metadata, rows, blobs, ledger, now, panel: this.#panel, locks: this.#locks }
+  }
+
+  async #admit(record: RepositoryRecord, proposal: Proposal): Promise<Position> {
+    const context = this.contextOf(await this.#withReviews(record))
+    if (record.type === 'local') return admitPublish(context, proposal)
+    const { upstream } = context.format
+    const [step] = proposal.steps
+    if (step?.kind === 'hold') return admitArrival(context, proposal, step)
+    if (step?.kind !== 'publish') return admitPublish(context, proposal)
+    const { package: name, version, files } = step.manifest
+    const [file] = storedFiles(files)
+    if (file && !upstream?.listing) return admitArrival(context, proposal, { package: name, version, file })
+    // A document that changes at the upstream lists versions, and is none.
+    return file && upstream?.mutable?.(file.path) ? context.ledger.commit(proposal) : admitPublish(context, proposal)
+  }
+
+  /** Nodes learn that versions can have reviews well before the first one has. */
+  #prepare(records: readonly RepositoryRecord[]): void {
+    const judged = records.filter((record) => record.rules?.holdsNew || this.#panel.of(record).length > 0)
+    if (judged.length === 0) return
+    for (const record of judged) this.#withReviews(record).catch(this.#parts.onError)
+    for (const listener of this.#listeners) listener().catch(this.#parts.onError)
+  }
+
+  async #withReviews(record: RepositoryRecord): Promise<RepositoryRecord> {
+    if (hasReviews(record)) return record
+    return this.#requireOpened().repositories.update(record.key, ({ rules }) => ({ rules: withReviews(rules) }), BY)
+  }
+
+  #formatOf({ format }: RepositoryRecord): Format {
+    const found = this.#parts.formats.find(({ name }) => name === format)
+    if (found) return found
+    throw new RegistryError('missing', `There is no format ${format} here`)
+  }
+
+  #requireOpened(): AdmittingRepositories {
+    if (this.#opened) return this.#opened
+    throw new RegistryError('unavailable', 'The primary is starting', { retryAfter: 1 })
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Admits a file of an upstream before any client gets a byte of it. A file that passes is recorded, and never judged again. Any other file
+ * gets no record, so that no node can serve it; the verdict is recorded as the review of its version.
+ */
+import { errorOf } from '../../../protocol/kinds/screened.js'
+import type { Proposal } from '../../../protocol/ledger.js'
+import { markOf } from '../../../protocol/metadata/review-mark.js'
+import type { HeldFile, Manifest, Position, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
+import { reviewRefusal, withholds } from '../../../protocol/rules/review.js'
+import type { AdmissionContext } from './context.js'
+import { AWAITS_RELEASE } from './panel.js'
+import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
+
+interface ArrivedFile extends VersionKey {
+  file: HeldFile
+}
+
+/** Throws `forbidden` if the version is held or rejected. */
+export function admitArrival(context: AdmissionContext, proposal: Proposal, arrived: ArrivedFile): Promise<Position> {
+  const { repository, format, metadata, ledger, locks } = context
+  if (!isOfVersion(context, arrived)) return ledger.commit(proposal)
+  return locks.run(repository.scope, [arrived], async () => {
+    const own = await metadata.version(repository.scope, arrived.package, arrived.version)
+    const manifest = await manifestOf(context, arrived)
+    const review = withholds(own?.review) ? own.review : await judge(context, manifest, arrived.file, own?.review)
+    // Where files are versions, the record of a released one is replaced by that of the file.
+    if (!review) return ledger.commit(own?.review && !format.upstream?.listing ? { ...proposal, redeploy: true } : proposal)
+    if (review !== own?.review)
+      await ledger.commit({ scope: repository.scope, by: proposal.by, steps: [reviewStep(context, manifest, review, own)] })
+    const shown = shownAs(format, manifest)
+    throw errorOf(reviewRefusal(repository.key, shown, review), shown)
+  })
+}
+
+/** False for documents about a repository or a package, such as its newest version. */
+function isOfVersion({ format }: AdmissionContext, { file, ...key }: ArrivedFile): boolean {
+  const { upstream, grammar } = format
+  if (!isAdmitted(format, key)) return false
+  if (!upstream?.listing) return true
+  return key.version !== '' && !(upstream.mutable?.(file.path) && grammar?.compare?.(key.version, key.version) === undefined)
+}
+
+/** The version as the upstream lists it, with the files that are stored here. */
+async function manifestOf({ recorded, metadata, repository, now }: AdmissionContext, arrived: ArrivedFile): Promise<Manifest> {
+  const { package: name, version, file } = arrived
+  const listed = await recorded.recorded(name, version)
+  const offered = listed?.files ?? []
+  const stored = await Promise.all(offered.map(({ path }) => (path === file.path ? file : metadata.file(repository.scope, path))))
+  const files = stored.filter((one) => one !== undefined)
+  const [meta, publishedAt] = [listed?.meta ?? '', listed?.publishedAt || now()]
+  return { package: name, version, files: files.includes(file) ? files : [...files, file], meta, publishedAt }
+}
+
+/** undefined: the file may be used. A release covers the other files of its version, unless a validator refuses one. */
+async function judge(
+  { repository, format, panel, recorded, now }: AdmissionContext,
+  manifest: Manifest,
+  file: HeldFile,
+  released: VersionReview | undefined,
+): Promise<VersionReview | undefined> {
+  if (released && includesFile(released.arrived, file)) return undefined
+  const notes = await recorded.held().package(manifest.package).catch(() => undefined)
+  const { refusals, holds } = await panel.ask({ repository, format, manifest, notes, arrived: [file], tags: [], publisher: '' })
+  const decided = { since: now(), by: 'upstream', arrived: [file] }
+  if (refusals.length > 0) return { state: 'rejected', reasons: refusals, ...decided }
+  if (released?.arrived.every(({ path }) => path !== file.path)) return undefined
+  const isNew = storedFiles(manifest.files).length === 1
+  const reasons = repository.rules?.holdsNew && isNew ? [AWAITS_RELEASE, ...holds] : holds
+  return reasons.length === 0 ? undefined : { state: 'held', reasons, ...decided }
+}
+
+function reviewStep({ format }: AdmissionContext, manifest: Manifest, review: VersionReview, own: VersionRecord | undefined): Step {
+  const [files, note] = [[markOf(review)], noteOf(format, manifest, review)]
+  if (own) return { kind: 'add', package: own.package, version: own.version, files, note }
+  return { kind: 'publish', manifest: { ...manifest, files }, note }
+}

@@ -1,0 +1,90 @@
+/** Describes a version to validators. Its files are read from the content store by their digests, so they need no records yet. */
+import type { ArchiveFile, ArchiveReader } from '../../../protocol/api/contents.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Blobs } from '../../../protocol/ports.js'
+import type { HeldFile, Manifest, Package, RepositoryRecord } from '../../../protocol/records.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
+import { type AdmissionCandidate, MAX_READ_BYTES } from './validator.js'
+import { includesFile, shownAs, storedFiles } from './versions.js'
+
+export interface CandidateParts {
+  blobs: Pick<Blobs, 'open'>
+  contents: ArchiveReader
+}
+
+export interface CandidateDraft {
+  repository: RepositoryRecord
+  format: Format
+  manifest: Manifest
+  /** The notes on its package. */
+  notes: Pick<Package, 'meta'> | undefined
+  arrived: readonly HeldFile[]
+  tags: readonly string[]
+  publisher: string
+}
+
+/** Attestations that are read for one version. */
+const MOST_ATTESTATIONS = 10
+
+export async function candidateOf(draft: CandidateDraft, parts: CandidateParts): Promise<AdmissionCandidate> {
+  const { repository, format, manifest, notes, arrived, tags, publisher } = draft
+  const files = storedFiles(manifest.files)
+  const fileAt = (path: string) => files.find((file) => file.path === path)
+  const open = (file: HeldFile) => parts.blobs.open(file, repository.scope)
+  const archiveOf = (file: HeldFile): ArchiveFile => ({
+    digest: file.digest,
+    name: file.path.split('/').at(-1) ?? '',
+    client: `validators of ${repository.key}`,
+    open: () => open(file),
+  })
+  return {
+    repository,
+    format: format.name,
+    ...shownAs(format, manifest),
+    tags,
+    publisher,
+    isFromUpstream: repository.type === 'remote',
+    isComplete: format.isComplete?.(manifest) ?? true,
+    facts: format.facts?.(manifest, notes) ?? {},
+    provenance: await provenanceOf(draft, parts),
+    files: files.map((file) => ({ path: file.path, size: file.size, sha256: file.digest, isNew: includesFile(arrived, file) })),
+    read: async (path, most, signal) => {
+      const file = fileAt(path)
+      if (!file) return undefined
+      const end = Math.min(file.size, limited(most))
+      const bytes = end === 0 ? Buffer.alloc(0) : await collect((await open(file)).read({ start: 0, end }, signal), end)
+      return { size: file.size, bytes }
+    },
+    entries: async (path, signal) => {
+      const file = fileAt(path)
+      return file && parts.contents.list(archiveOf(file), signal)
+    },
+    readEntry: async (path, entry, most, signal) => {
+      const file = fileAt(path)
+      return file && parts.contents.read(archiveOf(file), entry, limited(most), signal)
+    },
+  }
+}
+
+function limited(most: number): number {
+  return most > 0 ? Math.min(Math.floor(most), MAX_READ_BYTES) : 0
+}
+
+async function provenanceOf(
+  { repository, format: { provenance }, manifest }: CandidateDraft,
+  { blobs }: CandidateParts,
+): Promise<AdmissionCandidate['provenance']> {
+  if (!provenance) return []
+  const files = storedFiles(manifest.files)
+  const attested = files.flatMap((document) => {
+    const subject = provenance.subjectOf(document.path)
+    const file = subject === undefined ? undefined : files.find(({ path }) => path === subject)
+    return file && document.size <= MAX_READ_BYTES ? [{ document, file }] : []
+  })
+  return Promise.all(
+    attested.slice(-MOST_ATTESTATIONS).map(async ({ document, file }) => {
+      const text = String(await collect((await blobs.open(document, repository.scope)).read(), MAX_READ_BYTES))
+      return { path: file.path, ...provenance.read(text, { file, package: manifest.package, version: manifest.version }) }
+    }),
+  )
+}

@@ -1,0 +1,25 @@
+/** What the parts of the admission work with when they decide about versions of one repository. */
+import type { Format } from '../../../protocol/format.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Rows } from '../../../protocol/metadata/rows.js'
+import type { ContentStore, Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { SingleRepository } from '../../../protocol/repository.js'
+import type { ValidatorPanel } from './panel.js'
+import type { VersionLocks } from './version-locks.js'
+
+export interface AdmissionContext {
+  repository: RepositoryRecord
+  format: Format
+  /** The repository without its rules. */
+  recorded: Pick<SingleRepository, 'recorded' | 'package' | 'held'>
+  metadata: Metadata
+  rows: Pick<Rows, 'get'>
+  blobs: Pick<ContentStore, 'has' | 'write' | 'unverified'>
+  /** The ledger behind the admission. */
+  ledger: Pick<Ledger, 'commit'>
+  panel: ValidatorPanel
+  locks: VersionLocks
+  /** ISO 8601. */
+  now: () => string
+}

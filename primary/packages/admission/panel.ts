@@ -1,0 +1,72 @@
+/** The validators of the registry. Those that apply to a repository are asked side by side, and their verdicts are put together. */
+import { createHash } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
+import type { RepositoryRecord, ReviewReason } from '../../../protocol/records.js'
+import { type CandidateDraft, type CandidateParts, candidateOf } from './candidate.js'
+import type { Validator } from './validator.js'
+
+/** Both are empty if the version passes. */
+export interface PanelVerdict {
+  refusals: ReviewReason[]
+  holds: ReviewReason[]
+}
+
+/** The reason of a repository that holds every new version. */
+export const AWAITS_RELEASE: ReviewReason = { reason: 'every new version waits until it is released' }
+
+const MAX_REASON_CHARACTERS = 800
+/** A publish that loses against another writer of its package is proposed again at once. */
+const RETRY = { max: 1000, ttl: 5000 }
+
+export class ValidatorPanel {
+  readonly #validators: readonly Validator[]
+  readonly #parts: CandidateParts
+  readonly #signal: AbortSignal
+  readonly #applying = new WeakMap<RepositoryRecord, Validator[]>()
+  readonly #retried = new LRUCache<string, PanelVerdict>(RETRY)
+
+  /** `signal`: aborted when the primary ends. */
+  constructor(validators: readonly Validator[], parts: CandidateParts, signal: AbortSignal) {
+    this.#validators = validators
+    this.#parts = parts
+    this.#signal = signal
+  }
+
+  of(repository: RepositoryRecord): readonly Validator[] {
+    if (this.#validators.length === 0 || repository.type === 'virtual') return []
+    const applying = this.#applying.get(repository) ?? this.#validators.filter((one) => one.appliesTo(repository))
+    this.#applying.set(repository, applying)
+    return applying
+  }
+
+  async ask(draft: CandidateDraft): Promise<PanelVerdict> {
+    const validators = this.of(draft.repository)
+    if (validators.length === 0) return { refusals: [], holds: [] }
+    const known = this.#retried.size > 0 && this.#retried.get(fingerprintOf(draft))
+    if (known) return known
+    const candidate = await candidateOf(draft, this.#parts)
+    const answers = await Promise.all(
+      validators.map(async (one) => ({ validator: one.name, ...(await one.validate(candidate, this.#signal)) })),
+    )
+    const reasons = (verdict: 'refuse' | 'hold') =>
+      answers.flatMap((answer) =>
+        answer.verdict === verdict ? [{ validator: answer.validator, reason: oneLine(answer.reason) }] : [],
+      )
+    return { refusals: reasons('refuse'), holds: reasons('hold') }
+  }
+
+  /** Keeps a verdict for the next attempt of a publish that met a conflict. */
+  keepForRetry(draft: CandidateDraft, verdict: PanelVerdict): void {
+    this.#retried.set(fingerprintOf(draft), verdict)
+  }
+}
+
+function fingerprintOf({ repository, manifest: { publishedAt: _, ...manifest }, tags, publisher }: CandidateDraft): string {
+  return createHash('sha256').update(JSON.stringify([repository.scope, manifest, tags, publisher])).digest('base64')
+}
+
+/** Sentences of validators reach terminals and status lines. */
+export function oneLine(reason: string): string {
+  const line = reason.replace(/[\p{Cc}\p{Cs}\s]+/gu, ' ').trim()
+  return [...line].slice(0, MAX_REASON_CHARACTERS).join('') || 'no reason was given'
+}

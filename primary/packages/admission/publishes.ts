@@ -1,0 +1,181 @@
+/**
+ * Admits a proposal that publishes versions or adds files to them. The mark of a held version is part of the very step that brings its
+ * files, so no machine ever has the files without the reason.
+ */
+import { RegistryError } from '../../../protocol/errors.js'
+import { changeOf, type Proposal } from '../../../protocol/ledger.js'
+import { ChangeBatch } from '../../../protocol/metadata/batch.js'
+import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/metadata/conditions.js'
+import { marked, markOf, REVIEW_PATH, unmarked } from '../../../protocol/metadata/review-mark.js'
+import { rowKey } from '../../../protocol/metadata/rows.js'
+import type { Position, ReviewNote, ReviewReason, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
+import { reasonsOf, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
+import type { CandidateDraft } from './candidate.js'
+import type { AdmissionContext } from './context.js'
+import { AWAITS_RELEASE, type PanelVerdict } from './panel.js'
+import { listingSteps, withListingHeld } from './revisions.js'
+import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
+import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
+
+/** Throws `forbidden` with the sentences of the validators that refuse. */
+export function admitPublish(context: AdmissionContext, proposal: Proposal): Promise<Position> {
+  if (proposal.steps.some(namesMark)) throw new RegistryError('forbidden', 'Only the primary decides about reviews')
+  const touched = proposal.steps.flatMap((step) => versionOf(step) ?? []).filter((key) => isAdmitted(context.format, key))
+  const versions = [...new Map(touched.map((key) => [`${key.package}\0${key.version}`, key])).values()]
+  if (versions.length === 0) return context.ledger.commit(proposal)
+  return context.locks.run(proposal.scope, versions, () => new PublishAdmission(context, proposal).run(versions))
+}
+
+class PublishAdmission {
+  readonly #context: AdmissionContext
+  readonly #proposal: Proposal
+  /** The rows as they would be after the proposal. */
+  readonly #after: ChangeBatch
+  #steps: Step[]
+  readonly #asked: [CandidateDraft, PanelVerdict][] = []
+  #notice: string | undefined
+
+  constructor(context: AdmissionContext, proposal: Proposal) {
+    this.#context = context
+    this.#proposal = proposal
+    this.#after = new ChangeBatch(context.rows)
+    this.#steps = proposal.steps
+  }
+
+  async run(versions: readonly VersionKey[]): Promise<Position> {
+    const { ledger, metadata, panel } = this.#context
+    await this.#preview()
+    for (const key of versions) await this.#admit(key)
+    try {
+      const steps = this.#steps
+      const position = steps.length === 0 ? metadata.head : await ledger.commit({ ...this.#proposal, steps })
+      if (this.#notice !== undefined) this.#proposal.onHeld?.(this.#notice)
+      return position
+    } catch (error) {
+      if (error instanceof RegistryError && error.kind === 'conflict') for (const asked of this.#asked) panel.keepForRetry(...asked)
+      throw error
+    }
+  }
+
+  /** Throws what the ledger would refuse the proposal with, so that validators are not asked in vain. */
+  async #preview(): Promise<void> {
+    const { repository, now } = this.#context
+    const proposal = this.#proposal
+    const { scope, steps, unchanged, returned } = proposal
+    if (unchanged) refuseIfChanged(unchanged, (await this.#after.before(rowKey('package', scope, unchanged.package)))?.last ?? 0)
+    const changes = steps.map((step) => ({ change: changeOf(step, proposal, now()), number: 0 }))
+    // A node may return a proposal twice, which only the ledger can tell.
+    this.#after.accept(await this.#after.add(changes, returned ? undefined : overwriteRulesOf(proposal, repository)))
+  }
+
+  async #admit(key: VersionKey): Promise<void> {
+    const { metadata, repository, format } = this.#context
+    const row = await this.#after.before(rowKey('version', repository.scope, key.package, key.version))
+    if (!row || row.removedAt) return
+    const after = unmarked(row)
+    // Records without files only list what others hold.
+    if (after.files.length === 0) return
+    const before = await metadata.version(repository.scope, key.package, key.version)
+    const isReplaced = this.#steps.some((step) => step.kind === 'publish' && isAbout(step, key))
+    const arrived = storedFiles(after.files).filter((file) => !includesFile(before?.files ?? [], file))
+    const isChanged = arrived.length > 0 || (isReplaced && after.meta !== before?.meta)
+    const earlier = withholds(before?.review) ? before.review : undefined
+    const tags = [...new Set([...(earlier?.tags ?? []), ...tagsIn(this.#steps, key)])]
+    const judged = isChanged ? await this.#judge({ before, after, arrived, isReplaced, tags }) : earlier
+    if (!judged) {
+      this.#steps = [...this.#steps, ...(await listingSteps(this.#context, key))]
+      return
+    }
+    const review = { ...judged, tags }
+    const isNews = judged.state !== earlier?.state || reasonsOf(judged) !== reasonsOf(earlier)
+    this.#steps = await withoutTagMoves(this.#context, this.#steps, key)
+    if (isChanged || isReplaced || tags.length !== earlier?.tags?.length)
+      this.#mark(key, review, isNews ? noteOf(format, after, review) : undefined)
+    this.#steps = withListingHeld(format, this.#steps, key, review)
+    this.#notice = reviewRefusal(repository.key, shownAs(format, after), review).reason
+  }
+
+  /** undefined: the version may be used. */
+  async #judge({ before, after, arrived, isReplaced, tags }: ChangedVersion): Promise<VersionReview | undefined> {
+    const { repository, format, panel, now } = this.#context
+    const { by, returned } = this.#proposal
+    const earlier = isReplaced ? undefined : before?.review
+    // Nobody would be told of a refusal: the client of a node has had its answer, and an upstream asks for none.
+    const mayRefuse = !returned && repository.type === 'local'
+    if (earlier?.state === 'rejected' && !mayRefuse) return earlier
+    if (earlier?.state === 'rejected') throw refused(reviewRefusal(repository.key, shownAs(format, after), earlier).reason)
+    const notes = await this.#after.before(rowKey('package', repository.scope, after.package))
+    const publisher = repository.type === 'local' ? by : ''
+    const draft = { repository, format, manifest: after, notes, arrived, tags, publisher }
+    const verdict = await panel.ask(draft)
+    this.#asked.push([draft, verdict])
+    const { refusals, holds } = verdict
+    if (refusals.length > 0 && mayRefuse) throw await this.#refuse(before, after, refusals)
+    if (refusals.length > 0 && !returned) return { state: 'rejected', reasons: refusals, since: now(), by, arrived }
+    const needs = await this.#heldParts(after)
+    const own = repository.rules?.holdsNew ? [AWAITS_RELEASE] : needs.length > 0 ? [NEEDS_HELD] : []
+    const all = [...(earlier?.reasons ?? []), ...own, ...refusals, ...holds]
+    const reasons = [...new Map(all.map((one) => [one.validator, one])).values()]
+    if (reasons.length === 0) return undefined
+    const usable = before?.review ? before.review.before : before && this.#isWhole(before) ? before : undefined
+    const former = usable && marked({ first: 0, ...usable })
+    const waiting = [...(earlier?.arrived ?? []).filter((file) => includesFile(after.files, file)), ...arrived]
+    const held = { reasons, since: earlier?.since ?? now(), by, arrived: waiting, needs, allowed: earlier?.allowed ?? [] }
+    return { state: 'held', ...held, ...(former ? { before: former } : {}) }
+  }
+
+  /** The files that an unfinished version has so far go with the refusal. */
+  async #refuse(before: VersionRecord | undefined, after: VersionRecord, reasons: ReviewReason[]): Promise<RegistryError> {
+    const { ledger, repository, format } = this.#context
+    const { scope, by } = this.#proposal
+    if (before && !this.#isWhole(before))
+      await ledger.commit({ scope, by, steps: [{ kind: 'remove', package: before.package, version: before.version }] })
+    return refused(`${labelOf(shownAs(format, after))} is refused in ${repository.key}: ${reasonsOf({ reasons })}`)
+  }
+
+  #isWhole(version: VersionRecord): boolean {
+    return this.#context.format.isComplete?.(version) ?? true
+  }
+
+  /** The withheld versions of the same package that the proposal relies on. */
+  async #heldParts({ package: name }: VersionKey): Promise<string[]> {
+    const { scope, present = [] } = this.#proposal
+    const own = present.filter((part) => part.package === name)
+    const parts = await Promise.all(own.map(({ version }) => this.#context.metadata.version(scope, name, version)))
+    return parts.flatMap((part) => (withholds(part?.review) ? [part.version] : []))
+  }
+
+  /** Puts the mark into the first step that brings files of the version, or into a step of its own before the others. */
+  #mark(key: VersionKey, review: VersionReview, note: ReviewNote | undefined): void {
+    const mark = markOf(review)
+    const noted = note ? { note } : {}
+    const at = this.#steps.findIndex((step) => step.kind !== 'tag' && isAbout(step, key))
+    const step = this.#steps[at]
+    if (step?.kind === 'publish') {
+      const manifest = { ...step.manifest, files: [...step.manifest.files, mark] }
+      this.#steps = this.#steps.with(at, { ...step, manifest, ...noted })
+    } else if (step?.kind === 'add') this.#steps = this.#steps.with(at, { ...step, files: [...step.files, mark], ...noted })
+    else this.#steps = [{ kind: 'add', ...key, files: [mark] }, ...this.#steps]
+  }
+}
+
+interface ChangedVersion extends Pick<VersionReview, 'arrived'> {
+  before: VersionRecord | undefined
+  after: VersionRecord
+  /** The version is published anew, as opposed to getting more files. */
+  isReplaced: boolean
+  tags: string[]
+}
+
+const NEEDS_HELD: ReviewReason = { reason: 'it needs a version that is held' }
+
+function namesMark(step: Step): boolean {
+  if (step.kind === 'withdraw') return step.path === REVIEW_PATH
+  const files = step.kind === 'publish' ? step.manifest.files : step.kind === 'add' ? step.files : []
+  return files.some(({ path }) => path === REVIEW_PATH)
+}
+
+function refused(sentence: string): RegistryError {
+  return new RegistryError('forbidden', sentence, { code: 'refused' })
+}

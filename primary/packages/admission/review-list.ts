@@ -1,0 +1,33 @@
+/** Finds the versions of a repository that are held or rejected, by an index that contains no others. */
+import type pg from 'pg'
+import { unmarked } from '../../../protocol/metadata/review-mark.js'
+import type { Tables } from '../../../protocol/metadata/rows.js'
+import type { VersionKey } from '../../../protocol/records.js'
+import { isUnderReview, type ReviewedVersion } from './decisions.js'
+
+export interface ReviewQuery {
+  scope: string
+  state: 'held' | 'rejected'
+}
+
+/** The same expressions as in the index `record_review`. */
+const IN_STATE = `kind = 'version' and until is null and value like '%"review":{"state":%' and value not like '%"removedAt":%'
+  and scope = $1 and substring(value from '"review":\\{"state":"([a-z]+)"') = $2`
+
+/** In the order of name and version. */
+export async function listUnderReview(
+  pool: Pick<pg.Pool, 'query'>,
+  { scope, state }: ReviewQuery,
+  { after, limit }: { after?: VersionKey | undefined; limit: number },
+): Promise<ReviewedVersion[]> {
+  const { rows } = await pool.query<{ value: string }>(
+    `select value from record where ${IN_STATE} and (name, sub) > ($3, $4) order by name, sub limit $5`,
+    [scope, state, after?.package ?? '', after?.version ?? '', limit],
+  )
+  return rows.map(({ value }) => unmarked(JSON.parse(value) as Tables['version'])).filter(isUnderReview)
+}
+
+export async function countUnderReview(pool: Pick<pg.Pool, 'query'>, { scope, state }: ReviewQuery): Promise<number> {
+  const { rows } = await pool.query<{ count: string }>(`select count(*) from record where ${IN_STATE}`, [scope, state])
+  return Number(rows[0]?.count ?? 0)
+}

@@ -1,0 +1,27 @@
+/**
+ * Where versions have revisions (`Grammar.release`), the revisions are held, and a record without files lists the version. That record is
+ * withheld until one of the revisions may be used.
+ */
+import type { Format } from '../../../protocol/format.js'
+import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
+import type { Step, VersionKey, VersionReview } from '../../../protocol/records.js'
+import type { AdmissionContext } from './context.js'
+import { isAbout } from './tags.js'
+
+/** Withholds the listing record if the steps publish it together with a withheld revision. */
+export function withListingHeld({ grammar }: Format, steps: Step[], revision: VersionKey, review: VersionReview): Step[] {
+  const listed = grammar?.release?.(revision.package)
+  if (!listed) return steps
+  const { reasons, since, by } = review
+  const files = [markOf({ state: 'follows', reasons, since, by, arrived: [] })]
+  return steps.map((step) =>
+    step.kind === 'publish' && isAbout(step, listed) ? { ...step, manifest: { ...step.manifest, files } } : step,
+  )
+}
+
+/** The steps that list a version when one of its revisions may be used. */
+export async function listingSteps({ format, metadata, repository }: AdmissionContext, revision: VersionKey): Promise<Step[]> {
+  const listed = format.grammar?.release?.(revision.package)
+  const record = listed && (await metadata.version(repository.scope, listed.package, listed.version))
+  return listed && record?.review ? [{ kind: 'withdraw', ...listed, path: REVIEW_PATH }] : []
+}

@@ -1,0 +1,48 @@
+/**
+ * Lets webhooks that are plugins decide about a held version. It is released when each of them has allowed each of its new files, unless a
+ * validator holds it, too. One that blocks it rejects it.
+ */
+import { markOf } from '../../../protocol/metadata/review-mark.js'
+import type { Step, VersionKey } from '../../../protocol/records.js'
+import { withholds } from '../../../protocol/rules/review.js'
+import type { AdmissionContext } from './context.js'
+import { decide, findUnderReview, type ReviewedVersion, reject, releaseSteps } from './decisions.js'
+
+export interface WebhookAnswer extends VersionKey {
+  webhook: string
+  verdict: 'allow' | 'block'
+  reason: string
+  /** SHA-256 of the files that the event named. */
+  digests: string[]
+  /** Names of all webhooks that are asked about such versions. */
+  asked: string[]
+}
+
+export async function obeyWebhook(context: AdmissionContext, answer: WebhookAnswer): Promise<void> {
+  const decision = { by: `webhook:${answer.webhook}`, reason: `${answer.webhook}: ${answer.reason}` }
+  // An answer about files that were replaced meanwhile decides nothing.
+  const isMeant = ({ review: { arrived } }: ReviewedVersion) =>
+    arrived.length === 0 || arrived.some(({ digest }) => answer.digests.includes(digest))
+  for (const found of (await findUnderReview(context, answer)).filter(isMeant)) {
+    if (answer.verdict === 'allow') await decide(context, found, decision, (version) => allowSteps(context, version, answer))
+    else if (found.review.state === 'held') await reject(context, found, decision)
+  }
+}
+
+async function allowSteps(context: AdmissionContext, version: ReviewedVersion, answer: WebhookAnswer): Promise<Step[]> {
+  const { review } = version
+  if (review.state !== 'held') return []
+  const own = answer.digests.map((digest) => `${answer.webhook} ${digest}`)
+  const allowed = [...new Set([...(review.allowed ?? []), ...own])]
+  const isAllowed = answer.asked.every((webhook) => review.arrived.every(({ digest }) => allowed.includes(`${webhook} ${digest}`)))
+  const isFree = review.reasons.every(({ validator }) => validator === undefined) && !(await needsHeld(context, version))
+  if (isAllowed && isFree)
+    return releaseSteps(context, version, { by: `webhook:${answer.webhook}`, reason: `allowed by ${answer.asked.join(', ')}` })
+  if (allowed.length === review.allowed?.length) return []
+  return [{ kind: 'add', package: version.package, version: version.version, files: [markOf({ ...review, allowed })] }]
+}
+
+async function needsHeld({ metadata, repository }: AdmissionContext, { package: name, review }: ReviewedVersion): Promise<boolean> {
+  const parts = await Promise.all((review.needs ?? []).map((part) => metadata.version(repository.scope, name, part)))
+  return parts.some((part) => withholds(part?.review))
+}
