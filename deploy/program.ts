@@ -1,4 +1,5 @@
 /** The commands of `cairn`, and the handling of their errors. */
+
 import { Command, CommanderError } from 'commander'
 import { RegistryError } from '../protocol/errors.js'
 import { loginCommand, logoutCommand, whoamiCommand } from './commands/account.js'
@@ -9,6 +10,7 @@ import { completionCommand } from './commands/completion.js'
 import { configCommand } from './commands/config.js'
 import { explainCommand } from './commands/explain.js'
 import { getCommand, lsCommand, putCommand, rmCommand } from './commands/files.js'
+import { heldCommand } from './commands/held.js'
 import { providerCommand, trustCommand } from './commands/identity.js'
 import { jobCommand } from './commands/job.js'
 import { leaseCommand } from './commands/lease.js'
@@ -61,6 +63,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     rmCommand(terminal),
     uploadCommand(terminal),
     repoCommand(terminal),
+    heldCommand(terminal),
     upstreamCommand(terminal),
     tokenCommand(terminal),
     leaseCommand(terminal),

@@ -62,6 +62,7 @@ export const cargo: Format = {
   },
 
   /** Cargo prints `detail`, and asks the user to log in at the URL in the challenge. */
+  withNotice: (reply, line) => ({ ...reply, body: JSON.stringify({ warnings: { other: [line] } }) }),
   error: ({ message, kind }, status, request) =>
     json(
       { errors: [{ detail: message }] },

@@ -8,7 +8,7 @@ import type { Format } from '../protocol/format.js'
 import { problem } from '../protocol/http/status.js'
 import { bareFiles } from './maven/bare-file.js'
 import { clients } from './maven/clients.js'
-import { isPluginVersion } from './maven/entry.js'
+import { isComplete, isPluginVersion } from './maven/entry.js'
 import { facts } from './maven/facts.js'
 import { get } from './maven/get.js'
 import { folderOf } from './maven/layout.js'
@@ -44,6 +44,7 @@ export const maven: Format = {
   facts,
   purl: { name: (coordinates) => coordinates.replace(':', '/') },
   isVersion: ({ version }) => !isPluginVersion(version),
+  isComplete,
   lock,
   // Maven reads MAVEN_ARGS since version 3.9.
   environment: ({ base, key, token, folder }) => ({

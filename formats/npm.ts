@@ -98,13 +98,14 @@ export const npm: Format = {
     read('/:package', readPackument, OF_PACKAGE),
     read('/:package/:version', readVersion, OF_PACKAGE),
     write('PUT', '/:package', putPackage, OF_PACKAGE),
-    write('PUT', '/:package/-rev/:rev', putRevision, OF_PACKAGE),
-    write('DELETE', '/:package/-rev/:rev', removePackage, DELETES),
+    write('PUT', '/:package/-rev/:rev', putRevision, { ...OF_PACKAGE, seesAsReader: true }),
+    write('DELETE', '/:package/-rev/:rev', removePackage, { ...DELETES, seesAsReader: true }),
     write('DELETE', '/:package/-/:file/-rev/:rev', removeTarball, DELETES),
   ],
 
   quotaStatus: 413,
   /** npm prints the text in `error`. */
+  withNotice: (reply, line) => ({ ...reply, headers: { ...reply.headers, 'npm-notice': line } }),
   error: ({ message, code }, status) => json({ error: message, code }, status),
 
   upstream,

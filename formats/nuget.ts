@@ -90,6 +90,7 @@ export const nuget: Format = {
     return key && (authorization === undefined || key.startsWith(TOKEN_PREFIX)) ? `Bearer ${key}` : authorization
   },
 
+  withNotice: (reply, line) => ({ ...reply, headers: { ...reply.headers, 'x-nuget-warning': line } }),
   upstream,
   grammar: { name: idOf, compare: compareVersions, licence: licenceOf },
   facts,

@@ -66,6 +66,7 @@ export const rubygems: Format = {
     return sent === undefined || /\s/.test(sent) ? undefined : `Bearer ${sent}`
   },
   /** `gem` prints the body. */
+  withNotice: (reply, line) => ({ ...reply, body: line }),
   error: ({ message }, status) => said(message, status),
 
   contentType: () => 'application/octet-stream',

@@ -2,7 +2,9 @@
  * A primary, put together from its parts. `compose` reads from top to bottom as the architecture: storage and the signed log, people and
  * their rights, upstreams, repositories, the fleet, interfaces, and the two ports that answer.
  */
+
 import { join } from 'node:path'
+import { formats } from '../formats/index.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
 import type { Digest } from '../protocol/records.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
@@ -22,6 +24,7 @@ import { Jobs } from './jobs/jobs.js'
 import { listen } from './listening.js'
 import { openMessages } from './messages/open.js'
 import { primaryMetrics } from './metrics.js'
+import { Admission } from './packages/admission/admission.js'
 import { openRepositories } from './packages/repositories/open.js'
 import { maintainStore } from './packages/repositories/store-maintenance.js'
 import { openRetentions } from './packages/retention/open.js'
@@ -87,8 +90,14 @@ async function compose(
   const access = await openAccessControl(settings, { storage, outside, log, life })
   const expiring = watchExpiring(settings, storage, access, log, life)
 
+  // Validators and reviews, which stand between new versions and the ledger.
+  const admission = new Admission({
+    ...{ metadata: state, rows: storage.rows, ledger, blobs, formats, now, ending: life.ending },
+    onError: (error) => log.warn(errorFields(error), 'a repository was not prepared for its validators'),
+  })
+
   // Upstreams: where remote repositories get their packages.
-  const upstreams = await openUpstreams(settings, { storage, outside, now, log, life })
+  const upstreams = await openUpstreams(settings, { storage, admission, outside, now, log, life })
 
   // Repositories, and the care for their bytes.
   const jobs = new Jobs({ pool, log, nowMs: Date.now })
@@ -104,7 +113,7 @@ async function compose(
   defineVaultJobs(settings, backups, { storage, jobs, version, nowMs: Date.now })
   life.regularly(() => backups.refresh(), BACKUPS_MS, 'the place with the backups cannot be read')
   void backups.refresh().catch((error) => log.warn(errorFields(error), 'the place with the backups cannot be read'))
-  const repositories = openRepositories(settings, { storage, access, upstreams, jobs, now, log, life })
+  const repositories = openRepositories(settings, { storage, access, upstreams, admission, jobs, now, log, life })
   const repositoryRestores = new RepositoryRestores(backups, jobs)
   repositoryRestores.define(storage, repositories)
 

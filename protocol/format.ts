@@ -64,6 +64,8 @@ export interface Format {
   credentials?(request: HttpRequest): string | undefined
   /** The ecosystem's own error document. Default: application/problem+json. */
   error?(error: RegistryError, status: number, request: HttpRequest): Reply
+  /** Adds a line of ASCII to the reply to a publish, where the ecosystem's clients print it. Default: only a Warning header has it. */
+  withNotice?(reply: Reply, line: string): Reply
   /** Status for a publish beyond the quota, for clients that would upload again and again after the usual 507. */
   readonly quotaStatus?: 413
   /** The only Warning code that this ecosystem's clients tolerate. Default: any. */
@@ -82,6 +84,8 @@ export interface Format {
   readonly provenance?: ProvenanceSupport
   /** False for records that are not versions of a package, such as a list that the format keeps. Default: all records are versions. */
   isVersion?(version: VersionKey): boolean
+  /** False while a version that arrives file by file lacks a file that clients need. Default: every version is complete. */
+  isComplete?(version: Manifest): boolean
   /** For ecosystems that record a part of a package under another name, such as the layers of images. */
   readonly parts?: {
     /** The package that a recorded name belongs to. */

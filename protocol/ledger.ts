@@ -19,6 +19,8 @@ export interface Proposal {
    * log already has it.
    */
   returned?: LeasedProposal & { at: string }
+  /** Called after the commit, with the reason, if a version of the proposal is held for review. */
+  onHeld?: ((sentence: string) => void) | undefined
 }
 
 export interface Ledger {

@@ -126,6 +126,8 @@ export interface PublishTarget {
   receive(body: AsyncIterable<Uint8Array>, options: WriteOptions & { length?: number }): Promise<StoredBlob>
   /** The same target for bodies that may be a blob of the content store: `receive` does not write that blob again. */
   knowing(stored: StoredBlob): PublishTarget
+  /** The same target, which tells the listener why a version that it has committed is held for review. */
+  telling(onHeld: (sentence: string) => void): PublishTarget
   /** Starts an upload in several requests, under an id that the caller chooses (at most 64 hexadecimal digits). */
   begin(id: string): Promise<Upload>
   resume(id: string): Promise<Upload | undefined>

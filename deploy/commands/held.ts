@@ -35,7 +35,11 @@ function decision(terminal: Terminal, verb: string, done: string, summary: strin
       const client = await connect(flags, terminal)
       const path = `/api/v1/repositories/${encodeURIComponent(key)}/held/${verb}`
       const reply = record(await client.json('POST', path, { versions, reason: flags.reason }))
-      print(terminal, flags, reply, () => records(reply.decided).map(({ label }) => `${done} ${label}`).join('\n'))
+      print(terminal, flags, reply, () =>
+        records(reply.decided)
+          .map(({ label }) => `${done} ${label}`)
+          .join('\n'),
+      )
       const failed = records(reply.failed).map(({ reason }) => reason)
       if (failed.length > 0) throw new RegistryError('conflict', failed.join('\n'))
     })

@@ -9,6 +9,7 @@ import { commandGroup, type Options, rest } from './rest.js'
 const DESCRIBED: Options = {
   '--public': { about: 'everybody may read it', field: 'is_public' },
   '--redeploy': { about: 'allow other bytes under an existing path', field: 'allow_redeploy' },
+  '--hold': { about: 'hold every new version until it is released; see `cairn held`', field: 'hold_new_versions' },
   '--immutable-tag <glob>': {
     about: 'tags that can be set only once; repeatable',
     field: 'immutable_tags',
@@ -56,6 +57,7 @@ export function repoCommand(terminal: Terminal): Command {
         ...DESCRIBED,
         '--no-public': { about: 'only users with a grant may read it', field: 'is_public' },
         '--no-redeploy': { about: 'refuse other bytes under an existing path', field: 'allow_redeploy' },
+        '--no-hold': { about: 'stop holding new versions; those that are held stay so', field: 'hold_new_versions' },
         '--no-quota': { about: 'remove the quota', field: 'quota_bytes', value: () => null },
         '--no-project': { about: 'take it out of its project', value: () => null },
         '--fields <file>': {

@@ -54,6 +54,8 @@ const FIELDS = {
   purl: having({ type: text, name: callable }).partial().optional(),
   provenance: having({ subjectOf: callable, read: callable }).optional(),
   isVersion: callable.optional(),
+  isComplete: callable.optional(),
+  withNotice: callable.optional(),
   parts: having({ packageOf: callable, namesOf: callable }).optional(),
   settings: z.record(text, having({ description: text }), must('an object')).optional(),
   upkeep: callable.optional(),

@@ -7,7 +7,9 @@
  *     {"prefix":"hello","artifactId":"…","name":"…"}    a plugin of a group, under the version 'plugin:{artifactId}'
  *     {"versioning":{"latest":"…","release":"…"}}       for a package as a whole: the newest versions according to an upstream
  */
+
 import type { VersionFacts } from '../../protocol/format/facts.js'
+import type { Manifest } from '../../protocol/records.js'
 import { encodeFacts } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 
@@ -38,6 +40,14 @@ export function readEntry(meta: string): MavenEntry | undefined {
   return typeof base === 'string'
     ? { base, packaging: typeof packaging === 'string' ? packaging : undefined }
     : undefined
+}
+
+/** Whether the POM and the artifact that it describes have both arrived. */
+export function isComplete({ meta, files }: Manifest): boolean {
+  const packaging = readEntry(meta)?.packaging
+  return (
+    packaging === 'pom' || (packaging !== undefined && files.some(({ path }) => !/\.pom(?:\.[a-z.]+)?$/.test(path)))
+  )
 }
 
 /** `before`: an existing record, whose other fields are kept. */

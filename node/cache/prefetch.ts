@@ -4,7 +4,9 @@
  * Without any policy, the node follows the indexes over whole repositories that its clients use, so that it can serve the newest ones while
  * it is cut off.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { isMark } from '../../protocol/metadata/review-mark.js'
 import type { Blobs, Metadata } from '../../protocol/ports.js'
 import type { Change, Digest, HeldFile, PackageFile, RepositoryRecord } from '../../protocol/records.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
@@ -83,17 +85,18 @@ export class Prefetch {
 
   /** Handles an applied change. */
   apply(change: Change): void {
-    if (change.kind !== 'publish' && change.kind !== 'add' && change.kind !== 'hold') return
+    const files = filesOf(change)
+    if (files.length === 0) return
     const { scope } = change
     const repository = this.#options.metadata.scope(scope)
     const policy = repository && this.#policy(repository)
     if (!policy) {
-      for (const file of filesOf(change))
+      for (const file of files)
         if (!('offered' in file) && this.#isFollowed(scope, file)) this.#queue.add({ file, scope, isRequested: false })
       return
     }
     const fetches = this.#isDue(policy)
-    for (const file of filesOf(change)) {
+    for (const file of files) {
       if ('offered' in file || !wants(policy, file.path)) continue
       if (policy.pin) this.#pin(file.digest)
       if (fetches) this.#queue.add({ file, scope: change.scope, isRequested: false })
@@ -203,9 +206,12 @@ function noRoom(path: string): RegistryError {
   return new RegistryError('unavailable', `The cache has no room for ${path}`)
 }
 
-function filesOf(change: Change & { kind: 'publish' | 'add' | 'hold' }): PackageFile[] {
+/** The primary passes on the files of a held version only after its release. */
+function filesOf(change: Change): PackageFile[] {
   if (change.kind === 'hold') return [change.file]
-  return change.kind === 'publish' ? change.manifest.files : change.files
+  if (change.kind === 'withdraw') return change.note?.files ?? []
+  const files = change.kind === 'publish' ? change.manifest.files : change.kind === 'add' ? change.files : []
+  return files.some(isMark) ? [] : files
 }
 
 function wants(policy: NodeSyncPolicy, path: string): boolean {

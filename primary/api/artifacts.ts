@@ -3,6 +3,7 @@
  * a file removes its whole version. The version can be restored for a set number of days, and its paths accept only the same
  * bytes again.
  */
+
 import { z } from 'zod'
 import { noFile, requireFile } from '../../protocol/api/artifacts.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
@@ -20,6 +21,8 @@ import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { FileRecord, RepositoryRecord, Step } from '../../protocol/records.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
+import { HELD_HEADER } from '../../protocol/serving/held-notice.js'
+import type { Registry } from '../../protocol/serving/registry.js'
 import type { Downloads } from '../packages/repositories/downloads.js'
 import { restoreVersion } from '../packages/repositories/restore.js'
 
@@ -27,6 +30,7 @@ export interface ArtifactsOptions {
   metadata: Metadata
   formats: readonly Format[]
   open: (record: RepositoryRecord, principal: Principal) => Repository
+  registry: Pick<Registry, 'writable'>
   /** Handles a request below /repository/ as if it came from the format's own client (`Registry.handle`). */
   formatRoute: (request: HttpRequest) => Promise<Reply> | Reply | undefined
   downloads: Downloads
@@ -39,7 +43,14 @@ export function artifactEndpoints(options: ArtifactsOptions): ApiEndpoint[] {
   return [...fileEndpoints(options), ...propertyEndpoints(options)]
 }
 
-function fileEndpoints({ metadata, formats, open, formatRoute, restoreDays, nowMs }: ArtifactsOptions): ApiEndpoint[] {
+function fileEndpoints({
+  metadata,
+  formats,
+  registry,
+  formatRoute,
+  restoreDays,
+  nowMs,
+}: ArtifactsOptions): ApiEndpoint[] {
   return [
     endpoint({
       name: 'artifacts.put',
@@ -56,7 +67,9 @@ function fileEndpoints({ metadata, formats, open, formatRoute, restoreDays, nowM
         // Any reply but success (a refusal, or a resumable upload that expects more data) goes to the client unchanged.
         if (reply.status !== 200 && reply.status !== 201) return reply
         const file = await recorded(metadata, repository, params.path)
-        return json(artifactJson(repository.key, file, siteUrl(request)), reply.status, { 'cache-control': 'no-store' })
+        const held = reply.headers?.[HELD_HEADER]
+        const headers = { 'cache-control': 'no-store', ...(held === undefined ? {} : { [HELD_HEADER]: held }) }
+        return json(artifactJson(repository.key, file, siteUrl(request)), reply.status, headers)
       },
     }),
     endpoint({
@@ -69,7 +82,7 @@ function fileEndpoints({ metadata, formats, open, formatRoute, restoreDays, nowM
       reply: 'empty',
       handle: async ({ repository, params, principal }) => {
         const format = formats.find(({ name }) => name === repository.format)
-        const opened = open(repository, principal)
+        const opened = registry.writable(repository, principal)
         const target = targetOf(opened)
         const { package: name } = await recorded(metadata, repository, params.path)
         await changePackage({ repository: opened, principal, target: () => target }, name, async () => {
@@ -90,7 +103,7 @@ function fileEndpoints({ metadata, formats, open, formatRoute, restoreDays, nowM
       reply: artifactShape,
       handle: async ({ repository, params, principal, request }) => {
         const parts = { metadata, formats, restoreDays, nowMs }
-        await restoreVersion(parts, open(repository, principal), params.path, principal)
+        await restoreVersion(parts, registry.writable(repository, principal), params.path, principal)
         return artifactJson(repository.key, await recorded(metadata, repository, params.path), siteUrl(request))
       },
     }),

@@ -2,6 +2,7 @@
  * The complete REST interface of the primary: the read endpoints that nodes serve too, the write endpoints, and the OpenAPI
  * document.
  */
+
 import type pg from 'pg'
 import type { ApiEndpoint } from '../../protocol/api/endpoint.js'
 import { openApiEndpoint } from '../../protocol/api/openapi.js'
@@ -18,6 +19,7 @@ import { copiesEndpoint } from './copies.js'
 import { expiringEndpoints } from './expiring.js'
 import { grantEndpoints } from './grants.js'
 import { groupEndpoints, roleEndpoints } from './groups.js'
+import { heldEndpoints } from './held.js'
 import { jobEndpoints } from './jobs.js'
 import { leaseEndpoints } from './leases.js'
 import { lockSurveyEndpoints } from './lock-surveys.js'
@@ -76,6 +78,7 @@ const PRIMARY_ENDPOINTS = [
   retentionEndpoints,
   upstreamEndpoints,
   withheldEndpoint,
+  heldEndpoints,
   recoveryEndpoints,
   logKeyEndpoints,
   overviewEndpoint,

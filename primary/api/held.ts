@@ -16,7 +16,15 @@ import { hasReviews } from '../../protocol/rules/review.js'
 import { tagOf } from '../events/sentence.js'
 import type { Admission } from '../packages/admission/admission.js'
 import type { AdmissionContext } from '../packages/admission/context.js'
-import { findUnderReview, fingerprintOf, notHeld, type ReviewDecision, type ReviewedVersion, reject, release } from '../packages/admission/decisions.js'
+import {
+  findUnderReview,
+  fingerprintOf,
+  notHeld,
+  type ReviewDecision,
+  type ReviewedVersion,
+  reject,
+  release,
+} from '../packages/admission/decisions.js'
 import { countUnderReview, listUnderReview } from '../packages/admission/review-list.js'
 import { includesFile, noteOf, shownAs } from '../packages/admission/versions.js'
 
@@ -37,7 +45,11 @@ const named = {
   version: text.max(512).default('').meta({ description: 'Or a tag. Files without versions have none' }),
 }
 const label = named.package.meta({ description: 'A `label` of the list' })
-const fingerprint = z.string().max(64).optional().meta({ description: 'From the list: decides only about the listed files' })
+const fingerprint = z
+  .string()
+  .max(64)
+  .optional()
+  .meta({ description: 'From the list: decides only about the listed files' })
 const versions = z
   .array(z.union([label, z.strictObject({ ...named, fingerprint })]))
   .min(1)
@@ -85,14 +97,17 @@ function fileEndpoint({ gate, blobs, admission }: HeldParts): ApiEndpoint {
     name: 'held.file',
     method: 'GET',
     path: `${API}/repositories/{key}/held/file`,
-    summary: 'The bytes of a file of a held or rejected version, for reviewers and scanners. Needs the rights to audit and to read',
+    summary:
+      'The bytes of a file of a held or rejected version, for reviewers and scanners. Needs the rights to audit and to read',
     access: { repository: 'audit' },
     query: z.strictObject({ ...named, path: text.min(1).max(4096) }),
     reply: 'raw',
     handle: async ({ repository, principal, query }) => {
       requireAccess(gate, principal, 'read', repository, query.path)
       const context = admission.contextOf(repository)
-      const files = (await requireUnderReview(context, query)).flatMap((one) => noteOf(context.format, one, one.review).files)
+      const files = (await requireUnderReview(context, query)).flatMap(
+        (one) => noteOf(context.format, one, one.review).files,
+      )
       const file = files.findLast(({ path }) => path === query.path)
       if (!file) throw new RegistryError('missing', `${labelOf(query)} has no file ${query.path}`)
       if (repository.type === 'remote' && !(await blobs.has(file.digest)))

@@ -196,7 +196,8 @@ function fileNameOf(text: string): string {
 
 function publishedJson({
   published,
+  held,
   companions,
 }: Awaited<ReturnType<typeof publishBareFile>>): z.input<typeof publishedShape> {
-  return { published, companions: companions ?? null }
+  return { published, ...(held === undefined ? {} : { held }), companions: companions ?? null }
 }

@@ -1,4 +1,5 @@
 /** REST endpoints for the upstreams of remote repositories: their health, the limits for requests, and a check on demand. */
+
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { pageFrom, pageQuery } from '../../protocol/api/page.js'
@@ -7,6 +8,7 @@ import { type hostShape, type states, upstreamCheckShape, upstreamList } from '.
 import { RegistryError } from '../../protocol/errors.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records.js'
+import { ownBlocks } from '../../protocol/rules/review.js'
 import type { UpstreamClient } from '../packages/upstream/client.js'
 import type { PostgresCredentials } from '../packages/upstream/credentials.js'
 import type { HostStatus } from '../packages/upstream/health.js'
@@ -49,7 +51,7 @@ export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsPart
             format: record.format,
             has_credentials: owners.has(record.scope),
             cooldown_days: record.rules?.cooldownDays ?? 0,
-            blocked: record.rules?.blocked.length ?? 0,
+            blocked: ownBlocks(record.rules).length,
             hosts,
           })),
           next,

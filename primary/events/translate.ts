@@ -3,6 +3,7 @@ import { repositoryJson } from '../../protocol/api/shapes.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { packageUrl } from '../../protocol/format/purl.js'
 import type { Format } from '../../protocol/format.js'
+import { isMark, REVIEW_PATH } from '../../protocol/metadata/review-mark.js'
 import {
   type BlockRule,
   type Change,
@@ -12,7 +13,6 @@ import {
   type RepositoryRecord,
   type ReviewNote,
 } from '../../protocol/records.js'
-import { isMark, REVIEW_PATH } from '../../protocol/metadata/review-mark.js'
 import { hasReviews, ownBlocks } from '../../protocol/rules/review.js'
 import type { EventType, RegistryEvent } from './event.js'
 
@@ -58,7 +58,9 @@ async function ofPackage(
     data: { repository: repository.key, format: format.name, package: name, version, by, ...more },
   })
   const note = 'note' in change ? change.note : undefined
-  const reviewed = note ? [about(`version.${note.outcome}`, note.shown.package, note.shown.version, reviewOf(note))] : []
+  const reviewed = note
+    ? [about(`version.${note.outcome}`, note.shown.package, note.shown.version, reviewOf(note))]
+    : []
   // What remote repositories record are copies of what others published. A decision changes no files.
   if (repository.type !== 'local' || (note && note.outcome !== 'held')) return reviewed
   return [...ofStep(change, later, { format, isShown, about }), ...reviewed]

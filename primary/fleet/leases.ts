@@ -169,7 +169,8 @@ export class Leases {
 
   #refuseForbidden(record: RepositoryRecord | undefined): void {
     const reason = record && this.#options.forbidden?.(record)
-    if (reason) throw new RegistryError('conflict', `${reason}, so no node can publish there by itself`, { code: 'no_leases' })
+    if (reason)
+      throw new RegistryError('conflict', `${reason}, so no node can publish there by itself`, { code: 'no_leases' })
   }
 
   #isRemoved(node: string): boolean {

@@ -58,7 +58,7 @@ export function openFleet(
 ): OpenFleet {
   const { pool, state, rows, ledger, blobs, keys, signing, signer, pieceRequests } = storage
   const { accounts, gate } = access
-  const { registry, downloads, traffic, indexer } = repositories
+  const { registry, downloads, traffic, indexer, admission } = repositories
 
   const nodes = new Nodes({
     pool,
@@ -83,14 +83,16 @@ export function openFleet(
     metadata: state,
     ledger,
     grammar: (format) => formats.find(({ name }) => name === format)?.grammar,
+    forbidden: (record) => admission.forbidsLeases(record),
     turn: accounts.directory.turn,
     nowMs: Date.now,
   })
+  admission.onStricter(() => leases.endForbidden('admission'))
   const leaseReturns = new LeaseReturns({
     metadata: state,
     rows,
     gate,
-    ledger,
+    ledger: admission,
     leases,
     blobs,
     maxUploadBytes: settings.maxUploadBytes,

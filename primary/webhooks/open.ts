@@ -1,4 +1,5 @@
 /** Puts together what follows the log as events: the webhooks of a primary, and the audit trail's rows about packages. */
+
 import { formats } from '../../formats/index.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
@@ -13,6 +14,7 @@ import type { PrimaryStorage } from '../storage/open.js'
 import { type AlarmParts, Alarms } from './alarms.js'
 import { send } from './send.js'
 import { obeyVerdict } from './verdict.js'
+import type { Webhook } from './webhook.js'
 import { WebhookTable } from './webhook-table.js'
 import { Webhooks } from './webhooks.js'
 
@@ -47,6 +49,8 @@ export function openWebhooks(
     find: (key: string) => state.repository(key),
     formats,
     audit: access.audit.record.bind(access.audit),
+    admission: repositories.admission,
+    webhooks: (): Promise<Webhook[]> => webhooks.list(),
   }
   const webhooks = new Webhooks({
     table: new WebhookTable(pool, sealingKey),

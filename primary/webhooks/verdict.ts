@@ -9,12 +9,12 @@ import type { AuditEntry } from '../../protocol/api/serve.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
 import type { BlockRule, Digest, RepositoryRecord } from '../../protocol/records.js'
-import type { Repositories } from '../packages/repositories/repositories.js'
-import type { Sent } from './send.js'
-import { type Delivery, type Webhook, wants } from './webhook.js'
 import { ownBlocks } from '../../protocol/rules/review.js'
 import type { Admission } from '../packages/admission/admission.js'
 import { obeyWebhook } from '../packages/admission/webhook-release.js'
+import type { Repositories } from '../packages/repositories/repositories.js'
+import type { Sent } from './send.js'
+import { type Delivery, type Webhook, wants } from './webhook.js'
 
 export interface VerdictParts {
   repositories: Pick<Repositories, 'update'>

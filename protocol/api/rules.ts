@@ -1,16 +1,11 @@
 /** Repository rules as fields of a repository in the REST API. A field that is sent replaces the old value completely. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import type { Digest, RepositoryRules } from '../records.js'
+import { NO_RULES, ownBlocks } from '../rules/review.js'
 
 export const MAX_RULES = 1000
-const NONE: RepositoryRules = {
-  cooldownDays: 0,
-  cooldownExceptions: [],
-  blocked: [],
-  reservedNames: [],
-  mergedNames: [],
-}
 
 const glob = z.string().trim().min(1).max(300)
 const versions = z.string().trim().min(1).max(300)
@@ -56,30 +51,35 @@ export const ruleFields = z
     merged_names: z.array(glob).max(MAX_RULES).meta({
       description: 'Of virtual repositories: names (globs) of which all members show their versions, local and remote',
     }),
+    hold_new_versions: z.boolean().meta({
+      description: 'Of local and remote repositories: nobody can download a new version until it is released',
+    }),
   })
   .partial().shape
 
 type Given = z.output<z.ZodObject<typeof ruleFields>>
 
 /** Merges the given fields into the existing rules; undefined: no rules are left. */
-export function changedRules(before: RepositoryRules = NONE, given: Given): RepositoryRules | undefined {
+export function changedRules(before: RepositoryRules = NO_RULES, given: Given): RepositoryRules | undefined {
   const rules: RepositoryRules = {
     cooldownDays: given.cooldown_days === undefined ? before.cooldownDays : (given.cooldown_days ?? 0),
     cooldownExceptions: given.cooldown_exceptions ?? before.cooldownExceptions,
     blocked: given.blocked?.map(blockOf) ?? before.blocked,
     reservedNames: given.reserved_names ?? before.reservedNames,
     mergedNames: given.merged_names ?? before.mergedNames,
+    ...((given.hold_new_versions ?? before.holdsNew) ? { holdsNew: true } : {}),
   }
-  return isDeepStrictEqual(rules, NONE) ? undefined : rules
+  return isDeepStrictEqual(rules, NO_RULES) ? undefined : rules
 }
 
-export function rulesJson(rules: RepositoryRules = NONE) {
+export function rulesJson(rules: RepositoryRules = NO_RULES) {
   return {
     cooldown_days: rules.cooldownDays,
     cooldown_exceptions: rules.cooldownExceptions,
-    blocked: rules.blocked,
+    blocked: ownBlocks(rules),
     reserved_names: rules.reservedNames,
     merged_names: rules.mergedNames,
+    hold_new_versions: rules.holdsNew === true,
   }
 }
 

@@ -139,6 +139,7 @@ export const uploadShape = z.object({ id: z.string(), offset: z.number(), size: 
 export const publishedShape = z
   .object({
     published: z.array(z.object({ package: z.string(), version: z.string() })),
+    held: z.string().optional().meta({ description: 'Why nobody can download it until it is released' }),
     companions: z
       .object({ prefix: z.string(), fields: z.record(z.string(), z.string()) })
       .nullable()

@@ -104,6 +104,8 @@ export interface FormatRoute {
    * refuses.
    */
   readonly asksUpstreams?: boolean | ((request: HttpRequest) => boolean) | undefined
+  /** The request is based on a list that the client has read, so the handler does not see held versions. Other write routes do. */
+  readonly seesAsReader?: boolean | undefined
   handle(call: RouteCall): Promise<Reply>
 }
 
@@ -116,6 +118,7 @@ export interface RouteOptions {
   checksAccess?: boolean
   whole?: boolean
   lists?: boolean
+  seesAsReader?: boolean
   asksUpstreams?: FormatRoute['asksUpstreams']
 }
 

@@ -148,13 +148,13 @@ export class RemoteRepository extends RecordedRepository {
     if (!hasReviews(this.record)) return yield* listing.all()
     const reviewed = new Map<string, VersionRecord>()
     for await (const own of super.versions(name)) reviewed.set(own.version, own)
-    for (const listed of listing.all()) yield withReviewOf(listed, reviewed.get(listed.version))
+    for await (const listed of listing.all()) yield withReviewOf(listed, reviewed.get(listed.version))
   }
 
   override async version(name: string, version: string): Promise<VersionRecord | undefined> {
     if (this.#looksUp) await this.#refreshIfOld(name, version)
     if (!this.#lists) return super.version(name, version)
-    const listed = (await this.#listing(name))?.version(version)
+    const listed = await (await this.#listing(name))?.version(version)
     return listed && hasReviews(this.record) ? withReviewOf(listed, await super.version(name, version)) : listed
   }
 
@@ -189,7 +189,7 @@ export class RemoteRepository extends RecordedRepository {
 
   override async recorded(name: string, version: string): Promise<VersionRecord | undefined> {
     if (!this.#lists) return super.recorded(name, version)
-    const listed = (await this.#held(name))?.listing.version(version)
+    const listed = await (await this.#held(name))?.listing.version(version)
     if (!hasReviews(this.record)) return listed
     const own = await super.recorded(name, version)
     return listed ? withReviewOf(listed, own) : own

@@ -2,6 +2,7 @@
  * Implements Metadata on top of Rows, once for all stores. The configuration and the access records are kept in memory. Stamps of packages
  * are cached; `note`, which runs after every applied change, keeps them up to date.
  */
+
 import { GrantIndex } from '../access/grants.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Metadata, PageRequest } from '../ports.js'
@@ -21,6 +22,7 @@ import {
 } from '../records.js'
 import { lru } from '../runtime/lru.js'
 import { changedPackage } from './reduce.js'
+import { unmarked } from './review-mark.js'
 import { type Rows, rowKey, type Tables } from './rows.js'
 
 const NAMES_REMEMBERED = 100_000
@@ -177,18 +179,19 @@ export class MetadataState implements Metadata {
 
   async version(scope: string, name: string, version: string): Promise<VersionRecord | undefined> {
     const row = await this.#rows.get(rowKey('version', scope, name, version))
-    return row && !row.removedAt ? row : undefined
+    return row && !row.removedAt ? unmarked(row) : undefined
   }
 
   async *versions(scope: string, name: string): AsyncIterable<VersionRecord> {
     const found: Tables['version'][] = []
-    for await (const { value } of this.#rows.scan('version', scope, { name })) if (!value.removedAt) found.push(value)
+    for await (const { value } of this.#rows.scan('version', scope, { name }))
+      if (!value.removedAt) found.push(unmarked(value))
     yield* found.sort((a, b) => a.first - b.first)
   }
 
   async *allVersions(scope: string, after?: string): AsyncIterable<VersionRecord> {
     const scan = after === undefined ? {} : { after }
-    for await (const { value } of this.#rows.scan('version', scope, scan)) if (!value.removedAt) yield value
+    for await (const { value } of this.#rows.scan('version', scope, scan)) if (!value.removedAt) yield unmarked(value)
   }
 
   async *allTags(scope: string, after?: string): AsyncIterable<{ package: string; tag: string; version: string }> {

@@ -1,4 +1,5 @@
 /** The tools of a format's route handler while it answers a request. Everything is computed only when it is needed. */
+
 import { createHash } from 'node:crypto'
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
@@ -17,6 +18,7 @@ import { isPending, PENDING, PENDING_HEADER } from '../leases/lease.js'
 import type { Accounts, Metadata, Principal } from '../ports.js'
 import type { Action, Digest, FileRecord, HeldFile, RepositoryRecord } from '../records.js'
 import type { PublishTarget, Repository } from '../repository.js'
+import { hasReviews } from '../rules/review.js'
 import { arrivingReply, type CountDownload, type FileReplyContext, fileReply } from './file-reply.js'
 import { countedReply, honourCacheControl, type Repeatable, RepeatableFile, RepeatableIndex } from './repeatable.js'
 import type { Consult } from './upstream-questions.js'
@@ -58,6 +60,8 @@ export class RepositoryCall implements RouteCall {
   readonly #plain: Repository
   /** The last reply, if the same reply can be sent again. */
   made: { reply: Reply; repeatable: Repeatable } | undefined
+  /** Why the version that this call has published is held for review. */
+  heldNotice: string | undefined
 
   constructor(
     call: Pick<RouteCall, 'params' | 'request' | 'repository' | 'principal'> & { format: Format },
@@ -83,8 +87,13 @@ export class RepositoryCall implements RouteCall {
   target(): PublishTarget {
     const { target, record } = this.repository
     const { stored } = this.request
-    if (target) return stored ? target.knowing(stored) : target
-    throw new RegistryError('unsupported', `${record.key} is a ${record.type} repository: publish to a local one`)
+    if (!target)
+      throw new RegistryError('unsupported', `${record.key} is a ${record.type} repository: publish to a local one`)
+    const knowing = stored ? target.knowing(stored) : target
+    if (!hasReviews(record)) return knowing
+    return knowing.telling((sentence) => {
+      this.heldNotice = sentence
+    })
   }
 
   async indexed(): Promise<void> {
@@ -154,8 +163,21 @@ export class RepositoryCall implements RouteCall {
     render: () => Promise<RenderedIndex | undefined>,
     reference?: string,
   ): Promise<Reply> {
-    const reply = await this.#index({ name, reference }, variant, render)
-    return this.#aged(reply, name, reference)
+    try {
+      return this.#aged(await this.#index({ name, reference }, variant, render), name, reference)
+    } catch (error) {
+      throw reference === undefined || this.request.method === 'HEAD' ? this.#forPublisher(error, name) : error
+    }
+  }
+
+  /** Clients ask what exists while they publish, and give up when they are refused. For them, what is held does not exist yet. */
+  #forPublisher(error: unknown, name: string): unknown {
+    if (!(error instanceof RegistryError) || !['held', 'rejected'].includes(error.code)) return error
+    if (!this.repository.target || !this.may('write', this.#format.grammar?.path?.(name) ?? name)) return error
+    return new RegistryError('missing', error.message, {
+      code: error.code,
+      ...(error.about ? { about: error.about } : {}),
+    })
   }
 
   async #index(

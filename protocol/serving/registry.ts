@@ -3,6 +3,7 @@
  * resolved to a repository and a route (resolver.ts), the caller is identified (callers.ts), the gate decides, and the route answers here
  * or the primary does (forwarding.ts).
  */
+
 import type { Gate } from '../access/gate.js'
 import {
   hiddenRepositoryError,
@@ -23,6 +24,7 @@ import { Callers } from './callers.js'
 import { type FindForClient, RepositoryCall } from './calling.js'
 import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
+import { withHeldNotice } from './held-notice.js'
 import { HotReplies } from './hot.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import {
@@ -140,6 +142,11 @@ export class Registry {
     return this.#views.repository(record, principal)
   }
 
+  /** The same for a principal that changes it: with the versions that are held for review. */
+  writable(record: RepositoryRecord, principal: Principal): Repository {
+    return this.#views.writable(record, principal)
+  }
+
   /** What is recorded for a repository itself, without its rules. */
   recorded(record: RepositoryRecord): SingleRepository {
     return this.#views.recorded(record)
@@ -210,15 +217,17 @@ export class Registry {
     const { configured } = metadata
     const reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
+    if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
     // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read.
     if (reply === call.made?.reply && record.type !== 'virtual')
       this.#hot.remember(request, { ...call.made, configured, record, format, subject })
     return reply
   }
 
-  #call(request: HttpRequest, { record, params, format }: RequestTarget, principal: Principal): RepositoryCall {
+  #call(request: HttpRequest, { record, params, format, route }: RequestTarget, principal: Principal): RepositoryCall {
     const { access, accounts, count, metadata, holders, gateway, indexed } = this.#options
-    const repository = this.repository(record, principal)
+    const isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader
+    const repository = isWriter ? this.writable(record, principal) : this.repository(record, principal)
     return new RepositoryCall(
       { params, request, repository, principal, format },
       {

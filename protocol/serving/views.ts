@@ -1,4 +1,5 @@
 /** Repositories as a principal sees them: through their rules, and a virtual one through the members that may be read. */
+
 import { LRUCache } from 'lru-cache'
 import type { Gate } from '../access/gate.js'
 import { staleDataError } from '../access/refusal.js'
@@ -13,6 +14,7 @@ import type { Metadata, Principal } from '../ports.js'
 import type { Digest, RepositoryRecord, RepositoryRules } from '../records.js'
 import type { Repository, SingleRepository } from '../repository.js'
 import { joinReasons, type ReasonSource } from '../rules/reason.js'
+import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 
 export interface RepositoryMember {
@@ -55,6 +57,7 @@ interface Opened {
 
 /** Number of wrappers that one repository keeps. Those for outdated reasons count too. */
 const VIEWS = 64
+const ALL_REASONS = { withReviews: true }
 
 export class RepositoryViews {
   readonly #options: ViewOptions
@@ -86,6 +89,12 @@ export class RepositoryViews {
     const support = all.some(({ record: { type } }) => type === 'remote') && this.#options.mergedIndexes(record)
     const merging = support && buildIndexes ? { support, build: (set: string) => buildIndexes(record, set) } : undefined
     return new VirtualRepository(record, { members, hidden, merges, release, indexes, merging })
+  }
+
+  /** A repository for clients that change it. They see its held versions, to which they may add files. */
+  writable(record: RepositoryRecord, principal: Principal): Repository {
+    const seen = this.repository(record, principal)
+    return record.type === 'local' && hasReviews(record) ? this.#screened(record, [], { withReviews: false }) : seen
   }
 
   /** What is recorded for a repository itself, without its rules. */
@@ -152,11 +161,12 @@ export class RepositoryViews {
   }
 
   /** For a record that is not virtual. Where every version may be used, there is no wrapper. */
-  #screened(record: RepositoryRecord, above: readonly RuleSet[] = []): SingleRepository {
+  #screened(record: RepositoryRecord, above: readonly RuleSet[] = [], { withReviews } = ALL_REASONS): SingleRepository {
     const { grammar, nowMs, reasons } = this.#options
     const { repository, screened } = this.#open(record)
     const sources = [...above, ...this.#rulesOf(record), ...(reasons?.(record) ?? [])]
     if (sources.length === 0) return repository
+    if (withReviews && hasReviews(record)) sources.push(reviewReasons(record.key))
     const digests = sources.map(({ digest }) => digest).join()
     const known = screened.get(digests)
     if (known) return known

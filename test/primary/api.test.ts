@@ -751,6 +751,8 @@ async function build({ pool }: TestDatabase) {
     signing: { successor: async () => Promise.reject(new Error('no key is replaced here')) },
     exchange: identity.exchange,
     formats: [files],
+    registry,
+    admission: { contextOf: () => assert.fail('not used here') },
     open: registry.repository.bind(registry),
     members: registry.members.bind(registry),
     merges: registry.merges.bind(registry),

@@ -39,7 +39,14 @@ export function nameOf({ version, tags }: Pick<VersionRow, 'version' | 'tags'>):
   return /^sha\d+:/.test(version) ? (tags[0] ?? `${version.slice(0, 19)}…`) : version
 }
 
-const REFUSED = { blocked: 'blocked', cooldown: 'waiting', reserved: 'reserved', withdrawn: 'withdrawn' } as const
+const REFUSED = {
+  blocked: 'blocked',
+  cooldown: 'waiting',
+  reserved: 'reserved',
+  withdrawn: 'withdrawn',
+  held: 'held for review',
+  rejected: 'rejected',
+} as const
 
 /** Crosses out what nobody can get, and says why. */
 export function unlessRefused(refusal: VersionRow['refusal'], name: Content): Html {

@@ -3,13 +3,16 @@
  * version, which nodes follow by themselves. The versions, tags and notes of the backup become what they were, as far as the rules of the
  * repository allow it; what was published since stays. An interrupted restore is continued by repeating it.
  */
+
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Ledger } from '../../../protocol/ledger.js'
+import { marked, unmarked } from '../../../protocol/metadata/review-mark.js'
 import { rowKey, type Tables } from '../../../protocol/metadata/rows.js'
 import type { ContentStore, Metadata } from '../../../protocol/ports.js'
 import type { HeldFile, PackageFile, RepositoryRecord, Step, VersionRecord } from '../../../protocol/records.js'
+import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import type { PostgresRows } from '../../database/postgres/rows.js'
 import { formerRepository, isSameRepository, type RestorableRepository } from '../../packages/repositories/former.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
@@ -25,7 +28,7 @@ export interface RepositoryRestoreParts {
   ledger: Pick<Ledger, 'commit'>
   blobs: Pick<ContentStore, 'has' | 'write' | 'unverified'>
   pieceRequests: Pick<PieceRequests, 'fetch' | 'retry'>
-  repositories: Pick<Repositories, 'recreate'>
+  repositories: Pick<Repositories, 'recreate' | 'update'>
 }
 
 export interface RepositoryRestoreOptions extends RepositoryQuestion {
@@ -75,6 +78,8 @@ export async function restoreRepository(
       const { project: _, ...unowned } = before
       const former = (await formerRepository(parts.pool, before)) ?? { record: { ...unowned, public: false }, grants }
       const record = existing ?? (await parts.repositories.recreate(former, as ?? key, by))
+      if (hasReviews(before) && !hasReviews(record))
+        await parts.repositories.update(record.key, ({ rules }) => ({ rules: withReviews(rules) }), by)
       const report = {
         repository: record.key,
         backup: backup.id,
@@ -177,9 +182,8 @@ class PackageRestore {
 
   async #stepsFor(version: VersionRecord): Promise<Step[]> {
     const { record, name, done } = this.#package
-    const { first: _, ...manifest } = version
     const now = await this.#parts.rows.get(rowKey('version', record.scope, name, version.version))
-    const isSame = now !== undefined && sameFiles(now.files, version.files)
+    const isSame = now !== undefined && sameFiles(unmarked(now).files, version.files)
     const amended: Step[] =
       now?.meta === version.meta ? [] : [{ kind: 'amend', package: name, version: version.version, meta: version.meta }]
     if (isSame && !now.removedAt) return amended
@@ -190,7 +194,7 @@ class PackageRestore {
       return []
     }
     if (isSame) return [{ kind: 'restore', package: name, version: version.version }, ...amended]
-    return [{ kind: 'publish', manifest }]
+    return [{ kind: 'publish', manifest: marked(version) }]
   }
 
   async #commit(steps: Step[], isVersion = true): Promise<void> {

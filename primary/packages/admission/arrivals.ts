@@ -5,7 +5,15 @@
 import { errorOf } from '../../../protocol/kinds/screened.js'
 import type { Proposal } from '../../../protocol/ledger.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type { HeldFile, Manifest, Position, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
+import type {
+  HeldFile,
+  Manifest,
+  Position,
+  Step,
+  VersionKey,
+  VersionRecord,
+  VersionReview,
+} from '../../../protocol/records.js'
 import { reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
 import { AWAITS_RELEASE } from './panel.js'
@@ -24,9 +32,14 @@ export function admitArrival(context: AdmissionContext, proposal: Proposal, arri
     const manifest = await manifestOf(context, arrived)
     const review = withholds(own?.review) ? own.review : await judge(context, manifest, arrived.file, own?.review)
     // Where files are versions, the record of a released one is replaced by that of the file.
-    if (!review) return ledger.commit(own?.review && !format.upstream?.listing ? { ...proposal, redeploy: true } : proposal)
+    if (!review)
+      return ledger.commit(own?.review && !format.upstream?.listing ? { ...proposal, redeploy: true } : proposal)
     if (review !== own?.review)
-      await ledger.commit({ scope: repository.scope, by: proposal.by, steps: [reviewStep(context, manifest, review, own)] })
+      await ledger.commit({
+        scope: repository.scope,
+        by: proposal.by,
+        steps: [reviewStep(context, manifest, review, own)],
+      })
     const shown = shownAs(format, manifest)
     throw errorOf(reviewRefusal(repository.key, shown, review), shown)
   })
@@ -37,15 +50,22 @@ function isOfVersion({ format }: AdmissionContext, { file, ...key }: ArrivedFile
   const { upstream, grammar } = format
   if (!isAdmitted(format, key)) return false
   if (!upstream?.listing) return true
-  return key.version !== '' && !(upstream.mutable?.(file.path) && grammar?.compare?.(key.version, key.version) === undefined)
+  return (
+    key.version !== '' && !(upstream.mutable?.(file.path) && grammar?.compare?.(key.version, key.version) === undefined)
+  )
 }
 
 /** The version as the upstream lists it, with the files that are stored here. */
-async function manifestOf({ recorded, metadata, repository, now }: AdmissionContext, arrived: ArrivedFile): Promise<Manifest> {
+async function manifestOf(
+  { recorded, metadata, repository, now }: AdmissionContext,
+  arrived: ArrivedFile,
+): Promise<Manifest> {
   const { package: name, version, file } = arrived
   const listed = await recorded.recorded(name, version)
   const offered = listed?.files ?? []
-  const stored = await Promise.all(offered.map(({ path }) => (path === file.path ? file : metadata.file(repository.scope, path))))
+  const stored = await Promise.all(
+    offered.map(({ path }) => (path === file.path ? file : metadata.file(repository.scope, path))),
+  )
   const files = stored.filter((one) => one !== undefined)
   const [meta, publishedAt] = [listed?.meta ?? '', listed?.publishedAt || now()]
   return { package: name, version, files: files.includes(file) ? files : [...files, file], meta, publishedAt }
@@ -59,8 +79,19 @@ async function judge(
   released: VersionReview | undefined,
 ): Promise<VersionReview | undefined> {
   if (released && includesFile(released.arrived, file)) return undefined
-  const notes = await recorded.held().package(manifest.package).catch(() => undefined)
-  const { refusals, holds } = await panel.ask({ repository, format, manifest, notes, arrived: [file], tags: [], publisher: '' })
+  const notes = await recorded
+    .held()
+    .package(manifest.package)
+    .catch(() => undefined)
+  const { refusals, holds } = await panel.ask({
+    repository,
+    format,
+    manifest,
+    notes,
+    arrived: [file],
+    tags: [],
+    publisher: '',
+  })
   const decided = { since: now(), by: 'upstream', arrived: [file] }
   if (refusals.length > 0) return { state: 'rejected', reasons: refusals, ...decided }
   if (released?.arrived.every(({ path }) => path !== file.path)) return undefined
@@ -69,7 +100,12 @@ async function judge(
   return reasons.length === 0 ? undefined : { state: 'held', reasons, ...decided }
 }
 
-function reviewStep({ format }: AdmissionContext, manifest: Manifest, review: VersionReview, own: VersionRecord | undefined): Step {
+function reviewStep(
+  { format }: AdmissionContext,
+  manifest: Manifest,
+  review: VersionReview,
+  own: VersionRecord | undefined,
+): Step {
   const [files, note] = [[markOf(review)], noteOf(format, manifest, review)]
   if (own) return { kind: 'add', package: own.package, version: own.version, files, note }
   return { kind: 'publish', manifest: { ...manifest, files }, note }

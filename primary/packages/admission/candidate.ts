@@ -47,7 +47,12 @@ export async function candidateOf(draft: CandidateDraft, parts: CandidateParts):
     isComplete: format.isComplete?.(manifest) ?? true,
     facts: format.facts?.(manifest, notes) ?? {},
     provenance: await provenanceOf(draft, parts),
-    files: files.map((file) => ({ path: file.path, size: file.size, sha256: file.digest, isNew: includesFile(arrived, file) })),
+    files: files.map((file) => ({
+      path: file.path,
+      size: file.size,
+      sha256: file.digest,
+      isNew: includesFile(arrived, file),
+    })),
     read: async (path, most, signal) => {
       const file = fileAt(path)
       if (!file) return undefined
@@ -84,7 +89,10 @@ async function provenanceOf(
   return Promise.all(
     attested.slice(-MOST_ATTESTATIONS).map(async ({ document, file }) => {
       const text = String(await collect((await blobs.open(document, repository.scope)).read(), MAX_READ_BYTES))
-      return { path: file.path, ...provenance.read(text, { file, package: manifest.package, version: manifest.version }) }
+      return {
+        path: file.path,
+        ...provenance.read(text, { file, package: manifest.package, version: manifest.version }),
+      }
     }),
   )
 }

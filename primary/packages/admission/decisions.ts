@@ -28,7 +28,10 @@ export function isUnderReview(version: VersionRecord | undefined): version is Re
 /** Changes when the version gets other files. */
 export function fingerprintOf({ files, review }: ReviewedVersion): string {
   const all = [...storedFiles(files), ...review.arrived].map(({ path, digest }) => `${digest} ${path}`)
-  return createHash('sha256').update([...new Set(all)].sort().join('\n')).digest('hex').slice(0, 32)
+  return createHash('sha256')
+    .update([...new Set(all)].sort().join('\n'))
+    .digest('hex')
+    .slice(0, 32)
 }
 
 /** The versions that a person means: by their recorded name, by the version that their tools show, or by a tag. */
@@ -40,7 +43,8 @@ export async function findUnderReview(context: AdmissionContext, asked: VersionK
   const revisions = format.grammar?.revisions?.({ package: name, version: asked.version })
   const all: ReviewedVersion[] = []
   for await (const one of metadata.versions(repository.scope, revisions ?? name)) if (isUnderReview(one)) all.push(one)
-  const isMeant = (one: ReviewedVersion) => shownAs(format, one).version === asked.version || one.review.tags?.includes(asked.version)
+  const isMeant = (one: ReviewedVersion) =>
+    shownAs(format, one).version === asked.version || one.review.tags?.includes(asked.version)
   return revisions === undefined ? all.filter(isMeant).slice(-1) : all.filter(({ review }) => review.state === 'held')
 }
 
@@ -50,7 +54,10 @@ export async function release(context: AdmissionContext, key: VersionKey, decisi
   for (const version of review.needs ?? []) {
     const part = await context.metadata.version(context.repository.scope, key.package, version)
     if (part?.review?.state === 'rejected')
-      throw new RegistryError('conflict', `${labelOf(key)} needs ${labelOf(part)}, which was rejected: release that first`)
+      throw new RegistryError(
+        'conflict',
+        `${labelOf(key)} needs ${labelOf(part)}, which was rejected: release that first`,
+      )
     if (isUnderReview(part)) await release(context, part, { ...decision, fingerprint: undefined })
   }
   await decide(context, key, decision, (version) => releaseSteps(context, version, decision))
@@ -81,7 +88,11 @@ export function decide(
   })
 }
 
-export async function releaseSteps(context: AdmissionContext, version: ReviewedVersion, decision: ReviewDecision): Promise<Step[]> {
+export async function releaseSteps(
+  context: AdmissionContext,
+  version: ReviewedVersion,
+  decision: ReviewDecision,
+): Promise<Step[]> {
   const key = { package: version.package, version: version.version }
   const review = decided(context, version, 'released', decision)
   const note = noteOf(context.format, version, review)
@@ -102,11 +113,17 @@ function decided(
   return { state, reasons: [{ reason: oneLine(reason) }], since: now(), by, arrived, tags, needs }
 }
 
-async function current(context: AdmissionContext, key: VersionKey, { fingerprint }: ReviewDecision): Promise<ReviewedVersion> {
+async function current(
+  context: AdmissionContext,
+  key: VersionKey,
+  { fingerprint }: ReviewDecision,
+): Promise<ReviewedVersion> {
   const version = await context.metadata.version(context.repository.scope, key.package, key.version)
   if (!isUnderReview(version)) throw notHeld(context, key)
   if (fingerprint === undefined || fingerprint === fingerprintOf(version)) return version
-  throw new RegistryError('conflict', `${labelOf(key)} has got other files meanwhile: review it again`, { code: 'changed' })
+  throw new RegistryError('conflict', `${labelOf(key)} has got other files meanwhile: review it again`, {
+    code: 'changed',
+  })
 }
 
 /** Bytes that were replaced may be garbage by now. Writing them again keeps the collector from deleting them. */

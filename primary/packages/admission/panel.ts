@@ -61,8 +61,15 @@ export class ValidatorPanel {
   }
 }
 
-function fingerprintOf({ repository, manifest: { publishedAt: _, ...manifest }, tags, publisher }: CandidateDraft): string {
-  return createHash('sha256').update(JSON.stringify([repository.scope, manifest, tags, publisher])).digest('base64')
+function fingerprintOf({
+  repository,
+  manifest: { publishedAt: _, ...manifest },
+  tags,
+  publisher,
+}: CandidateDraft): string {
+  return createHash('sha256')
+    .update(JSON.stringify([repository.scope, manifest, tags, publisher]))
+    .digest('base64')
 }
 
 /** Sentences of validators reach terminals and status lines. */

@@ -8,7 +8,15 @@ import { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/metadata/conditions.js'
 import { marked, markOf, REVIEW_PATH, unmarked } from '../../../protocol/metadata/review-mark.js'
 import { rowKey } from '../../../protocol/metadata/rows.js'
-import type { Position, ReviewNote, ReviewReason, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
+import type {
+  Position,
+  ReviewNote,
+  ReviewReason,
+  Step,
+  VersionKey,
+  VersionRecord,
+  VersionReview,
+} from '../../../protocol/records.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { CandidateDraft } from './candidate.js'
@@ -21,7 +29,9 @@ import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versio
 /** Throws `forbidden` with the sentences of the validators that refuse. */
 export function admitPublish(context: AdmissionContext, proposal: Proposal): Promise<Position> {
   if (proposal.steps.some(namesMark)) throw new RegistryError('forbidden', 'Only the primary decides about reviews')
-  const touched = proposal.steps.flatMap((step) => versionOf(step) ?? []).filter((key) => isAdmitted(context.format, key))
+  const touched = proposal.steps
+    .flatMap((step) => versionOf(step) ?? [])
+    .filter((key) => isAdmitted(context.format, key))
   const versions = [...new Map(touched.map((key) => [`${key.package}\0${key.version}`, key])).values()]
   if (versions.length === 0) return context.ledger.commit(proposal)
   return context.locks.run(proposal.scope, versions, () => new PublishAdmission(context, proposal).run(versions))
@@ -53,7 +63,8 @@ class PublishAdmission {
       if (this.#notice !== undefined) this.#proposal.onHeld?.(this.#notice)
       return position
     } catch (error) {
-      if (error instanceof RegistryError && error.kind === 'conflict') for (const asked of this.#asked) panel.keepForRetry(...asked)
+      if (error instanceof RegistryError && error.kind === 'conflict')
+        for (const asked of this.#asked) panel.keepForRetry(...asked)
       throw error
     }
   }
@@ -63,7 +74,8 @@ class PublishAdmission {
     const { repository, now } = this.#context
     const proposal = this.#proposal
     const { scope, steps, unchanged, returned } = proposal
-    if (unchanged) refuseIfChanged(unchanged, (await this.#after.before(rowKey('package', scope, unchanged.package)))?.last ?? 0)
+    if (unchanged)
+      refuseIfChanged(unchanged, (await this.#after.before(rowKey('package', scope, unchanged.package)))?.last ?? 0)
     const changes = steps.map((step) => ({ change: changeOf(step, proposal, now()), number: 0 }))
     // A node may return a proposal twice, which only the ledger can tell.
     this.#after.accept(await this.#after.add(changes, returned ? undefined : overwriteRulesOf(proposal, repository)))
@@ -104,7 +116,8 @@ class PublishAdmission {
     // Nobody would be told of a refusal: the client of a node has had its answer, and an upstream asks for none.
     const mayRefuse = !returned && repository.type === 'local'
     if (earlier?.state === 'rejected' && !mayRefuse) return earlier
-    if (earlier?.state === 'rejected') throw refused(reviewRefusal(repository.key, shownAs(format, after), earlier).reason)
+    if (earlier?.state === 'rejected')
+      throw refused(reviewRefusal(repository.key, shownAs(format, after), earlier).reason)
     const notes = await this.#after.before(rowKey('package', repository.scope, after.package))
     const publisher = repository.type === 'local' ? by : ''
     const draft = { repository, format, manifest: after, notes, arrived, tags, publisher }
@@ -121,12 +134,23 @@ class PublishAdmission {
     const usable = before?.review ? before.review.before : before && this.#isWhole(before) ? before : undefined
     const former = usable && marked({ first: 0, ...usable })
     const waiting = [...(earlier?.arrived ?? []).filter((file) => includesFile(after.files, file)), ...arrived]
-    const held = { reasons, since: earlier?.since ?? now(), by, arrived: waiting, needs, allowed: earlier?.allowed ?? [] }
+    const held = {
+      reasons,
+      since: earlier?.since ?? now(),
+      by,
+      arrived: waiting,
+      needs,
+      allowed: earlier?.allowed ?? [],
+    }
     return { state: 'held', ...held, ...(former ? { before: former } : {}) }
   }
 
   /** The files that an unfinished version has so far go with the refusal. */
-  async #refuse(before: VersionRecord | undefined, after: VersionRecord, reasons: ReviewReason[]): Promise<RegistryError> {
+  async #refuse(
+    before: VersionRecord | undefined,
+    after: VersionRecord,
+    reasons: ReviewReason[],
+  ): Promise<RegistryError> {
     const { ledger, repository, format } = this.#context
     const { scope, by } = this.#proposal
     if (before && !this.#isWhole(before))
@@ -155,7 +179,8 @@ class PublishAdmission {
     if (step?.kind === 'publish') {
       const manifest = { ...step.manifest, files: [...step.manifest.files, mark] }
       this.#steps = this.#steps.with(at, { ...step, manifest, ...noted })
-    } else if (step?.kind === 'add') this.#steps = this.#steps.with(at, { ...step, files: [...step.files, mark], ...noted })
+    } else if (step?.kind === 'add')
+      this.#steps = this.#steps.with(at, { ...step, files: [...step.files, mark], ...noted })
     else this.#steps = [{ kind: 'add', ...key, files: [mark] }, ...this.#steps]
   }
 }

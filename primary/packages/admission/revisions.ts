@@ -9,7 +9,12 @@ import type { AdmissionContext } from './context.js'
 import { isAbout } from './tags.js'
 
 /** Withholds the listing record if the steps publish it together with a withheld revision. */
-export function withListingHeld({ grammar }: Format, steps: Step[], revision: VersionKey, review: VersionReview): Step[] {
+export function withListingHeld(
+  { grammar }: Format,
+  steps: Step[],
+  revision: VersionKey,
+  review: VersionReview,
+): Step[] {
   const listed = grammar?.release?.(revision.package)
   if (!listed) return steps
   const { reasons, since, by } = review
@@ -20,7 +25,10 @@ export function withListingHeld({ grammar }: Format, steps: Step[], revision: Ve
 }
 
 /** The steps that list a version when one of its revisions may be used. */
-export async function listingSteps({ format, metadata, repository }: AdmissionContext, revision: VersionKey): Promise<Step[]> {
+export async function listingSteps(
+  { format, metadata, repository }: AdmissionContext,
+  revision: VersionKey,
+): Promise<Step[]> {
   const listed = format.grammar?.release?.(revision.package)
   const record = listed && (await metadata.version(repository.scope, listed.package, listed.version))
   return listed && record?.review ? [{ kind: 'withdraw', ...listed, path: REVIEW_PATH }] : []

@@ -7,7 +7,10 @@ import { isAdmitted, storedFiles } from './versions.js'
 
 const PAGE = 1000
 
-export async function* storedCandidates(context: AdmissionContext, parts: CandidateParts): AsyncGenerator<AdmissionCandidate> {
+export async function* storedCandidates(
+  context: AdmissionContext,
+  parts: CandidateParts,
+): AsyncGenerator<AdmissionCandidate> {
   const { repository, format, metadata, recorded } = context
   const here = recorded.held()
   const isListed = repository.type === 'remote' && format.upstream?.listing && !format.upstream.lookup
@@ -27,7 +30,8 @@ async function* fetchedVersions({ repository, metadata, recorded }: AdmissionCon
     for (const file of files) {
       const { package: name, version, publishedAt } = file
       const key = `${name}\0${version}`
-      if (version !== '' && !versions.has(key)) versions.set(key, { package: name, version, publishedAt, files: [], meta: '' })
+      if (version !== '' && !versions.has(key))
+        versions.set(key, { package: name, version, publishedAt, files: [], meta: '' })
       versions.get(key)?.files.push(file)
     }
     for (const manifest of versions.values()) {

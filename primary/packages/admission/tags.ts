@@ -32,7 +32,8 @@ export async function withoutTagMoves(context: AdmissionContext, steps: Step[], 
   const staying = new Set<string>()
   for (const tag of tagsIn(steps, key)) {
     const named = await namedBy(context, key.package, tag)
-    if (named && named.version !== key.version && !withholds(named.review) && !isImmutable(context, tag)) staying.add(tag)
+    if (named && named.version !== key.version && !withholds(named.review) && !isImmutable(context, tag))
+      staying.add(tag)
   }
   return steps.flatMap((step): Step[] => {
     if (!isAbout(step, key)) return [step]
@@ -47,13 +48,19 @@ export async function tagMoves(context: AdmissionContext, released: VersionRecor
   const steps: Step[] = []
   for (const tag of review?.tags ?? []) {
     const named = await namedBy(context, name, tag)
-    const stays = named && (named.version === version || isImmutable(context, tag) || (named.first > first && !withholds(named.review)))
+    const stays =
+      named &&
+      (named.version === version || isImmutable(context, tag) || (named.first > first && !withholds(named.review)))
     if (!stays) steps.push({ kind: 'tag', package: name, tag, version })
   }
   return steps
 }
 
-async function namedBy({ metadata, repository }: AdmissionContext, name: string, tag: string): Promise<VersionRecord | undefined> {
+async function namedBy(
+  { metadata, repository }: AdmissionContext,
+  name: string,
+  tag: string,
+): Promise<VersionRecord | undefined> {
   const version = await metadata.tag(repository.scope, name, tag)
   return version === undefined ? undefined : metadata.version(repository.scope, name, version)
 }

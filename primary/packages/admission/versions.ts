@@ -1,7 +1,14 @@
 /** Which records are versions that validators and reviewers decide about, and what people call them. */
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
-import type { HeldFile, Manifest, PackageFile, ReviewNote, VersionKey, VersionReview } from '../../../protocol/records.js'
+import type {
+  HeldFile,
+  Manifest,
+  PackageFile,
+  ReviewNote,
+  VersionKey,
+  VersionReview,
+} from '../../../protocol/records.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'
 
 /** False for indexes, layers, unfinished uploads and other records that only the format uses. A revision counts as a version. */
@@ -20,7 +27,10 @@ export function storedFiles(files: readonly PackageFile[]): HeldFile[] {
   return files.filter((file): file is HeldFile => !('offered' in file))
 }
 
-export function includesFile(files: readonly PackageFile[], { path, digest }: Pick<HeldFile, 'path' | 'digest'>): boolean {
+export function includesFile(
+  files: readonly PackageFile[],
+  { path, digest }: Pick<HeldFile, 'path' | 'digest'>,
+): boolean {
   return files.some((file) => file.path === path && 'digest' in file && file.digest === digest)
 }
 

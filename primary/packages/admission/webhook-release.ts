@@ -24,7 +24,8 @@ export async function obeyWebhook(context: AdmissionContext, answer: WebhookAnsw
   const isMeant = ({ review: { arrived } }: ReviewedVersion) =>
     arrived.length === 0 || arrived.some(({ digest }) => answer.digests.includes(digest))
   for (const found of (await findUnderReview(context, answer)).filter(isMeant)) {
-    if (answer.verdict === 'allow') await decide(context, found, decision, (version) => allowSteps(context, version, answer))
+    if (answer.verdict === 'allow')
+      await decide(context, found, decision, (version) => allowSteps(context, version, answer))
     else if (found.review.state === 'held') await reject(context, found, decision)
   }
 }
@@ -34,15 +35,24 @@ async function allowSteps(context: AdmissionContext, version: ReviewedVersion, a
   if (review.state !== 'held') return []
   const own = answer.digests.map((digest) => `${answer.webhook} ${digest}`)
   const allowed = [...new Set([...(review.allowed ?? []), ...own])]
-  const isAllowed = answer.asked.every((webhook) => review.arrived.every(({ digest }) => allowed.includes(`${webhook} ${digest}`)))
-  const isFree = review.reasons.every(({ validator }) => validator === undefined) && !(await needsHeld(context, version))
+  const isAllowed = answer.asked.every((webhook) =>
+    review.arrived.every(({ digest }) => allowed.includes(`${webhook} ${digest}`)),
+  )
+  const isFree =
+    review.reasons.every(({ validator }) => validator === undefined) && !(await needsHeld(context, version))
   if (isAllowed && isFree)
-    return releaseSteps(context, version, { by: `webhook:${answer.webhook}`, reason: `allowed by ${answer.asked.join(', ')}` })
+    return releaseSteps(context, version, {
+      by: `webhook:${answer.webhook}`,
+      reason: `allowed by ${answer.asked.join(', ')}`,
+    })
   if (allowed.length === review.allowed?.length) return []
   return [{ kind: 'add', package: version.package, version: version.version, files: [markOf({ ...review, allowed })] }]
 }
 
-async function needsHeld({ metadata, repository }: AdmissionContext, { package: name, review }: ReviewedVersion): Promise<boolean> {
+async function needsHeld(
+  { metadata, repository }: AdmissionContext,
+  { package: name, review }: ReviewedVersion,
+): Promise<boolean> {
   const parts = await Promise.all((review.needs ?? []).map((part) => metadata.version(repository.scope, name, part)))
   return parts.some((part) => withholds(part?.review))
 }

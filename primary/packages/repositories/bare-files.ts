@@ -12,6 +12,7 @@ import { kindOf } from '../../../protocol/http/status.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { Digest, RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
 import type { Repository } from '../../../protocol/repository.js'
+import { HELD_HEADER } from '../../../protocol/serving/held-notice.js'
 
 export interface BareFilesOptions {
   formats: readonly Format[]
@@ -38,6 +39,8 @@ export interface PublishedName {
 
 export interface PublishedFile {
   published: PublishedName[]
+  /** Why the version is held for review; undefined: it is not. */
+  held: string | undefined
   /** What the file tells about others that are uploaded with it. */
   companions: { prefix: string; fields: Record<string, string> } | undefined
 }
@@ -72,12 +75,16 @@ export async function publishBareFile(
     field: (field) => (Object.hasOwn(fields, field) ? fields[field]?.trim() || undefined : undefined),
   }
   const published: PublishedName[] = []
+  let held: string | undefined
   for await (const sent of support.requests(file)) {
-    refuseFailure(await options.handleFor(principal, asRequest(request, base, sent, stored)))
+    const reply = await options.handleFor(principal, asRequest(request, base, sent, stored))
+    refuseFailure(reply)
+    held = reply.headers?.[HELD_HEADER] ?? held
     if (sent.publishes) published.push(sent.publishes)
   }
   return {
     published: published.length > 0 ? published : await versionsWith(options, record, stored.digest),
+    held,
     companions: await support.companions?.(file),
   }
 }

@@ -130,6 +130,8 @@ export function checkRules(
     throw new RegistryError('invalid', 'A local repository looks nothing up: reserve names on a remote or virtual one')
   if (type !== 'virtual' && rules.mergedNames.length > 0)
     throw new RegistryError('invalid', 'Only a virtual repository has members whose names it can merge')
+  if (type === 'virtual' && rules.holdsNew)
+    throw new RegistryError('invalid', 'A virtual repository has no versions of its own: hold them in its members')
   new RuleSet(key, rules, grammar?.(format))
 }
 

@@ -2,6 +2,7 @@
  * The repositories of a primary: the administration of their settings, and the registry that serves them to clients. A local repository
  * is opened on the content store and the ledger, a remote one on its upstream; virtual ones are put together by the registry.
  */
+
 import { formats } from '../../../formats/index.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { HostedRepository } from '../../../protocol/kinds/hosted.js'
@@ -18,6 +19,7 @@ import { holdersIn } from '../../database/postgres/holders.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { FleetTraffic } from '../../storage/usage/traffic.js'
+import type { Admission } from '../admission/admission.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import { openIndexer } from '../index-sets/open.js'
 import { PostgresSigningKeys } from '../index-sets/signing-keys.js'
@@ -36,6 +38,8 @@ export interface OpenRepositories {
   repositories: Repositories
   /** Serves them. */
   registry: Registry
+  /** Decides which versions get in. */
+  admission: Admission
   downloads: Downloads
   traffic: FleetTraffic
   indexer: Indexer
@@ -51,6 +55,7 @@ export interface OpenRepositoriesParts {
     accounts: { at(remote: string): Accounts; directory: { turn: SerialQueue } }
   }
   upstreams: PrimaryUpstreams
+  admission: Admission
   jobs: Jobs
   now: () => string
   log: Logger
@@ -58,7 +63,7 @@ export interface OpenRepositoriesParts {
 }
 
 export function openRepositories(settings: PrimarySettings, parts: OpenRepositoriesParts): OpenRepositories {
-  const { storage, access, upstreams, jobs, log, life } = parts
+  const { storage, access, upstreams, admission, jobs, log, life } = parts
   const { pool, state, ledger } = storage
   const { accounts, gate } = access
 
@@ -106,6 +111,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     indexed: (scope) => indexer.built(scope),
     buildIndexes: (record, set) => indexer.include(record, set),
   })
+  admission.start({ repositories, recorded: (record) => registry.recorded(record) })
   const signingKeys = new PostgresSigningKeys(pool, storage.sealingKey, () => Date.parse(parts.now()))
   const indexer: Indexer = openIndexer({
     state,
@@ -122,13 +128,13 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     for (const scope of await signingKeys.deleteEnded()) await indexer.signAgain(scope)
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
-  return { repositories, registry, downloads, traffic, indexer, signingKeys, open }
+  return { repositories, registry, admission, downloads, traffic, indexer, signingKeys, open }
 }
 
 /** Opens local and remote repositories. */
 function opener(
   { maxUploadBytes, restoreDays }: PrimarySettings,
-  { storage: { state, blobs, ledger }, upstreams, now, log }: OpenRepositoriesParts,
+  { storage: { state, blobs }, admission: ledger, upstreams, now, log }: OpenRepositoriesParts,
 ): (record: RepositoryRecord) => SingleRepository {
   const onFault = (error: unknown, { key }: RepositoryRecord, name: string) =>
     log.info(

@@ -2,6 +2,7 @@
  * Creates, changes and removes repositories, each with one commit, after checking keys and combinations of settings. A repository that is
  * removed and created again gets a new scope, so nothing of the old one reappears.
  */
+
 import { randomUUID } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
@@ -15,6 +16,7 @@ import {
   type RepositoryRecord,
   type Step,
 } from '../../../protocol/records.js'
+import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { UpstreamCredential, UpstreamCredentials } from '../upstream/credentials.js'
 import type { Documents } from '../upstream/documents.js'
@@ -81,7 +83,7 @@ export class Repositories {
         ...this.#settings(draft, draft.settings),
         description: draft.description ?? '',
         members: [],
-        ...(draft.rules === undefined ? {} : { rules: draft.rules }),
+        ...(draft.rules === undefined ? {} : { rules: draft.rules.holdsNew ? withReviews(draft.rules) : draft.rules }),
         createdAt: (this.#options.now?.() ?? new Date()).toISOString(),
       }
       checkRules(record, this.#options.grammar)
@@ -143,7 +145,9 @@ export class Repositories {
         project: owner,
         ...rest
       } = this.#existing(key)
-      const rules = changes.rules === undefined ? ruled : (changes.rules ?? undefined)
+      const chosen = changes.rules === undefined ? ruled : (changes.rules ?? undefined)
+      const rules = chosen?.holdsNew || hasReviews(this.#existing(key)) ? withReviews(chosen) : chosen
+      if (rules?.holdsNew && !ruled?.holdsNew) this.#refuseLeased(rest)
       const retention = changes.retention === undefined ? retained : (changes.retention ?? undefined)
       const upstream = changes.upstream === undefined ? undefined : checkUpstream(changes.upstream)
       checkFields(rest.type, changes)
@@ -192,11 +196,7 @@ export class Repositories {
         throw new RegistryError('conflict', `${key} is a member of ${user.key}; remove it there first`, {
           code: 'repository_in_use',
         })
-      const lease = this.#options.metadata.accessAll('lease').find((one) => one.scope === scope && !one.closed)
-      if (lease)
-        throw new RegistryError('conflict', `A node publishes names of ${key}; end lease ${lease.id} first`, {
-          code: 'repository_leased',
-        })
+      this.#refuseLeased({ key, scope })
       const grants = this.#options.metadata.accessAll('grant').filter((grant: GrantRecord) => grant.repository === key)
       const drops = grants.map((grant): Step => ({ kind: 'access', subject: 'grant', id: grant.id, record: null }))
       await this.#commit([{ kind: 'repository', key, record: null }, ...drops], by)
@@ -241,6 +241,14 @@ export class Repositories {
       throw new RegistryError('invalid', 'Only a local repository has settings')
     const settings = changedSettings(this.#options.settings?.(format) ?? {}, before, changes)
     return Object.keys(settings).length === 0 ? {} : { settings }
+  }
+
+  #refuseLeased({ key, scope }: Pick<RepositoryRecord, 'key' | 'scope'>): void {
+    const lease = this.#options.metadata.accessAll('lease').find((one) => one.scope === scope && !one.closed)
+    if (lease)
+      throw new RegistryError('conflict', `A node publishes names of ${key}; end lease ${lease.id} first`, {
+        code: 'repository_leased',
+      })
   }
 
   #project(key: string): string {

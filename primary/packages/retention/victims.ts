@@ -1,10 +1,12 @@
 /** Finds what the retention rules of a local repository remove, package by package, and how many bytes that frees. */
+
 import type pg from 'pg'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord, RetentionPolicy, Step } from '../../../protocol/records.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { heldFiles, type LabelledVersion, Retention, retainable } from '../../../protocol/retention.js'
+import { withholds } from '../../../protocol/rules/review.js'
 import { type FreedBytesParts, freedBytes } from '../../storage/usage/freed-bytes.js'
 import { lastTags } from './last-tags.js'
 import type { Removals } from './removals.js'
@@ -110,7 +112,9 @@ export class Victims {
     const found = await retainable(this.#format, this.#repository, name)
     if (!found) return nothing
     const { pool, nowMs, removals } = this.#parts
-    const chosen = await this.#retention.victims(name, found.versions, {
+    // A version that nobody can use yet must not displace one that is in use.
+    const usable = found.versions.filter(({ record }) => !withholds(record.review))
+    const chosen = await this.#retention.victims(name, usable, {
       lastUses: (versions) => this.#lastUses(versions),
       lastTags: () => lastTags(pool, this.#record.scope, name),
       nowMs: nowMs(),

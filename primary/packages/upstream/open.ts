@@ -9,6 +9,7 @@ import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { PrimaryStorage } from '../../storage/open.js'
+import type { Admission } from '../admission/admission.js'
 import { UpstreamClient, type UpstreamClientOptions } from './client.js'
 import { PostgresCredentials } from './credentials.js'
 import { PostgresDocuments } from './documents.js'
@@ -31,6 +32,7 @@ export interface PrimaryUpstreams {
 
 export interface PrimaryUpstreamsParts {
   storage: PrimaryStorage
+  admission: Admission
   outside: UpstreamClientOptions
   now: () => string
   log: Logger
@@ -39,9 +41,9 @@ export interface PrimaryUpstreamsParts {
 
 export async function openUpstreams(
   { remoteCacheBytes, maxUploadBytes }: PrimarySettings,
-  { storage, outside, now, log, life }: PrimaryUpstreamsParts,
+  { storage, admission, outside, now, log, life }: PrimaryUpstreamsParts,
 ): Promise<PrimaryUpstreams> {
-  const { pool, state, ledger, blobs: store, sealingKey } = storage
+  const { pool, state, blobs: store, sealingKey } = storage
   const client = new UpstreamClient(outside)
   life.onClose(() => client.close())
   const credentials = new PostgresCredentials(pool, sealingKey)
@@ -65,7 +67,8 @@ export async function openUpstreams(
     documents,
     credentials,
     metadata: state,
-    ledger,
+    ledger: admission,
+    isJudged: (repository, name) => admission.judges(repository, { package: name, version: '' }),
     blobs,
     listings,
     formats,

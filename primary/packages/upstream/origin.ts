@@ -25,6 +25,8 @@ export interface UpstreamOriginParts extends UpstreamRequestsParts {
   blobs: Blobs
   listings: ListingCache
   formats: readonly Format[]
+  /** Whether the ledger may refuse files of a package. Clients then get none of their bytes before it has decided. Default: never. */
+  isJudged?: (repository: RepositoryRecord, name: string) => boolean
   maxFileBytes: number
   maxDocumentBytes?: number
 }
@@ -67,7 +69,9 @@ export class UpstreamOrigin implements RepositoryOrigin {
   async fetch(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<Arrival | undefined> {
     // A file of an index set is recorded together with the files that it must agree with.
     if (await this.#indexSets.fetch(repository, wanted.path)) return undefined
-    return this.#files.fetch(repository, wanted)
+    const arrival = await this.#files.fetch(repository, wanted)
+    if (this.#parts.isJudged?.(repository, wanted.package)) await arrival?.done
+    return arrival
   }
 
   async #checkPackage(repository: RepositoryRecord, name: string): Promise<OriginCheck> {

@@ -130,10 +130,10 @@ function uploadOf(who: string, { repository, package: name, version }: RegistryE
 }
 
 function rowOf({ id, type, time, data }: RegistryEvent, tags: readonly string[]): DatedEntry {
-  const { by, repository, format, package: name, version, tag, files } = data
+  const { by, repository, format, package: name, version, tag, files, reason } = data
   const ownTag = tagOf({ ...data, tags })
   const path = type.startsWith('files.') && Array.isArray(files) ? files[0]?.path : undefined
-  const known = { repository, format, package: name, version, tag, tags: tags.join(', ') || undefined, path }
+  const known = { repository, format, package: name, version, tag, tags: tags.join(', ') || undefined, path, reason }
   return {
     at: time,
     who: String(by),

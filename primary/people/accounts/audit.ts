@@ -19,7 +19,7 @@ export type DatedEntry = AuditEntry & { at?: string }
 
 /** Selects the rows that were read from the log. The index of migration 0031 repeats these words. */
 export const IS_ABOUT_PACKAGE =
-  "action in ('version.published', 'version.removed', 'version.restored', 'files.added', 'files.removed', 'tag.moved')"
+  "action in ('version.published', 'version.removed', 'version.restored', 'files.added', 'files.removed', 'tag.moved', 'version.held', 'version.released', 'version.rejected')"
 
 export interface AuditFilter {
   who?: string | undefined
