@@ -51,7 +51,7 @@ export class MessageBacklog {
        insert into message_recipient as r (key, told, newest, first_at, last_at)
        select key, (select min(id) - 1 from added), (select max(id) from added), $6, $6 from unnest($5::text[]) as key
        on conflict (key) do update set newest = excluded.newest, last_at = $6,
-         told = case when r.newest > r.told then r.told else excluded.told end,
+         told = case when r.newest > r.told then least(r.told, excluded.told) else excluded.told end,
          first_at = case when r.newest > r.told then r.first_at else $6 end`,
       [
         to.epoch,
