@@ -17,6 +17,8 @@ export interface DispatcherParts extends CourierParts {
   audience: Audience
   /** The routes of a recipient, as they are now. */
   routesTo: (key: string) => readonly MessageRoute[]
+  /** Called when a recipient begins to fail, or fails in another way. */
+  onFailing: (key: string, reason: string) => void
   onError: (error: unknown) => void
 }
 
@@ -84,6 +86,7 @@ export class MessageDispatcher {
       await backlog.told(recipient, now, message && streakOf(recipient) + 1)
       await backlog.forget(now)
     } else if (!this.#stop.signal.aborted) {
+      if (failure.error !== recipient.error) this.#parts.onFailing(recipient.key, failure.error)
       const retryAt = new Date(nowMs() + retryMs(recipient.attempts, failure.retryAfterMs))
       await backlog.failed(recipient, failure.error, now, retryAt)
     }

@@ -59,6 +59,8 @@ async function start(settings: PrimarySettings, { storage, access, outside, log,
     mail: smtpUrl === undefined ? undefined : { url: smtpUrl, from, ca: outside.ca },
     site,
     ending: life.ending,
+    onFailing: (recipient, reason) =>
+      log.warn({ recipient, reason }, 'a message was not accepted, and will be retried'),
     onError: (error) => log.warn(errorFields(error), 'messages were not sent'),
     nowMs: Date.now,
   })

@@ -19,7 +19,7 @@ import { NOTIFICATIONS_PAGE } from './message.js'
 import type { Messages, MessagesParts } from './messages.js'
 import { type Chat, type MessageTarget, type Subscription, TOPIC_NAMES, type Topic } from './subscription.js'
 
-export interface SubscriptionsParts extends Omit<MessagesParts, 'table' | 'events' | 'onError'> {
+export interface SubscriptionsParts extends Omit<MessagesParts, 'table' | 'events' | 'onError' | 'onFailing'> {
   messages: Messages
   gate: Pick<Gate, 'decide' | 'sees' | 'mayAdminister' | 'mayAudit'>
   /** Aborted when the process ends. */
@@ -213,8 +213,9 @@ export class Subscriptions {
     }
     const routes = messages.routesOf(subscription)
     const obstacle = this.#obstacle(subscription, routes)
-    const isGone = !this.#parts.metadata.repository(subscription.repository)
-    if (obstacle) return { ...shown, problem: obstacle, needsAttention: 'digest' in to && !isGone }
+    const isIntended =
+      to.kind === 'me' || leftBy.length > 0 || !this.#parts.metadata.repository(subscription.repository)
+    if (obstacle) return { ...shown, problem: obstacle, needsAttention: !isIntended }
     const seesAll = mayEnd || gate.mayAudit(person)
     const route = routes.find(({ key, reader }) => failing.has(key) && (seesAll || reader.name === person.name))
     const { error, failingSince } = failing.get(route?.key ?? '') ?? {}

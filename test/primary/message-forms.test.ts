@@ -79,13 +79,9 @@ describe('messages for chats', () => {
 
   it('Mattermost: read as Markdown, names and reasons yield no mention and no link', () => {
     const { text } = JSON.parse(chatBody('mattermost', hostile, SITE))
-    const tokens = new MarkdownIt({ linkify: true }).parseInline(text, {})[0]?.children ?? []
-    const links = tokens.flatMap((token) => token.attrGet('href') ?? []).map((href) => new URL(href).origin)
-    assert.deepEqual(links, [SITE, SITE])
-    assert.deepEqual(
-      tokens.filter(({ type, content }) => type === 'text' && /@|evil/.test(content)),
-      [],
-    )
+    const page = new MarkdownIt({ html: false, linkify: true }).render(text)
+    assert.deepEqual(page.match(/(?<=<a href=")\w+:\/*[^/]*/g), [SITE, SITE])
+    assert.doesNotMatch(page.replace(/<code>.*?<\/code>|<a href="[^"]*">/g, ''), /@|evil/)
     assert.doesNotMatch(text, /<[^>]*\|/)
   })
 

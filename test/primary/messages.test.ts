@@ -90,6 +90,7 @@ describe('messages', () => {
       mail: { url: `smtp://127.0.0.1:${mails.port}`, from: 'cairn@cairn.example' },
       site: SITE,
       ending: new AbortController().signal,
+      onFailing: () => undefined,
       onError: (error) => errors.push(error),
       nowMs: () => nowMs,
     })

@@ -1,0 +1,94 @@
+/** "Tell me when …" as people use it: by command, by REST and at the console. */
+import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { cairn } from './deploy/scripted.js'
+import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { openMailServer, type TestMailServer } from './support/mail-server.js'
+import { publishDocument } from './support/npm-package.js'
+import { type TestDatabase, testDatabase } from './support/postgres.js'
+import { openReceiver, type Receiver } from './support/receiver.js'
+
+describe('notifications of a registry', () => {
+  let database: TestDatabase
+  let fleet: TestFleet
+  let mails: TestMailServer
+  let chat: Receiver
+  before(async () => {
+    ;[database, mails, chat] = [await testDatabase(), await openMailServer(), await openReceiver()]
+    const smtpUrl = `smtp://127.0.0.1:${mails.port}`
+    const primary = { databaseUrl: database.url, smtpUrl, mailFrom: 'cairn@corp.example', upstreamAllow: ['127.0.0.1'] }
+    fleet = await testFleet({ primary })
+    await run('repo create npm-local --format npm')
+  })
+  after(async () => {
+    await Promise.all([fleet?.close(), mails?.close(), chat?.close()])
+    await database?.close()
+  })
+
+  const program = (line: string, { input = '', token = fleet.admin.replace('Bearer ', '') } = {}) => {
+    const stored = {
+      CAIRN_BACKUP: join(fleet.dir, 'backups'),
+      CAIRN_DATA: join(fleet.dir, 'primary'),
+      CAIRN_DATABASE_URL: database.url,
+    }
+    const environment = { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: token, ...stored }
+    return cairn(line.split(' '), { folder: fleet.dir, environment, input })
+  }
+  const run = async (line: string, input = '') => {
+    const { code, out, err } = await program(line, { input })
+    assert.equal(code, 0, err)
+    return out
+  }
+  const publish = (name: string, version: string) =>
+    fleet.api('PUT', `/repository/npm-local/${name}`, publishDocument({ name, version }))
+  const noted = (count: number) =>
+    until(async () => (await database.pool.query('select from message_event')).rowCount === count)
+
+  it('says why it cannot subscribe', async () => {
+    const refusals: [string, RegExp][] = [
+      ['notify add npm-local', /Your account has no e-mail address/],
+      ['notify add npm-locl', /npm-locl/],
+      ['notify add npm-local --channel teams', /needs the http or https address of its incoming webhook/],
+      ['notify add npm-local --event version.publishd', /Allowed choices are version.held/],
+      ['notify delete 1234', /There is no subscription 1234/],
+    ]
+    for (const [line, expected] of refusals) assert.match((await program(line)).err, expected)
+    const made = await fleet.api('POST', '/api/v1/auth/tokens', { name: 'ci', scopes: ['read'] })
+    const { value: token } = made as { value: string }
+    assert.match((await program('notify list', { token })).err, /A token with restricted scopes/)
+  })
+
+  it('subscriptions, and the events that wait for them, survive a backup and a restore', async () => {
+    await fleet.api('PATCH', '/api/v1/users/admin', { email: 'admin@corp.example' })
+    assert.equal(await run('notify test'), 'Sent a test message to admin@corp.example\n')
+    assert.equal(mails.received.pop()?.headers.from, 'Cairn <cairn@corp.example>')
+    await run('notify add npm-local left --daily 7')
+    await run('notify add npm-local --channel slack --daily 7', `${chat.url}/services/open-sesame\n`)
+    const list = await run('notify list')
+    assert.match(list, /left in npm-local +version.published +admin +daily at 7:00 UTC +active/)
+    assert.doesNotMatch(list + (await run('notify list --all --json')), /sesame/)
+    // Nothing is to be sent before the backup, even if the test runs at seven o'clock.
+    await database.pool.query("alter table message_recipient alter retry_at set default now() + interval '1 day'")
+    await publish('left', '1.0.0')
+    await noted(1)
+    await run('recovery create --out recovery.key')
+    await fleet.stopPrimary()
+    await writeFile(join(fleet.dir, 'primary', 'version'), 'cairn primary 1\n')
+    await run('backup create')
+    await database.pool.query('truncate subscription, message_event, message_recipient, message_cursor')
+    await run('backup restore --recovery-key-file recovery.key --in-place')
+    await fleet.startPrimary()
+    await publish('left', '1.1.0')
+    await noted(2)
+    await fleet.stopPrimary()
+    await database.pool.query('update message_recipient set retry_at = now()')
+    await fleet.startPrimary()
+    await until(async () => mails.received.length + chat.received.length === 2)
+    assert.equal(mails.received[0]?.headers.subject, '[Cairn] Daily summary: 2 versions published in npm-local')
+    assert.ok(mails.received[0]?.text.includes(`${fleet.primaryUrl}/browse/npm-local/package/left\n`))
+    assert.equal(chat.received[0]?.path, '/services/open-sesame')
+    for (const { id } of JSON.parse(await run('notify list --json'))) await run(`notify delete ${id}`)
+  })
+})
