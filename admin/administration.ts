@@ -13,7 +13,7 @@ import { questionBefore } from './confirmation.js'
 import type { Visitor } from './console-accounts.js'
 import { handleFileForm } from './file-form.js'
 import { EFFECT, Forms, type RefusedForm } from './form.js'
-import { formatName } from './format-name.js'
+import { formatName, formatSign } from './format-name.js'
 import { type Content, html } from './html.js'
 import { type NavigationArea, pageHeading, pageReply } from './layout.js'
 import { navigationOf } from './navigation.js'
@@ -93,6 +93,7 @@ function liveContext({ source, params }: PageVisit, request: HttpRequest, visito
     nowMs: source.nowMs(),
     rest: restReader(source.rest, request, visitor),
     formatOf: (name) => formatName(source.formats, name),
+    signOf: (name) => formatSign(source.formats, name),
     // Changes need a session, and nodes have none.
     administers: visitor.session !== undefined && source.gate.mayAdminister(visitor.principal),
   }

@@ -5,8 +5,20 @@ import { type Html, html } from './html.js'
 /** Formats without a sign of their own. */
 const PLAIN = '#5c6268'
 
-export function formatName(formats: readonly Pick<Format, 'name' | 'title' | 'sign'>[], name: string): Html {
+type NamedFormats = readonly Pick<Format, 'name' | 'title' | 'sign'>[]
+
+export function formatName(formats: NamedFormats, name: string): Html {
   const { title = name, sign } = formats.find((one) => one.name === name) ?? {}
+  return html`<span class="format">${drawn(title, sign)}${title}</span>`
+}
+
+/** The sign alone. Its name is for screen readers, and for whoever points at it. */
+export function formatSign(formats: NamedFormats, name: string): Html {
+  const { title = name, sign } = formats.find((one) => one.name === name) ?? {}
+  return html`<span class="format" role="img" aria-label="${title}" title="${title}">${drawn(title, sign)}</span>`
+}
+
+function drawn(title: string, sign: Format['sign']): Html {
   const { letters, colour } = sign ?? { letters: title.slice(0, 2), colour: PLAIN }
-  return html`<span class="format"><svg viewBox="0 0 22 22" width="22" height="22" aria-hidden="true"><rect width="22" height="22" rx="5" fill="${colour}"/><text x="11" y="15.2" text-anchor="middle" fill="#fff">${letters}</text></svg>${title}</span>`
+  return html`<svg viewBox="0 0 22 22" width="22" height="22" aria-hidden="true"><rect width="22" height="22" rx="5" fill="${colour}"/><text x="11" y="15.2" text-anchor="middle" fill="#fff">${letters}</text></svg>`
 }

@@ -6,7 +6,7 @@ export const SEARCH_SCRIPT = `
 // Sections that the visitor opened stay open when their page is updated.
 htmx.config.morphIgnore.push('open')
 const box = () => [...document.querySelectorAll('input[type=search]')].find((input) => input.checkVisibility())
-const results = () => [...document.querySelectorAll('#results .places a, #results .found a')]
+const results = () => [...document.querySelectorAll('#results .elsewhere a, #results .found a')]
 document.addEventListener('keydown', (event) => {
   const { key, target } = event
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return

@@ -21,8 +21,8 @@ export function duration(ms: number): string {
   return `${Math.floor(seconds / 86_400)}${JOINT}days`
 }
 
-export function count(value: number, noun: string): string {
-  return `${grouped(value)} ${noun}${value === 1 ? '' : 's'}`
+export function count(value: number, noun: string, plural = `${noun}s`): string {
+  return `${grouped(value)} ${value === 1 ? noun : plural}`
 }
 
 /** For example '12,345'. `toLocaleString` would load data about languages first, which delays the first page by 75 ms. */

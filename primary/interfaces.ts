@@ -28,6 +28,7 @@ import type { ExpiringCredentials } from './people/accounts/expiring.js'
 import type { AccessControl } from './people/open.js'
 import { openScim } from './people/scim/scim.js'
 import type { PrimaryStorage } from './storage/open.js'
+import { diskForecast } from './storage/usage/disk-forecast.js'
 import { packagesOf } from './storage/usage/known-packages.js'
 import { packageUses } from './storage/usage/package-uses.js'
 import { UsageReports } from './storage/usage/usage-reports.js'
@@ -96,6 +97,7 @@ export async function openInterfaces(settings: PrimarySettings, parts: Interface
     isOpen: settings.anonymous,
     restoreDays: settings.restoreDays,
     packageUses: packageUses(pool, storage.usage),
+    disk: () => diskForecast(pool, settings.data, Date.now()),
     packageOf: packagesOf(state),
     reports: new UsageReports({
       pool,

@@ -87,6 +87,8 @@ export interface PageContext {
   removes: (repository: string) => boolean
   /** The name of a format, with its sign. */
   formatOf: (name: string) => Html
+  /** The sign of a format alone. */
+  signOf: (name: string) => Html
   /** All package formats. */
   formats: readonly FormatName[]
   /** The pages that the visitor may open from the navigation. */
@@ -100,7 +102,10 @@ export interface FormatName {
 }
 
 /** What live parts are made from. It is the same for all readers with the same rights, so that they can share the result. */
-export type LiveContext = Pick<PageContext, 'params' | 'query' | 'path' | 'rest' | 'nowMs' | 'administers' | 'formatOf'>
+export type LiveContext = Pick<
+  PageContext,
+  'params' | 'query' | 'path' | 'rest' | 'nowMs' | 'administers' | 'formatOf' | 'signOf'
+>
 
 export interface FormSubmission {
   rest: RestClient

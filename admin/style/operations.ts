@@ -1,6 +1,5 @@
 /** Styles of the pages for operators: charts, alarms and the map of the mesh. */
 export const OPERATIONS = `
-/* The home page: charts and what needs attention. */
 :root { --s1: #2f7d68; --s2: #4a86c5; --s3: #b07d1a; --s4: #a8517c; }
 @media (prefers-color-scheme: dark) { :root { --s1: #5fb89f; --s2: #74aee6; --s3: #d6a845; --s4: #d784ab; } }
 .charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 13rem), 1fr)); gap: .9rem; margin: 0 0 2.25rem; }
@@ -20,14 +19,18 @@ export const OPERATIONS = `
 .charts details > summary { padding: .15rem 0; color: var(--soft); }
 .charts details > .scroll { margin: .4rem 0 0; max-height: 16rem; overflow: auto; }
 .charts th, .charts td { padding: .3rem .6rem; font-size: .8125rem; min-width: 0; white-space: nowrap; }
-.newest { list-style: none; margin: .5rem 0 0; padding: 0; display: grid; gap: .5rem; font-size: .9375rem; line-height: 1.35; overflow-wrap: anywhere; }
 .alarms { padding: .8rem 1rem; border-radius: var(--radius); background: var(--wait-ground); }
 .alarms h2 { font-size: 1rem; margin: 0 0 .3rem; }
 .alarms ul { margin: 0; padding-left: 1.1rem; }
 .alarms li { overflow-wrap: anywhere; }
 .alarms a { color: var(--wait); }
-.hero { max-width: 46rem; }
-@media (max-width: 40rem) { .hero > [type=search] { flex-basis: 10rem; font-size: 1rem; } }
+p.alarms { margin-bottom: 1.75rem; }
+.figures h2 a { color: inherit; }
+.disk { margin-bottom: 1.5rem; }
+.disk meter { width: 100%; height: 1.2rem; margin: .2rem 0; }
+.number meter { margin: 0 0 0 .4rem; }
+.sentence { font-weight: 400; }
+td details > small { display: block; max-width: 26rem; margin: .2rem 0 0; overflow-wrap: anywhere; }
 
 /* The map of the mesh. */
 .map svg { display: block; margin: .5rem auto; }

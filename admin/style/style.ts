@@ -74,7 +74,7 @@ td:last-child:has(form) { text-align: right; }
 td .actions { justify-content: end; margin: 0; flex-wrap: nowrap; }
 td .actions summary { white-space: nowrap; }
 td details, td details > form { border: 0; background: none; margin: 0; padding: 0; text-align: left; }
-td summary { padding: 0; }
+td summary { padding: 0; white-space: nowrap; }
 .subject { min-width: 16rem; }
 
 button, .way { display: inline-block; font: inherit; font-size: .9375rem; font-weight: 500; line-height: 1.4; color: var(--ink); background: var(--card); border: 1px solid var(--field); border-radius: .4rem; padding: .4rem .9rem; cursor: pointer; text-decoration: none; }
@@ -83,7 +83,7 @@ button:disabled { opacity: .6; cursor: default; }
 form.fields[method=post] > button, .entry form > button, button.main, .way.main { color: var(--on-accent); background: var(--accent); border-color: var(--accent); }
 form.fields[method=post] > button:hover, .entry form > button:hover, button.main:hover, .way.main:hover { filter: brightness(1.12); color: var(--on-accent); }
 details > form.fields[method=post]:has([name=sure]) > button { background: var(--bad); border-color: var(--bad); color: var(--card); }
-td button { padding: .15rem .6rem; font-size: .875rem; }
+td :is(button, .way) { padding: .15rem .6rem; font-size: .875rem; }
 
 input, select, textarea { font: inherit; color: var(--ink); background: var(--card); border: 1px solid var(--field); border-radius: .4rem; padding: .4rem .6rem; max-width: 100%; }
 input[type=checkbox], input[type=radio] { width: 1.05rem; height: 1.05rem; margin: 0; padding: 0; accent-color: var(--accent); }
@@ -109,9 +109,11 @@ details.more > .fields { margin: .6rem 0 0; }
 .field > select { width: auto; justify-self: start; }
 .field > input[type=number] { max-width: 12rem; }
 .field > :is(input[type=date], input[type=datetime-local]) { width: auto; justify-self: start; }
-form.fields[method=get] { display: flex; flex-wrap: wrap; align-items: end; }
+form.fields[method=get], [method=get] .more > .fields { display: flex; flex-wrap: wrap; align-items: end; }
 form.fields[method=get] .field { width: auto; flex: 0 1 14rem; }
 form.fields[method=get] .field > select { width: 100%; }
+[method=get] > details.more { order: 1; margin-bottom: .3rem; }
+[method=get] > details.more[open] { flex-basis: 100%; }
 .panel { background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); padding: 1rem; }
 form.one { display: inline; }
 label.check { display: inline-flex; align-items: start; gap: .5rem; min-height: 1.6rem; max-width: 48rem; font-size: .9375rem; }
@@ -133,9 +135,9 @@ kbd { padding: .05rem .4rem; border: 1px solid var(--line); border-bottom-width:
 .facts { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(100%, 9rem), 1fr)); gap: .9rem 1.5rem; margin: 0 0 1.75rem; }
 .facts dt { color: var(--soft); font-size: .8125rem; }
 .facts dd { margin: 0; overflow-wrap: anywhere; }
-.figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 9.5rem), 1fr)); gap: .9rem; }
+.figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 13rem), 1fr)); gap: .9rem; }
 .figures > div, .card { background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); padding: .9rem 1rem; }
-.figures h3 { margin: 0; font-size: .8125rem; font-weight: 500; letter-spacing: 0; color: var(--soft); }
+.figures :is(h2, h3) { margin: 0; font-size: .8125rem; font-weight: 500; letter-spacing: 0; color: var(--soft); }
 .value { margin: .1rem 0; font-size: 1.4rem; font-weight: 650; line-height: 1.3; letter-spacing: -.01em; font-variant-numeric: tabular-nums; }
 .figures .note { margin: 0; font-size: .8125rem; }
 

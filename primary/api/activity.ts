@@ -1,17 +1,16 @@
-/** REST endpoints for the home page: hourly traffic of the whole fleet, and the versions that were published last. */
+/** REST endpoints for the home pages: hourly traffic of the whole fleet, the versions that were published last, and popular packages. */
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API } from '../../protocol/api/reads.js'
-import { publishList, trafficList } from '../../protocol/api/shapes/activity.js'
+import { popularList, publishList, trafficList } from '../../protocol/api/shapes/activity.js'
+import { type PopularParts, popularPackages } from '../../protocol/catalogue/popular.js'
 import { type RecentPublishesParts, recentPublishes } from '../storage/usage/recent-publishes.js'
 import type { FleetTraffic } from '../storage/usage/traffic.js'
 
 const MOST_HOURS = 24 * 400
 const MOST_PUBLISHES = 100
 
-export interface ActivityEndpointsParts extends RecentPublishesParts {
-  traffic: FleetTraffic
-}
+export type ActivityEndpointsParts = RecentPublishesParts & PopularParts & { traffic: FleetTraffic }
 
 export function activityEndpoints(parts: ActivityEndpointsParts): ApiEndpoint[] {
   return [
@@ -41,6 +40,24 @@ export function activityEndpoints(parts: ActivityEndpointsParts): ApiEndpoint[] 
           version: one.version,
           published_at: one.at,
           published_by: one.by ?? null,
+        })),
+      }),
+    }),
+    endpoint({
+      name: 'popular.list',
+      method: 'GET',
+      path: `${API}/popular-packages`,
+      summary: 'Returns the packages with the most downloads, from the repositories that you may see whole',
+      access: 'anyone',
+      query: z.strictObject({ limit: z.coerce.number().int().min(1).max(MOST_PUBLISHES).default(10) }),
+      reply: popularList,
+      handle: async ({ query, principal }) => ({
+        items: (await popularPackages(parts, principal, query.limit)).map(({ record, entry, downloads }) => ({
+          repository: record.key,
+          format: record.format,
+          package: entry.name,
+          description: entry.description || null,
+          downloads,
         })),
       }),
     }),

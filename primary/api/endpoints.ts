@@ -16,6 +16,7 @@ import { auditEndpoints } from './audit.js'
 import { authEndpoints } from './auth.js'
 import { backupEndpoints } from './backups.js'
 import { copiesEndpoint } from './copies.js'
+import { diskEndpoint } from './disk.js'
 import { expiringEndpoints } from './expiring.js'
 import { grantEndpoints } from './grants.js'
 import { groupEndpoints, roleEndpoints } from './groups.js'
@@ -75,6 +76,7 @@ const PRIMARY_ENDPOINTS = [
   backupEndpoints,
   activityEndpoints,
   usageEndpoints,
+  diskEndpoint,
   retentionEndpoints,
   upstreamEndpoints,
   withheldEndpoint,

@@ -1,9 +1,11 @@
 /** REST endpoints that search packages in all repositories that the principal may see, and list the dependents of a package. */
 import { z } from 'zod'
 import { refuseStale } from '../access/refusal.js'
+import { type PackageHit, PackageSearch } from '../catalogue/candidates.js'
+import { countPackages, SearchCounts } from '../catalogue/counts.js'
 import { unknownEntry } from '../catalogue/entry.js'
 import { parseQuery } from '../catalogue/query.js'
-import { type PackageHit, searchDependents, searchPackages } from '../catalogue/search.js'
+import { searchDependents, searchPackages } from '../catalogue/search.js'
 import { CatalogueView } from '../catalogue/view.js'
 import { formatMissingError } from '../format.js'
 import type { Principal } from '../ports.js'
@@ -13,7 +15,7 @@ import { after, limit } from './page.js'
 import type { ReadOptions } from './reads.js'
 import { refusalJson } from './refusal.js'
 import { searchArtifacts } from './search.js'
-import { dependentList, foundPackageList } from './shapes/search.js'
+import { dependentList, foundPackageList, type searchCountsShape } from './shapes/search.js'
 
 const key = z.string().max(64).optional()
 
@@ -25,15 +27,30 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
       path: '/api/v1/search/packages',
       summary: 'Packages that match a search, the best first',
       access: 'anyone',
-      query: z.strictObject({ q: z.string().max(1024), format: key, repository: key, after, limit }),
+      query: z.strictObject({
+        q: z.string().max(1024).default(''),
+        format: key,
+        repository: key,
+        licence: z.string().max(100).optional().meta({ description: 'Exactly as `counts` names it' }),
+        sort: z.enum(['best', 'newest']).default('best'),
+        counts: z.enum(['true', 'false']).default('false').meta({ description: 'Also count everything that is found' }),
+        after,
+        limit,
+      }),
       reply: foundPackageList,
       handle: async ({ query, principal }) => {
         const parsed = parseQuery(query.q)
         const records = repositoriesToSearch(reads, principal, query)
+        const search = new PackageSearch(reads, principal, { records, query: parsed, licence: query.licence })
         const { found, next } =
           parsed.checksum === undefined
-            ? await searchPackages(reads, principal, records, parsed, query)
+            ? await searchPackages(search, query)
             : await byChecksum(reads, principal, parsed.checksum, query)
+        const count = async () => {
+          const isAll = next === null && query.after === undefined && found.length < query.limit
+          if (!isAll && parsed.checksum === undefined) return countPackages(search)
+          return Object.assign(SearchCounts.of(found), { isExact: isAll })
+        }
         return {
           items: found.map(({ record, entry, match, path = null, isOffered = false, refusal }) => ({
             repository: record.key,
@@ -50,6 +67,7 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
           })),
           next,
           is_complete: reads.catalogue.isComplete,
+          ...(query.counts === 'true' && { counts: countsJson(await count()) }),
         }
       },
     }),
@@ -78,6 +96,16 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
       },
     }),
   ]
+}
+
+function countsJson(counts: SearchCounts): z.output<typeof searchCountsShape> {
+  return {
+    total: counts.total,
+    is_exact: counts.isExact,
+    format: counts.by('format'),
+    repository: counts.by('repository'),
+    licence: counts.by('licence'),
+  }
 }
 
 /** The repositories to search. A virtual one stands for its members. Those of formats that this machine lacks are skipped. */

@@ -138,11 +138,20 @@ export function readEntry(line: string): CatalogueEntry {
   }
 }
 
-/** When the package of an entry last changed, without taking the whole entry apart. */
+/** When the package of an entry last changed. */
 export function modifiedMs(line: string): number {
+  return Number.parseInt(fieldOf(line, 3), 36) || 0
+}
+
+export function licenceOf(line: string): string {
+  return fieldOf(line, 5)
+}
+
+/** Reads one field without taking the whole entry apart. */
+function fieldOf(line: string, position: number): string {
   let at = 0
-  for (let i = 0; i < 3; i++) at = line.indexOf('\t', at) + 1
-  return Number.parseInt(line.slice(at, line.indexOf('\t', at)), 36) || 0
+  for (let i = 0; i < position; i++) at = line.indexOf('\t', at) + 1
+  return line.slice(at, line.indexOf('\t', at))
 }
 
 export function readNeeds(line: string): CatalogueNeeds {

@@ -133,7 +133,7 @@ function rankOfWord(word: string, name: string): number | undefined {
   if (at < 0) return undefined
   const last = lastPart(name)
   if (name === word || last === word) return EXACT
-  if (at === 0 || last.startsWith(word)) return BEGINNING
+  if (at === (name.startsWith('@') && !word.startsWith('@') ? 1 : 0) || last.startsWith(word)) return BEGINNING
   return startsWord(name, word) ? WORD : PART
 }
 

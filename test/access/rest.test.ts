@@ -96,6 +96,7 @@ const ASKS: Record<string, Asks> = {
   'overview.get': 'anyone',
   'search.artifacts': 'anyone',
   'publishes.list': 'anyone',
+  'popular.list': 'anyone',
   'search.packages': 'anyone',
   'search.dependents': 'anyone',
   'snippets.list': 'anyone',

@@ -50,7 +50,7 @@ describe("the operators' page", () => {
   it('shows the state, lag and cache of each node', async () => {
     const text = await figures({ nodes: [node('lib'), { ...node('two'), status: 'online', lag: 0 }] })
     for (const part of ['offline', '7 changes', '1.0 KiB of 2.0 KiB', '2 min ago', 'lib', '1 of 2 online'])
-      assert.ok(text.includes(part), part)
+      assert.ok(text.replaceAll('\u00a0', ' ').includes(part), part)
   })
 
   it('says when there are no nodes, or none that the visitor may see', async () => {
@@ -152,20 +152,20 @@ describe('the console', () => {
 describe('units', () => {
   it('formats sizes and durations in the largest fitting unit', () => {
     assert.deepEqual([0, 1023, 1024, 1536, 10 * 2 ** 30, 150 * 2 ** 20].map(bytes), [
-      '0 B',
-      '1023 B',
-      '1.0 KiB',
-      '1.5 KiB',
-      '10.0 GiB',
-      '150 MiB',
+      '0\u00a0B',
+      '1023\u00a0B',
+      '1.0\u00a0KiB',
+      '1.5\u00a0KiB',
+      '10.0\u00a0GiB',
+      '150\u00a0MiB',
     ])
     assert.deepEqual([0, 59_999, 60_000, 7_200_000, 3 * 86_400_000, -5].map(duration), [
-      '0 s',
-      '59 s',
-      '1 min',
-      '2 h',
-      '3 days',
-      '0 s',
+      '0\u00a0s',
+      '59\u00a0s',
+      '1\u00a0min',
+      '2\u00a0h',
+      '3\u00a0days',
+      '0\u00a0s',
     ])
     assert.deepEqual(
       [1, 999, 1000, 1_234_567].map((value) => count(value, 'file')),

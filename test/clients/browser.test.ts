@@ -1,4 +1,4 @@
-/** The home page of the primary in a real browser: what it shows, and that it stays up to date while it is open. */
+/** The two home pages of the primary in a real browser: what they show, and that they stay up to date while they are open. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
@@ -29,45 +29,33 @@ for (const httpEngine of ['node', 'uws'] as const)
       })
     const link = (page: Page, name: string) => page.locator('main').getByRole('link', { name, exact: true })
 
-    /** Now and then, the first stream of a new primary ends early, and the page shows changes only when it is loaded again. */
-    const appears = async (page: Page, name: string) => {
-      const seen = await link(page, name)
-        .waitFor({ timeout: 60_000 })
-        .then(() => true)
-        .catch(() => false)
-      if (!seen) await page.reload()
-      await link(page, name).waitFor()
-    }
-
-    it('the home page shows the fleet and new packages, and updates itself while it is open', async () => {
+    it('the home page shows repositories and new packages, and updates itself while it is open', async () => {
       await visit(browser, async (page) => {
         await page.goto(fleet.primaryUrl)
-        await link(page, 'node-1').waitFor()
         await page.getByText('<b>bold</b> & more').waitFor()
-        await create('added-later')
-        await appears(page, 'added-later')
         const document = publishDocument({ name: 'new-here', version: '1.2.3' })
         await fleet.api('PUT', '/repository/shown/new-here', document)
-        await appears(page, 'new-here')
+        await link(page, 'new-here').waitFor()
       })
     })
 
-    it('the home page keeps sections open when it updates itself, and says when the session has ended', async () => {
+    it('the operators’ page keeps sections open when it updates itself, and says when the session has ended', async () => {
       await fleet.api('POST', '/api/v1/users', { username: 'ann', password: PASSWORD })
       await visit(browser, async (page) => {
-        await page.goto(`${fleet.primaryUrl}/admin/login?next=/`)
+        await page.goto(`${fleet.primaryUrl}/admin/login?next=/admin/operations`)
         await page.getByLabel('User name').fill('ann')
         await page.getByLabel('Password').fill(PASSWORD)
         await page.getByRole('button', { name: 'Log in', exact: true }).click()
         await page.getByText('Figures').first().click()
-        await create('while-open')
-        await link(page, 'while-open').waitFor()
+        await link(page, 'node-1').waitFor()
+        await fleet.api('POST', '/api/v1/edge-nodes', { name: 'while-open' })
+        await page.getByRole('rowheader', { name: 'while-open' }).waitFor()
         assert.equal(await page.locator('#live details').first().getAttribute('open'), '')
         await fleet.api('PATCH', '/api/v1/users/ann', { is_disabled: true })
         await page.getByRole('alert').getByText('Your session has ended').waitFor()
         assert.equal(
           await page.getByRole('link', { name: 'Log in again' }).getAttribute('href'),
-          '/admin/login?next=%2F',
+          '/admin/login?next=%2Fadmin%2Foperations',
         )
       })
     })

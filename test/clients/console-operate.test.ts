@@ -69,12 +69,13 @@ describe('operation in a browser', missing(CHROMIUM), () => {
 
   it('runs a job, shows it until it is done, and changes its schedule', async () => {
     await admin.goto('/admin/jobs')
-    await press(admin, 'Run now: garbage')
-    await told('Started.')
-    await admin.getByRole('heading', { name: 'Job garbage' }).waitFor()
+    await press(admin, 'Run now: Garbage collection')
+    await told('Started: Garbage collection.')
+    await admin.getByRole('heading', { name: 'Garbage collection' }).waitFor()
     // The page refreshes itself.
     await admin.locator('.state.online').getByText('done').waitFor()
     await admin.goto('/admin/jobs/schedules/garbage')
+    await admin.getByText('Change the schedule').click()
     await admin.getByLabel('Every', { exact: true }).fill('2')
     await admin.getByLabel('Unit', { exact: true }).selectOption('day')
     await admin.getByLabel('At', { exact: true }).fill('04:30')

@@ -110,7 +110,7 @@ describe('searching in a browser', missing(CHROMIUM), () => {
       assert.ok((await page.locator('.found').textContent())?.includes(EVIL))
       await page.getByLabel('Search packages').fill('web')
       await page.getByRole('button', { name: 'Search', exact: true }).click()
-      assert.deepEqual(await page.locator('.places a').allTextContents(), ['Repository web'])
+      assert.deepEqual(await page.locator('.elsewhere a').allTextContents(), ['Repository web'])
       await page.getByLabel('Search packages').fill('no-such-thing')
       await page.getByRole('button', { name: 'Search', exact: true }).click()
       await page.getByText('No package that you may see matches no-such-thing.').waitFor()

@@ -740,6 +740,7 @@ async function build({ pool }: TestDatabase) {
     webhooks: over({}) as Webhooks,
     subscriptions: () => assert.fail('not used here'),
     catalogue: over({}) as Catalogue,
+    disk: () => assert.fail(),
     reports: over({}) as UsageReports,
     upstreams: over({}) as UpstreamEndpointsParts['upstreams'],
     jobs: new Jobs({ pool, log: { info: () => undefined, warn: () => undefined }, nowMs: Date.now }),

@@ -11,7 +11,18 @@ import { type AdminPage, adminPath, type PageContext } from '../page.js'
 
 type AuditEntry = z.output<typeof auditShape>
 
-const STATES: Record<string, string> = { ok: 'online', begun: '' }
+/** The details of an entry lead to all others with its action, so the frequent ones are enough here. */
+const ACTIONS = [
+  ['', 'anything'],
+  ['version.published', 'a version was published'],
+  ['version.removed', 'a version was removed'],
+  ['version.restored', 'a version was restored'],
+  ['tag.moved', 'a tag was moved'],
+  ['repositories.update', 'a repository was changed'],
+  ['grants.create', 'rights were given'],
+  ['tokens.create', 'a token was created'],
+  ['users.create', 'a user was created'],
+] as const
 
 const trail: AdminPage = {
   path: '/admin/audit',
@@ -19,34 +30,39 @@ const trail: AdminPage = {
   show: async (context) => {
     const { rest, query, path, forms } = context
     const after = query.get('after')
-    const entries = await rest.get(api`/admin/audit`, auditList, { ...periodOf(query), after: after ?? undefined })
+    const entries = await rest.get(api`/admin/audit`, auditList, {
+      ...periodOf(query),
+      after: after ?? undefined,
+      limit: '50',
+    })
     const rows = folded(entries.items).map(({ entry, parts }) =>
       row(
+        html`<span class="sentence">${sentence(path, entry)}${parts > 0 && ` and ${count(parts, 'more manifest')}`}${outcome(entry)}</span>`,
         moment(entry.at, true),
-        html`<div class="subject">${sentence(path, entry)}${parts > 0 && ` and ${count(parts, 'more manifest')}`}<br><small><a href="${path}?${queryOf({ action: entry.action })}">${entry.action}</a> ${about(entry)}</small></div>`,
-        html`<span class="state ${STATES[entry.outcome] ?? 'offline'}">${entry.outcome}</span>`,
-        entry.remote,
+        details(path, entry),
       ),
     )
     const wanted = wantedIn(query)
     const exported = (format: string) => `${adminPath`/audit/export`}?${queryOf({ ...wanted, format })}`
+    const isNarrowed = [wanted.action, wanted.outcome, wanted.since, wanted.until].some((one) => one !== undefined)
     return {
-      title: wanted.package === undefined ? 'Audit trail' : `History of ${wanted.package}`,
-      content: html`${forms.filterForm('Filter', query, (fields) => [
+      title: wanted.package === undefined ? 'Audit trail' : `Audit trail of ${wanted.package}`,
+      content: html`${await chain(context)}${forms.filterForm('Filter', query, (fields) => [
         CHOSEN.map((name) => wanted[name] && html`<input type="hidden" name="${name}" value="${wanted[name]}">`),
-        fields.text('username', 'User'),
-        fields.text('action', 'Action', { hint: 'For example users.create' }),
-        fields.text('subject', 'Object', { hint: 'Part of it, such as the name of a package' }),
-        fields.text('outcome', 'Outcome', { hint: 'ok, or the code of an error' }),
-        fields.text('since', 'From', { type: 'date' }),
-        fields.text('until', 'To', { type: 'date', hint: 'UTC' }),
+        fields.choose('username', 'Who', 'user'),
+        fields.text('subject', 'Package or other name'),
+        html`<details class="more"${isNarrowed && html` open`}><summary>More filters</summary><div class="fields">${[
+          fields.select('action', 'What', ACTIONS),
+          fields.text('outcome', 'Outcome: ok, or an error code'),
+          fields.text('since', 'From', { type: 'date' }),
+          fields.text('until', 'To', { type: 'date' }),
+        ]}</div></details>`,
       ])}
 ${listing(
-  html`<p>Export these entries: <a href="${exported('csv')}" download>CSV</a> · <a href="${exported('jsonl')}" download>JSON lines</a></p>`,
-  table(['Time (UTC)', 'What happened', 'Outcome', 'Client address'], rows, 'No matching entries.'),
+  table(['What happened', 'When', ''], rows, 'No matching entries.'),
   pager(path, wanted, entries, after),
-)}
-${await chain(context)}`,
+  html`<p class="note">Export these entries as <a href="${exported('csv')}" download>CSV</a> or <a href="${exported('jsonl')}" download>JSON lines</a>. <a href="${path}?verify=yes">Verify the hash chain</a> to see that nobody has changed the trail.</p>`,
+)}`,
     }
   },
 }
@@ -82,13 +98,8 @@ function periodOf(query: URLSearchParams): RestQuery {
   }
 }
 
-async function chain({ rest, query, forms }: PageContext): Promise<Content> {
-  const button = forms.searchForm(
-    'Verify hash chain',
-    query,
-    () => html`<input type="hidden" name="verify" value="yes">`,
-  )
-  if (query.get('verify') === null) return button
+async function chain({ rest, query }: PageContext): Promise<Content> {
+  if (query.get('verify') === null) return undefined
   const { rows, hash, broken } = await rest.get(api`/admin/audit/verify`, auditCheckShape)
   return broken === null
     ? html`<p class="said" role="status">The hash chain is intact: ${count(rows, 'row')}. Last hash: <code>${hash}</code></p>`
@@ -101,18 +112,19 @@ function sentence(path: string, { username, sentence: text }: AuditEntry): Conte
   return html`<a href="${path}?${queryOf({ username })}">${username}</a>${text.slice(username.length)}`
 }
 
-/** The package, or the address of the request, and what else is known. */
-function about({ subject, detail }: AuditEntry): Content {
-  const { change, repository, package: name, version, format, ...others } = detail
-  if (typeof repository === 'string' && typeof name === 'string' && change !== undefined)
-    return html`<a href="${address.package(repository, name)}"><code>${subject}</code></a> ${words(others)}`
-  return html`<code>${subject}</code> ${words(detail)}`
+function outcome({ outcome: code }: AuditEntry): Content {
+  return (
+    code !== 'ok' && html` <span class="tag ${code === 'begun' ? 'wait' : 'bad'}">${code.replaceAll('_', ' ')}</span>`
+  )
 }
 
-function words(detail: Record<string, unknown>): string {
-  return Object.entries(detail)
-    .map(([name, value]) => `${name}: ${String(value)}`)
-    .join(', ')
+/** The record behind the sentence. */
+function details(path: string, { action, subject, remote, detail }: AuditEntry): Content {
+  const { change, repository, package: name, version, format, ...others } = detail
+  const isPackage = typeof repository === 'string' && typeof name === 'string' && change !== undefined
+  const object = isPackage ? html`<a href="${address.package(repository, name)}">${subject}</a>` : subject
+  const known = Object.entries({ ...(isPackage ? others : detail), ...(remote && { address: remote }) })
+  return html`<details><summary>Details</summary><small><a href="${path}?${queryOf({ action })}">${action}</a> <code>${object}</code>${known.map(([key, value]) => html`<br>${key}: ${String(value)}`)}</small></details>`
 }
 
 /**

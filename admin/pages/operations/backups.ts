@@ -1,13 +1,13 @@
 /** Backups: whether there is a new one, how to make and verify one, and the command that restores one. */
 import type { z } from 'zod'
 import { backupList, type backupShape } from '../../../protocol/api/shapes/backups.js'
-import { jobShape } from '../../../protocol/api/shapes/jobs.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
-import { api } from '../../rest.js'
-import { moment, properties, row, table } from '../../table.js'
-import { bytes, duration } from '../../units.js'
+import { api, queryOf } from '../../rest.js'
+import { ago, moment, numbers, row, table } from '../../table.js'
+import { bytes } from '../../units.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { started, startJob } from './jobs.js'
 
 const SHOWN = 100
 
@@ -26,49 +26,39 @@ export const backupPages: readonly AdminPage[] = [
 <pre tabindex="0">cairn recovery create --out recovery.key
 CAIRN_BACKUP=/backups/cairn cairn primary</pre>`,
         }
+      const chosen = query.get('restore')
+      if (chosen !== null || forms.typed('restore'))
+        return {
+          title: 'Restore',
+          content: restoring(
+            items.find(({ id }) => id === chosen),
+            context,
+          ),
+        }
       const start = Math.max(0, Number(query.get('from')) || 0)
       const rows = items
         .slice(start, start + SHOWN)
-        .map((one) =>
+        .map(({ id, at, full_at, bytes: size }) =>
           row(
-            moment(one.at),
-            one.at === one.full_at ? 'full' : html`builds on ${moment(one.full_at)}`,
-            bytes(one.bytes),
-            one.version,
-            administers &&
-              forms.form('verify', { button: 'Verify', of: one.id, label: `Verify the backup of ${one.at}` }),
-            html`<a href="${path}?restore=${one.id}#restore">Restore</a>`,
+            moment(at),
+            at === full_at ? 'everything' : 'the changes',
+            bytes(size),
+            html`<div class="actions">${administers && forms.form('verify', { button: 'Verify', of: id, label: `Verify the backup of ${at}` })}<a class="way" href="${path}?${queryOf({ restore: id })}" aria-label="Restore from the backup of ${at}">Restore …</a></div>`,
           ),
         )
       const first = items.find(({ begun_at }) => begun_at !== null)?.begun_at
-      const age = newest_at === null ? 'none yet' : `${duration(nowMs - Date.parse(newest_at))} ago`
       return {
         title: 'Backups',
         content: html`${is_late && html`<p class="problem" role="alert">The newest backup is too old. The last run of the job says why.</p>`}
-${properties(['Newest', html`<span class="state ${is_late ? 'offline' : 'online'}">${age}</span>`], ['Runs', html`<a href="${adminPath`/jobs?kind=backup`}">backup jobs</a>`], ['Schedule', html`<a href="${adminPath`/jobs/schedules/backup`}">change</a>`])}
-${first !== undefined && first !== null && html`<p>Any moment from ${moment(first)} to ${moment(newest_at)} (UTC) can be restored.</p>`}
-${administers && forms.form('create', { button: 'Back up now' }, (fields) => fields.check('full', 'Read everything again, not only what has changed'))}
-${table(['Made (UTC)', 'Kind', 'Size', 'Version', '', ''], rows, 'There is no backup yet.')}
-${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}">Older</a></p>`}
-${restoring(
-  items.find(({ id }) => id === query.get('restore')),
-  context,
-)}`,
+${newest_at !== null && html`<p>The newest backup was made ${ago(newest_at, nowMs)}.${typeof first === 'string' && html` Any moment from ${moment(first)} to ${moment(newest_at)} can be restored.`}</p>`}
+<div class="actions">${administers && [forms.form('create', { button: 'Back up now', isMain: true }), forms.form('create', { button: 'Back up everything anew', of: 'full', hidden: { full: 'yes' } })]}<a class="way" href="${adminPath`/jobs/schedules/backup`}">Schedule and runs</a></div>
+${table(['Made', 'Read', numbers('Restores'), ''], rows, 'There is no backup yet.')}
+${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}">Older</a></p>`}`,
       }
     },
     handlers: {
-      create: async ({ rest, form }) => {
-        const job = jobShape.parse(
-          await rest.send('POST', api`/jobs`, { kind: 'backup', input: form.has('full') ? { full: true } : {} }),
-        )
-        return { redirect: adminPath`/jobs/${job.id}`, notice: 'started' }
-      },
-      verify: async ({ rest, of }) => {
-        const job = jobShape.parse(
-          await rest.send('POST', api`/jobs`, { kind: 'backup-verify', input: { backup: of } }),
-        )
-        return { redirect: adminPath`/jobs/${job.id}`, notice: 'started' }
-      },
+      create: ({ rest, form }) => startJob(rest, 'backup', form.has('full') ? { full: true } : {}),
+      verify: ({ rest, of }) => startJob(rest, 'backup-verify', { backup: of }),
       restore: async ({ rest, form, of }) => {
         const [as, at] = [filledValue(form, 'as'), filledValue(form, 'at')]
         const body = {
@@ -78,8 +68,7 @@ ${restoring(
           ...(as === undefined ? {} : { as }),
           ...(at === undefined ? {} : { to_time: at }),
         }
-        const job = jobShape.parse(await rest.send('POST', api`/backups/restore-repository`, body))
-        return { redirect: adminPath`/jobs/${job.id}`, notice: 'started' }
+        return started(await rest.send('POST', api`/backups/restore-repository`, body))
       },
     },
   },
@@ -91,18 +80,27 @@ function restoring(chosen: z.output<typeof backupShape> | undefined, { administe
   const from = chosen ? html`the backup of ${moment(chosen.at)}` : 'the newest backup'
   return html`${
     administers &&
-    html`<section id="restore"><h2>Restore one repository from ${from}</h2>
+    html`<section><h2>Restore one repository from ${from}</h2>
 <p class="note">Its versions, tags and notes become what they were in the backup. Versions that were published later stay. This also restores a removed repository, which is private then unless it was public when it was removed.</p>
-${forms.form('restore', { button: 'Restore repository', ...(chosen ? { of: chosen.id } : {}) }, (fields) => [
-  fields.text('repository', 'Repository', { required: true }),
-  fields.text('as', 'Restore as', { hint: 'Key of a new repository. Empty: restores the repository itself' }),
-  fields.text('at', 'State at', { type: 'datetime-local', hint: 'UTC. Empty: the time of the backup' }),
-  fields.text('recovery_key', 'Recovery key', {
-    type: 'password',
-    required: true,
-    hint: 'Content of the file recovery.key. It is not stored',
-  }),
-])}</section>`
+${forms.form(
+  'restore',
+  { button: 'Restore repository', ...(chosen && { of: chosen.id, query: { restore: chosen.id } }) },
+  (fields) => [
+    fields.choose('repository', 'Repository', 'repository', {
+      required: true,
+      hint: 'Its key at the time of the backup',
+    }),
+    fields.text('recovery_key', 'Recovery key', {
+      type: 'password',
+      required: true,
+      hint: 'Content of the file recovery.key. It is not stored',
+    }),
+    fields.more('As a copy, or as it was at an earlier time', [
+      fields.text('as', 'Restore as', { hint: 'Key of a new repository. Empty: restores the repository itself' }),
+      fields.text('at', 'State at', { type: 'datetime-local', hint: 'UTC. Empty: the time of the backup' }),
+    ]),
+  ],
+)}</section>`
   }
 <section><h2>Restore everything from ${from}</h2>
 <p>You need the file with the recovery key, and the settings that the primary was started with. Stop the primary, and run on its machine:</p>

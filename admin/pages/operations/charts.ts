@@ -1,11 +1,12 @@
-/** The alarms, and charts of the last day. */
+/** Charts of the last day's traffic, and of the space that repositories take. */
 import type { z } from 'zod'
-import type { overviewRepository } from '../../../protocol/api/shapes/overview.js'
+import type { trafficList } from '../../../protocol/api/shapes/activity.js'
+import type { repositoryUsageShape } from '../../../protocol/api/shapes/usage.js'
 import { type Content, type Html, html } from '../../html.js'
 import { row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
-import { type Activity, TRAFFIC_HOURS } from './activity.js'
 
+export const TRAFFIC_HOURS = 24
 const HOUR_MS = 3_600_000
 const SOURCES: readonly (Series & { source: string })[] = [
   { source: 'cache', name: 'Cache of the node', colour: 's1' },
@@ -16,19 +17,15 @@ const SOURCES: readonly (Series & { source: string })[] = [
 const LARGEST = 4
 const COLOURS = ['s1', 's2', 's3', 's4'] as const
 
-export interface ActivityView extends Activity {
+interface ActivityView {
+  /** One entry for each hour. undefined: the visitor may not see it. */
+  traffic: z.output<typeof trafficList>['items'] | undefined
   nowMs: number
 }
 
-export function alarmList({ alarms }: Activity): Content {
-  return (
-    alarms.length > 0 &&
-    html`<section class="alarms" aria-labelledby="alarms"><h2 id="alarms">Needs attention</h2><ul>${alarms.map(({ text, path }) => html`<li><a href="${path}">${text}</a></li>`)}</ul></section>`
-  )
-}
+type UsedRepository = Pick<z.output<typeof repositoryUsageShape>, 'repository' | 'stored_bytes'>
 
-type UsedRepository = Pick<z.output<typeof overviewRepository>, 'key' | 'used_bytes'>
-
+/** `repositories`: the largest first. */
 export function charts(view: ActivityView, repositories: readonly UsedRepository[]): Html {
   return html`<div class="charts">${downloads(view)}${answered(view)}${storage(repositories)}</div>`
 }
@@ -62,9 +59,8 @@ ${shares(files, { label: `Files by source. ${label}`, series: SOURCES, text: (va
 
 function storage(repositories: readonly UsedRepository[]): Content {
   const used = repositories
-    .map(({ key, used_bytes: usedBytes }) => ({ key, usedBytes: usedBytes ?? 0 }))
+    .map(({ repository: key, stored_bytes: usedBytes }) => ({ key, usedBytes }))
     .filter(({ usedBytes }) => usedBytes > 0)
-    .toSorted((a, b) => b.usedBytes - a.usedBytes)
   const all = used.reduce((sum, { usedBytes }) => sum + usedBytes, 0)
   if (all === 0) return undefined
   const isLong = used.length > LARGEST
@@ -72,7 +68,7 @@ function storage(repositories: readonly UsedRepository[]): Content {
   const rest = all - largest.reduce((sum, { usedBytes }) => sum + usedBytes, 0)
   const parts = [...largest, ...(isLong ? [{ key: 'others', usedBytes: rest }] : [])]
   const series = parts.map(({ key }, i) => ({ name: key, colour: COLOURS[i] ?? 's4' }))
-  return html`<section class="card"><h2>Storage</h2><p class="value">${bytes(all)}</p><p class="note">in the repositories that you see</p>
+  return html`<section class="card"><h2>Stored</h2><p class="value">${bytes(all)}</p><p class="note">in ${count(used.length, 'repository', 'repositories')}</p>
 ${shares(
   parts.map(({ usedBytes }) => usedBytes),
   { label: `Storage by repository, the largest is ${largest[0]?.key}`, series, text: bytes },

@@ -8,6 +8,79 @@ export type Job = z.output<typeof jobShape>
 export const JOB_STATES = ['waiting', 'running', 'done', 'failed', 'cancelled']
 const LOOKS: Record<string, string> = { done: 'online', running: 'pending', waiting: 'pending', failed: 'offline' }
 
+interface KindWords {
+  title: string
+  /** The parts of a sentence. `n`: a number in the result. */
+  outcome(n: (name: string) => number, result: Readonly<Record<string, unknown>>): (string | false)[]
+}
+
+const some = (amount: number, words: (things: string) => string, noun: string, plural?: string) =>
+  amount > 0 && words(count(amount, noun, plural))
+const failedIn = (amount: number) => some(amount, (them) => `failed in ${them}`, 'repository', 'repositories')
+const oldBackups = (amount: number) => some(amount, (them) => `removed ${them}`, 'old backup')
+
+const KINDS = new Map<string, KindWords>(
+  Object.entries({
+    backup: {
+      title: 'Backup',
+      outcome: (n) => [
+        n('added') > 0 ? `backed up ${bytes(n('addedBytes'))}` : 'backed up the records; no file was new',
+        some(n('damaged') + n('absent'), (them) => `left out ${them}`, 'missing or damaged file'),
+        oldBackups(n('removed')),
+      ],
+    },
+    'backup-prune': { title: 'Removal of old backups', outcome: (n) => [oldBackups(n('removed'))] },
+    'backup-verify': {
+      title: 'Check of a backup',
+      outcome: (n) => [`read ${count(n('files'), 'file')}`, 'found no damage'],
+    },
+    'repository-restore': {
+      title: 'Restore of a repository',
+      outcome: (n, { repository }) => [
+        `restored ${count(n('restored'), 'version')} to ${String(repository)}`,
+        some(n('refused'), (them) => `could not restore ${them}`, 'version'),
+      ],
+    },
+    garbage: {
+      title: 'Garbage collection',
+      outcome: (n) => [
+        n('deleted') > 0 && `deleted ${count(n('deleted'), 'file')} and freed ${bytes(n('freedBytes'))}`,
+        some(n('expiredUploads'), (them) => `removed ${them}`, 'abandoned upload'),
+      ],
+    },
+    retention: {
+      title: 'Retention',
+      outcome: (n) => [
+        n('removed') > 0 && `removed ${count(n('removed'), 'version')} with ${bytes(n('willFreeBytes'))}`,
+        n('expired') > 0 && `dropped ${count(n('expired'), 'cached file')} with ${bytes(n('freedBytes'))}`,
+        failedIn(n('failed')),
+      ],
+    },
+    restore: {
+      title: 'Undoing of retention',
+      outcome: (n) => [
+        `restored ${count(n('restored'), 'version')}`,
+        some(n('failed'), (them) => `could not restore ${them}`, 'version'),
+      ],
+    },
+    scrub: {
+      title: 'Check of stored files',
+      outcome: (n) => [`read ${count(n('blobs'), 'file')} with ${bytes(n('bytes'))}`, 'all are intact'],
+    },
+    'storage-move': {
+      title: 'Move of the files',
+      outcome: (n) => [`copied ${count(n('copied'), 'file')} with ${bytes(n('copiedBytes'))}`],
+    },
+    upkeep: {
+      title: 'Upkeep',
+      outcome: (n) => [
+        `tidied ${count(n('repositories') - n('failed'), 'repository', 'repositories')}`,
+        failedIn(n('failed')),
+      ],
+    },
+  } satisfies Record<string, KindWords>),
+)
+
 export function isOpen({ state }: Pick<Job, 'state'>): boolean {
   return state === 'running' || state === 'waiting'
 }
@@ -22,7 +95,7 @@ export function timeTaken({ started_at, ended_at }: Job, nowMs: number): string 
 }
 
 /** A bar where the end is known, and the amount in words. */
-export function progressOf({ progress }: Job): Content {
+function progressOf({ progress }: Job): Content {
   if (!progress) return undefined
   const { done, total, unit } = progress
   const amount = (value: number) => (unit === 'bytes' ? bytes(value) : grouped(value))
@@ -31,13 +104,26 @@ export function progressOf({ progress }: Job): Content {
   return html`${total !== null && bar}${words}`
 }
 
-/** One line about the outcome, or about the progress so far. */
+/** The newest run of each kind, if it has failed. `jobs`: the newest first. */
+export function failedLast(jobs: readonly Job[]): Job[] {
+  return jobs.filter((job) => job.state === 'failed' && jobs.find(({ kind }) => kind === job.kind) === job)
+}
+
+export function titleOf(kind: string): string {
+  return KINDS.get(kind)?.title ?? kind
+}
+
+/** A sentence about the outcome, or the progress so far. */
 export function outcomeOf(job: Job): Content {
-  if (job.error !== null) return job.error
-  if (job.state === 'running' && job.progress) return progressOf(job)
-  return resultOf(job)
-    .map(([name, value]) => `${name} ${value}`)
-    .join(', ')
+  const { error, state, progress, result, kind } = job
+  if (error !== null) return error
+  if (state === 'running' && progress) return progressOf(job)
+  if (result === null) return undefined
+  const parts = KINDS.get(kind)?.outcome((name) => Number(result[name] ?? 0), result)
+  const said = parts?.filter((part) => part !== false) ?? resultOf(job).map((pair) => pair.join(' '))
+  return said.length === 0
+    ? 'There was nothing to do.'
+    : `${said.join(', ').replace(/^./, (first) => first.toUpperCase())}.`
 }
 
 /** Results have names such as `freedBytes`, which become `freed`. */

@@ -4,20 +4,21 @@ import { jobList, jobShape, jobWithLogShape, scheduleList } from '../../../proto
 import { RegistryError } from '../../../protocol/errors.js'
 import { buttonOf, filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
-import { api, queryOf } from '../../rest.js'
-import { type LivePart, listing, live, moment, pager, properties, row, table } from '../../table.js'
-import { type AdminPage, adminPath, type LiveContext } from '../page.js'
+import { api, queryOf, type RestClient } from '../../rest.js'
+import { ago, type LivePart, listing, live, moment, numbers, pager, properties, row, table } from '../../table.js'
+import { type AdminPage, adminPath, type FormResult, type LiveContext } from '../page.js'
 import {
+  failedLast,
   isOpen,
   JOB_STATES,
   type Job,
   outcomeOf,
-  progressOf,
   resultOf,
   rhythmOf,
   stateOf,
   TIME_UNITS,
   timeTaken,
+  titleOf,
   unitOf,
 } from './job-words.js'
 
@@ -27,41 +28,34 @@ const list: AdminPage = {
   path: '/admin/jobs',
   link: { text: 'Jobs', for: 'auditor' },
   show: async (context) => {
-    const { rest, query, path, forms, administers } = context
+    const { rest, query, path, forms, administers, nowMs } = context
     const url = `${path}?${queryOf({ ...wantedRuns(query), after: query.get('after') ?? undefined })}`
     const { items: schedules } = await rest.get(api`/job-schedules`, scheduleList)
+    const failed = failedLast((await rest.get(api`/jobs`, jobList, { limit: '100' })).items)
     const planned = schedules.map((one) =>
       row(
-        html`<a href="${adminPath`/jobs/schedules/${one.kind}`}">${one.kind}</a>`,
-        html`<div class="subject">${one.summary}</div>`,
+        html`<a href="${adminPath`/jobs/schedules/${one.kind}`}">${titleOf(one.kind)}</a> <small>${one.summary}</small>`,
         rhythmOf(one),
-        one.is_paused ? html`<span class="state">paused</span>` : moment(one.next_at),
-        administers && forms.form('run', { button: 'Run now', of: one.kind, label: `Run now: ${one.kind}` }),
+        one.is_paused ? html`<span class="state">paused</span>` : ago(one.next_at, nowMs),
+        administers && forms.form('run', { button: 'Run now', of: one.kind, label: `Run now: ${titleOf(one.kind)}` }),
       ),
     )
+    const kinds = schedules.map(({ kind }) => [kind, titleOf(kind)] as const)
     return {
       title: 'Jobs',
-      content: html`${table(['Regular job', 'Does', 'Runs', 'Next run (UTC)', ''], planned, 'No job runs regularly.')}
-<h2>Runs</h2>
-${forms.filterForm('Filter', query, (fields) => [fields.select('kind', 'Job', [['', 'all'], ...schedules.map(({ kind }) => kind)]), fields.select('state', 'Status', [['', 'all'], ...JOB_STATES])])}
+      content: html`${failed.length > 0 && html`<section><h2>Failed</h2>${runs(failed, context, true)}</section>`}
+${table(['Regular job', 'Runs', 'Next run', ''], planned, 'No job runs regularly.')}
+<h2>All runs</h2>
+${forms.filterForm('Filter', query, (fields) => [fields.select('kind', 'Job', [['', 'all'], ...kinds]), fields.select('state', 'Status', [['', 'all'], ...JOB_STATES])])}
 ${listing(live(url, await runsNow(context)))}
 ${administers && [forms.buttonTarget('cancel'), forms.buttonTarget('retry')]}`,
     }
   },
   live: runsNow,
   handlers: {
-    run: async ({ rest, of }) => {
-      const { id } = jobShape.pick({ id: true }).parse(await rest.send('POST', api`/jobs`, { kind: of }))
-      return { redirect: adminPath`/jobs/${id}`, notice: 'started' }
-    },
-    cancel: async ({ rest, of }) => {
-      await rest.send('POST', api`/jobs/${of}/cancel`)
-      return { redirect: adminPath`/jobs`, notice: 'done' }
-    },
-    retry: async ({ rest, of }) => {
-      await rest.send('POST', api`/jobs/${of}/retry`)
-      return { redirect: adminPath`/jobs`, notice: 'done' }
-    },
+    run: ({ rest, of }) => startJob(rest, of),
+    cancel: ({ rest, of }) => change(rest, of, 'cancel'),
+    retry: ({ rest, of }) => change(rest, of, 'retry'),
   },
 }
 
@@ -71,20 +65,14 @@ const one: AdminPage = {
     const { path, forms, administers } = context
     const job = await jobOf(context)
     return {
-      title: `Job ${job.kind}`,
+      title: titleOf(job.kind),
       content: html`${live(path, jobPart(job, context))}${administers && [forms.buttonTarget('cancel'), forms.buttonTarget('retry')]}`,
     }
   },
   live: async (context) => jobPart(await jobOf(context), context),
   handlers: {
-    cancel: async ({ rest, params }) => {
-      await rest.send('POST', api`/jobs/${params.name ?? ''}/cancel`)
-      return { redirect: adminPath`/jobs/${params.name ?? ''}`, notice: 'done' }
-    },
-    retry: async ({ rest, params }) => {
-      await rest.send('POST', api`/jobs/${params.name ?? ''}/retry`)
-      return { redirect: adminPath`/jobs/${params.name ?? ''}`, notice: 'done' }
-    },
+    cancel: ({ rest, params }) => change(rest, params.name ?? '', 'cancel'),
+    retry: ({ rest, params }) => change(rest, params.name ?? '', 'retry'),
   },
 }
 
@@ -98,23 +86,27 @@ const schedule: AdminPage = {
     const jobs = await rest.get(api`/jobs`, jobList, { kind: known.kind, limit: '10' })
     const [unit, seconds] = unitOf(known.every_seconds)
     return {
-      title: `Schedule of ${known.kind}`,
+      title: `${titleOf(known.kind)}: schedule`,
       content: html`<p>${known.summary}.</p>
-${properties(['Runs', rhythmOf(known)], ['Next run (UTC)', known.is_paused ? 'paused' : moment(known.next_at)])}
+${properties(['Runs', rhythmOf(known)], ['Next run', known.is_paused ? 'paused' : moment(known.next_at)])}
+${administers && html`<div class="actions">${forms.form('run', { button: 'Run now' })}</div>`}
 ${
   administers &&
-  html`<section><h2>Change</h2>${forms.form('edit', { button: 'Save' }, (fields) => [
-    fields.text('every', 'Every', { type: 'number', value: String(known.every_seconds / seconds), required: true }),
-    fields.select(
-      'unit',
-      'Unit',
-      TIME_UNITS.map(([name]): [string, string] => [name, `${name}s`]),
-      unit,
-    ),
-    fields.text('at', 'At', { value: known.at ?? '', hint: 'HH:MM in UTC. Empty: counted from the last run' }),
-    fields.check('paused', 'Paused', { on: known.is_paused }),
-  ])}
-<div class="actions">${forms.form('run', { button: 'Run now' })}</div></section>`
+  html`<details${forms.wasRefused('edit') && html` open`}><summary>Change the schedule</summary>${forms.form(
+    'edit',
+    { button: 'Save' },
+    (fields) => [
+      fields.text('every', 'Every', { type: 'number', value: String(known.every_seconds / seconds), required: true }),
+      fields.select(
+        'unit',
+        'Unit',
+        TIME_UNITS.map(([name]): [string, string] => [name, `${name}s`]),
+        unit,
+      ),
+      fields.text('at', 'At', { value: known.at ?? '', hint: 'HH:MM in UTC. Empty: counted from the last run' }),
+      fields.check('paused', 'Paused', { on: known.is_paused }),
+    ],
+  )}</details>`
 }
 <section><h2>Last runs</h2>${runs(jobs.items, context)}</section>`,
     }
@@ -127,16 +119,29 @@ ${
         at: filledValue(form, 'at') ?? null,
         is_paused: form.has('paused'),
       })
-      return { redirect: adminPath`/jobs/schedules/${params.name ?? ''}`, notice: 'saved' }
+      return { redirect: adminPath`/jobs/schedules/${params.name ?? ''}`, notice: 'Saved the schedule.' }
     },
-    run: async ({ rest, params }) => {
-      const { id } = jobShape.pick({ id: true }).parse(await rest.send('POST', api`/jobs`, { kind: params.name }))
-      return { redirect: adminPath`/jobs/${id}`, notice: 'started' }
-    },
+    run: ({ rest, params }) => startJob(rest, params.name ?? ''),
   },
 }
 
 export const jobPages: readonly AdminPage[] = [list, one, schedule]
+
+export async function startJob(rest: RestClient, kind: string, input: object = {}): Promise<FormResult> {
+  return started(await rest.send('POST', api`/jobs`, { kind, input }))
+}
+
+/** Leads to the page of the job that REST has replied with. */
+export function started(reply: unknown): FormResult {
+  const { id, kind } = jobShape.parse(reply)
+  return { redirect: adminPath`/jobs/${id}`, notice: `Started: ${titleOf(kind)}. This page follows it.` }
+}
+
+async function change(rest: RestClient, id: string, how: 'cancel' | 'retry'): Promise<FormResult> {
+  await rest.send('POST', api`/jobs/${id}/${how}`)
+  const notice = how === 'cancel' ? 'Asked the job to stop.' : 'The job runs again, from where it had stopped.'
+  return { redirect: adminPath`/jobs/${id}`, notice }
+}
 
 type JobWithLog = z.output<typeof jobWithLogShape>
 
@@ -148,29 +153,22 @@ function jobPart(job: JobWithLog, { administers, nowMs }: LiveContext): LivePart
   const result = resultOf(job)
   const lines = job.log.map(({ at, line }) => row(moment(at, true), line))
   const input = Object.entries(job.input).map(([name, value]) => `${name}: ${String(value)}`)
-  const button = isOpen(job)
-    ? buttonOf('cancel', { button: 'Cancel' })
-    : job.state !== 'done' && buttonOf('retry', { button: 'Continue' })
+  const again =
+    !isOpen(job) && job.state !== 'done' && html` <span class="note">It goes on from where it stopped.</span>`
   return {
     isChanging: isOpen(job),
     content: [
-      job.error !== null && html`<p class="problem" role="alert">${job.error}</p>`,
+      job.error === null ? html`<p>${outcomeOf(job)}</p>` : html`<p class="problem" role="alert">${job.error}</p>`,
       properties(
         ['Status', stateOf(job)],
-        ['Progress', progressOf(job) ?? '—'],
+        ['Started', job.started_at === null ? html`due ${ago(job.due_at, nowMs)}` : ago(job.started_at, nowMs)],
         ['Took', timeTaken(job, nowMs)],
-        [
-          'Started (UTC)',
-          job.started_at === null ? html`due ${moment(job.due_at, true)}` : moment(job.started_at, true),
-        ],
-        ['Ended (UTC)', moment(job.ended_at, true)],
         ['Started by', job.created_by === 'schedule' ? 'its schedule' : job.created_by],
-        ['Input', input.join(', ') || 'none'],
       ),
-      administers && button && html`<div class="actions">${button}</div>`,
-      result.length > 0 && html`<section><h2>Result</h2>${properties(...result)}</section>`,
-      html`<section><h2>Log</h2>${table(['Time (UTC)', 'Message'], lines, 'The job has written nothing.')}</section>`,
-      html`<p><a href="${adminPath`/jobs?kind=${job.kind}`}">All runs of ${job.kind}</a></p>`,
+      administers && job.state !== 'done' && html`<p>${action(job)}${again}</p>`,
+      lines.length > 0 && html`<section><h2>Log</h2>${table(['Time', 'Message'], lines, '')}</section>`,
+      html`<details><summary>Details</summary>${properties(['Kind', job.kind], ['Input', input.join(', ') || 'none'], ['Ended', moment(job.ended_at, true)], ...result)}</details>`,
+      html`<p><a href="${adminPath`/jobs?kind=${job.kind}`}">All runs of this job</a></p>`,
     ],
   }
 }
@@ -193,19 +191,19 @@ async function runsNow(context: LiveContext): Promise<LivePart> {
 function runs(jobs: readonly Job[], context: LiveContext, hasButtons = false): Content {
   const rows = jobs.map((job) =>
     row(
-      html`<a href="${adminPath`/jobs/${job.id}`}">${job.kind}</a>`,
+      html`<a href="${adminPath`/jobs/${job.id}`}">${titleOf(job.kind)}</a>`,
       stateOf(job),
-      moment(job.started_at ?? job.due_at),
+      ago(job.started_at ?? job.due_at, context.nowMs),
       timeTaken(job, context.nowMs),
       html`<div class="subject">${outcomeOf(job)}</div>`,
       ...(hasButtons ? [context.administers && action(job)] : []),
     ),
   )
-  const columns = ['Job', 'Status', 'Started (UTC)', 'Took', 'Outcome', ...(hasButtons ? [''] : [])]
+  const columns = ['Job', 'Status', 'Started', numbers('Took'), 'Outcome', ...(hasButtons ? [''] : [])]
   return table(columns, rows, 'No such job has run yet.')
 }
 
 function action({ id, kind, state }: Job): Content {
-  if (isOpen({ state })) return buttonOf('cancel', { button: 'Cancel', of: id, label: `Cancel ${kind}` })
-  return state !== 'done' && buttonOf('retry', { button: 'Continue', of: id, label: `Continue ${kind}` })
+  if (isOpen({ state })) return buttonOf('cancel', { button: 'Cancel', of: id, label: `Cancel: ${titleOf(kind)}` })
+  return state !== 'done' && buttonOf('retry', { button: 'Try again', of: id, label: `Try again: ${titleOf(kind)}` })
 }

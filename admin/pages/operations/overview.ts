@@ -1,15 +1,23 @@
-/** The home page of those who operate the registry: what needs attention, traffic, space and nodes. */
+/** The home page of those who operate the registry: what needs attention, space, backups, traffic, nodes and jobs. */
 import type { z } from 'zod'
+import { trafficList } from '../../../protocol/api/shapes/activity.js'
+import { diskShape } from '../../../protocol/api/shapes/disk.js'
+import { jobList } from '../../../protocol/api/shapes/jobs.js'
 import { overviewShape } from '../../../protocol/api/shapes/overview.js'
-import { type Html, html } from '../../html.js'
+import { repositoryUsageList } from '../../../protocol/api/shapes/usage.js'
+import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
-import { type LivePart, live, row, table } from '../../table.js'
+import { ago, type LivePart, live, row, table } from '../../table.js'
 import { bytes, count, duration } from '../../units.js'
 import { type AdminPage, adminPath } from '../page.js'
-import { gatherActivity } from './activity.js'
-import { alarmList, charts } from './charts.js'
+import { alarmList, ifAnswered } from './alarms.js'
+import { charts, TRAFFIC_HOURS } from './charts.js'
+import { type Job, outcomeOf, stateOf, titleOf } from './job-words.js'
+import { diskWords } from './storage.js'
 
 type Overview = z.output<typeof overviewShape>
+
+const [SHOWN_NODES, SHOWN_JOBS] = [10, 5]
 
 export const overviewPages: readonly AdminPage[] = [
   {
@@ -25,18 +33,29 @@ export const overviewPages: readonly AdminPage[] = [
 
 /** It changes slowly, and many people keep it open. REST decides what each of them sees. */
 export async function operationsNow(rest: RestReader, nowMs: number): Promise<LivePart> {
-  const [overview, activity] = await Promise.all([rest.get(api`/overview`, overviewShape), gatherActivity(rest, nowMs)])
-  const { nodes, repositories } = overview
+  const [overview, alarms, traffic, usage, disk, jobs, backups] = await Promise.all([
+    rest.get(api`/overview`, overviewShape),
+    alarmList(rest, nowMs),
+    ifAnswered(rest, api`/traffic`, trafficList, { hours: String(TRAFFIC_HOURS) }),
+    ifAnswered(rest, api`/usage`, repositoryUsageList, { order: 'largest', limit: '1000' }),
+    ifAnswered(rest, api`/disk`, diskShape),
+    ifAnswered(rest, api`/jobs`, jobList, { limit: String(SHOWN_JOBS) }),
+    ifAnswered(rest, api`/jobs`, jobList, { kind: 'backup', state: 'done', limit: '1' }),
+  ])
+  const { nodes, version, started_at, changes, fleet } = overview
+  const [backup] = backups?.items ?? []
   return {
     isChanging: true,
     everySeconds: 5,
-    content: html`${alarmList(activity)}<section aria-label="Status" class="figures">
-${figure('Primary', 'running', `since ${since(nowMs - Date.parse(overview.started_at))}, version ${overview.version}`)}
-${figure('Log', count(overview.changes, 'change'), `fleet ${overview.fleet}`)}
-${figure('Nodes', onlineNodes(nodes), 'in the fleet')}
+    content: html`${alarms}<section aria-label="Status" class="figures">
+${disk && figure('Disk', '/admin/usage', `${bytes(disk.free_bytes)} free`, diskWords(disk, nowMs))}
+${backups && figure('Last backup', '/admin/backups', backup ? ago(backup.ended_at, nowMs) : 'none', backup ? outcomeOf(backup) : 'The job for backups has not made one.')}
+${figure('Nodes', '/admin/nodes', onlineNodes(nodes), behind(nodes ?? []))}
 </section>
-${charts({ ...activity, nowMs }, repositories)}
-<section><h2>Nodes</h2>${nodeTable(nodes, nowMs)}</section>`,
+${charts({ traffic: traffic?.items, nowMs }, usage?.items ?? [])}
+<section><h2>Nodes</h2>${nodeTable(nodes, nowMs)}</section>
+${jobs && html`<section><h2>Latest jobs</h2>${jobTable(jobs.items, nowMs)}</section>`}
+<p class="note">Cairn ${version}, running for ${since(nowMs - Date.parse(started_at))}. The log of the fleet ${fleet} has ${count(changes, 'change')}.</p>`,
   }
 }
 
@@ -45,8 +64,25 @@ function since(ms: number): string {
   return ms < 60_000 ? 'less than a minute' : duration(ms)
 }
 
-function figure(title: string, value: string, note: string): Html {
-  return html`<div><h3>${title}</h3><p class="value">${value}</p><p class="note">${note}</p></div>`
+function figure(title: string, path: string, value: Content, note: Content): Html {
+  return html`<div><h2><a href="${path}">${title}</a></h2><p class="value">${value}</p><p class="note">${note}</p></div>`
+}
+
+function jobTable(jobs: readonly Job[], nowMs: number): Html {
+  const rows = jobs.map((job) =>
+    row(
+      html`<a href="${adminPath`/jobs/${job.id}`}">${titleOf(job.kind)}</a>`,
+      stateOf(job),
+      ago(job.started_at ?? job.due_at, nowMs),
+      outcomeOf(job),
+    ),
+  )
+  return table(['Job', 'Status', 'Started', 'Outcome'], rows, 'No job has run yet.')
+}
+
+function behind(nodes: NonNullable<Overview['nodes']>): string {
+  const late = nodes.filter(({ lag }) => lag !== null && lag > 0).length
+  return late === 0 ? 'None is behind.' : `${late} ${late === 1 ? 'is' : 'are'} behind.`
 }
 
 function onlineNodes(nodes: Overview['nodes']): string {
@@ -57,27 +93,30 @@ function onlineNodes(nodes: Overview['nodes']): string {
 
 function nodeTable(nodes: Overview['nodes'], nowMs: number): Html {
   if (!nodes) return html`<p class="empty">Log in to see the nodes.</p>`
+  const trouble = ({ status, lag }: (typeof nodes)[number]) => (status === 'offline' ? 2 : lag ? 1 : 0)
   return table(
-    ['Node', 'State', 'Behind', 'Cache', 'Last heartbeat'],
-    nodes.map((node) => nodeRow(node, nowMs)),
+    ['Node', 'State', 'Behind', 'Cache', 'Last heard'],
+    nodes
+      .toSorted((a, b) => trouble(b) - trouble(a))
+      .slice(0, SHOWN_NODES)
+      .map((node) => nodeRow(node, nowMs)),
     html`No node has joined. <a href="${adminPath`/nodes/join`}">Join the first one</a>`,
   )
 }
 
 function nodeRow(node: NonNullable<Overview['nodes']>[number], nowMs: number) {
-  const { name, status, url, version, lag, cache_used_bytes: used, cache_limit_bytes: limit } = node
-  const heardAgo = node.last_heartbeat === null ? undefined : nowMs - Date.parse(node.last_heartbeat)
+  const { name, status, url, lag, cache_used_bytes: used, cache_limit_bytes: limit } = node
   return row(
-    html`${link(url, name || 'unnamed')}${version !== null && html` <small>${version}</small>`}`,
+    link(url, name || 'unnamed'),
     html`<span class="state ${status}">${status}</span>`,
     lag === null ? '—' : lag === 0 ? 'up to date' : count(lag, 'change'),
     used === null || limit === null ? '—' : meter(used, limit),
-    heardAgo === undefined ? 'never' : heardAgo < 60_000 ? 'just now' : `${duration(heardAgo)} ago`,
+    node.last_heartbeat === null ? 'never' : ago(node.last_heartbeat, nowMs),
   )
 }
 
 function meter(used: number, limit: number): Html {
-  return html`<meter min="0" max="${Math.max(1, limit)}" value="${Math.min(used, limit)}"></meter> ${bytes(used)} of ${bytes(limit)}`
+  return html`<meter min="0" max="${Math.max(1, limit)}" value="${Math.min(used, limit)}" aria-label="Used"></meter> ${bytes(used)} of ${bytes(limit)}`
 }
 
 /** Nodes report their own URLs, so only http and https URLs become links. */

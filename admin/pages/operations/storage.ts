@@ -1,15 +1,17 @@
-/** The space that repositories occupy, and what their deletion would free. */
+/** The disk, the space that repositories occupy, and what their deletion would free. */
+import type { z } from 'zod'
+import { diskShape } from '../../../protocol/api/shapes/disk.js'
 import { repositoryUsageList } from '../../../protocol/api/shapes/usage.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { moment, pager, row, table } from '../../table.js'
-import { bytes } from '../../units.js'
+import { ago, numbers, pager, row, table } from '../../table.js'
+import { bytes, duration } from '../../units.js'
 import { address } from '../address.js'
-import type { AdminPage } from '../page.js'
+import { type AdminPage, adminPath } from '../page.js'
 
 const ORDERS: [order: string, title: string][] = [
   ['largest', 'Largest'],
-  ['freed', 'Most freed'],
+  ['freed', 'Would free most'],
   ['grown', 'Fastest growing'],
   ['least_used', 'Least used'],
   ['key', 'By name'],
@@ -19,7 +21,7 @@ const PER_PAGE = '100'
 const repositories: AdminPage = {
   path: '/admin/usage',
   link: { text: 'Storage', for: 'auditor' },
-  show: async ({ rest, query, path }) => {
+  show: async ({ rest, query, path, nowMs }) => {
     const order = chosen(ORDERS, query)
     const after = query.get('after')
     const found = await rest.get(api`/usage`, repositoryUsageList, {
@@ -27,25 +29,40 @@ const repositories: AdminPage = {
       after: after ?? undefined,
       limit: PER_PAGE,
     })
-    const rows = found.items.map((one) =>
+    const disk = await rest.get(api`/disk`, diskShape)
+    const stored = found.items.filter(({ files, quota_bytes }) => files > 0 || quota_bytes !== null)
+    const most = Math.max(1, ...stored.map(({ stored_bytes }) => stored_bytes))
+    const rows = stored.map(({ repository, stored_bytes: size, quota_bytes: quota, grown_bytes: grown, ...one }) =>
       row(
-        html`<a href="${`${address.repository(one.repository)}/space`}">${one.repository}</a>`,
-        one.quota_bytes === null ? bytes(one.stored_bytes) : `${bytes(one.stored_bytes)} of ${bytes(one.quota_bytes)}`,
+        html`<a href="${address.repository(repository)}/space">${repository}</a>`,
+        html`${bytes(size)} <meter max="${most}" value="${size}" aria-label="Compared with the largest"></meter>`,
+        quota === null ? '—' : `${Math.round((100 * size) / Math.max(1, quota))}\u00a0% of ${bytes(quota)}`,
         bytes(one.own_bytes),
-        one.grown_bytes === null
-          ? 'not known'
-          : `${one.grown_bytes < 0 ? '−' : '+'}${bytes(Math.abs(one.grown_bytes))}`,
-        moment(one.last_download_at),
+        grown === null ? '—' : `${grown < 0 ? '−' : '+'}${bytes(Math.abs(grown))}`,
+        ago(one.last_download_at, nowMs),
       ),
     )
     const { store } = found
+    const { total_bytes: total, free_bytes: free } = disk
+    const columns = [...['Size', 'Quota', 'Freed if deleted', 'Growth in 30 days'].map(numbers), 'Last download']
     return {
       title: 'Storage',
-      content: html`${store !== null && html`<p class="note">The content store held ${bytes(store.bytes)} at ${moment(store.at)} UTC, including removed files that can still be restored.</p>`}
+      content: html`<section class="card disk"><p class="value">${bytes(free)} free of ${bytes(total)}</p>
+<meter max="${total}" value="${total - free}" low="${0.8 * total}" high="${0.95 * total}" optimum="0" aria-label="Used part of the disk"></meter>
+<p class="note">${diskWords(disk, nowMs)}${store !== null && html` With removed files that can still be restored, Cairn held ${bytes(store.bytes)} at the last <a href="${adminPath`/jobs/schedules/garbage`}">garbage collection</a>, ${ago(store.at, nowMs)}.`}</p></section>
 ${orderLinks(path, ORDERS, order)}
-${table(['Repository', 'Size', 'Freed if deleted', 'Growth in 30 days', 'Last download'], rows, 'There are no repositories.')}${pager(path, { order }, found, after)}`,
+${table(['Repository', ...columns], rows, 'These repositories are empty.')}${pager(path, { order }, found, after)}`,
     }
   },
+}
+
+export function diskWords(disk: z.output<typeof diskShape>, nowMs: number): string {
+  const { has_files, growth_bytes_per_day: growth, full_at } = disk
+  if (!has_files) return 'The files are in a bucket. This disk has a cache of them.'
+  if (growth === null) return 'From tomorrow on, Cairn can tell when the disk will be full.'
+  if (growth <= 0) return 'The repositories have not grown lately.'
+  const left = full_at === null ? 'more than ten years' : duration(Date.parse(full_at) - nowMs)
+  return `At ${bytes(growth)} a day, the disk will be full in ${left}.`
 }
 
 export const storagePages: readonly AdminPage[] = [repositories]

@@ -1,58 +1,97 @@
-/** The first page of the primary and of nodes, for people who look for packages: the search, what is new, and the repositories. */
+/** The first page of the primary and of nodes, for people who look for packages: the search, what is popular and new, and the repositories. */
 import type { z } from 'zod'
-import { publishList } from '../../../protocol/api/shapes/activity.js'
+import { popularList, publishList } from '../../../protocol/api/shapes/activity.js'
+import { foundPackageList } from '../../../protocol/api/shapes/search.js'
 import { repositoryList } from '../../../protocol/api/shapes.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
-import { type LivePart, live } from '../../table.js'
-import { duration } from '../../units.js'
+import { ago, type LivePart, live } from '../../table.js'
+import { count } from '../../units.js'
 import { address } from '../address.js'
-import type { AdminPage } from '../page.js'
+import { attentionLine } from '../operations/alarms.js'
+import type { AdminPage, LiveContext, PageContext } from '../page.js'
+import { searchBox } from './search.js'
 
-type Publish = z.output<typeof publishList>['items'][number]
+type NewPackage = Omit<z.output<typeof publishList>['items'][number], 'published_at'> & { published_at: string | null }
+type Popular = z.output<typeof popularList>['items'][number]
 
-const SHOWN_PUBLISHES = '10'
-const SHOWN_REPOSITORIES = '12'
+const [SHOWN_POPULAR, SHOWN_NEW, SHOWN_REPOSITORIES] = [5, 8, 8]
+/** Repositories among which the shown ones are chosen. */
+const READ_REPOSITORIES = '200'
 
 export const homePages: readonly AdminPage[] = [
   {
     path: '/',
     isOpen: true,
     link: { text: 'Packages', for: 'anybody' },
-    show: async ({ rest, nowMs, hasAccounts, visitor }) => {
-      const { items, next } = await rest.get(api`/repositories`, repositoryList, { limit: SHOWN_REPOSITORIES })
-      const login = hasAccounts && !visitor.session && html` <a href="/admin/login">Log in</a> to see others.`
+    show: async (context) => {
+      const { rest, audits, nowMs } = context
+      const [popular, newest, attention] = await Promise.all([
+        rest.find(api`/popular-packages`, popularList, { limit: String(SHOWN_POPULAR) }),
+        newestOf(rest),
+        audits && attentionLine(rest, nowMs),
+      ])
+      const used = [...(popular?.items ?? []), ...newest.items].map(({ repository }) => repository)
+      const repositories = await repositoryCards(context, new Set(used))
       return {
         title: 'Cairn',
         heading: 'Find a package',
-        content: html`<form class="search hero" role="search" action="/search" hx-get="/search" hx-trigger="input delay:200ms" hx-target="#results" hx-select="#results" hx-swap="outerHTML" hx-sync="this:replace">
-<input type="search" name="q" aria-label="Search packages" placeholder="Name, file, checksum, licence:MIT …" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="400"><button class="main">Search</button>
-</form>
+        content: html`${searchBox('', { isHome: true })}
 <div id="results" aria-live="polite"></div>
-${live('/', await newestNow(rest, nowMs))}
-<section><h2>Repositories</h2>${items.length === 0 ? html`<p class="empty">No repositories are visible to you.${login}</p>` : html`<ul class="choices">${items.map(repositoryCard)}</ul>`}
-${next !== null && html`<p><a href="/browse">All repositories</a></p>`}</section>`,
+<div class="home">${attention}<div class="columns">${popularSection(popular?.items ?? [], context)}${live('/', newSection(newest, context))}</div>${repositories}</div>`,
       }
     },
-    live: ({ rest, nowMs }) => newestNow(rest, nowMs),
+    live: async (context) => newSection(await newestOf(context.rest), context),
   },
 ]
 
+/** Only the primary knows each publish and its author. A node knows which packages have changed last. */
+async function newestOf(rest: RestReader): Promise<{ items: readonly NewPackage[]; isLive: boolean }> {
+  const limit = String(SHOWN_NEW)
+  const publishes = await rest.find(api`/publishes`, publishList, { limit })
+  if (publishes) return { items: publishes.items, isLive: true }
+  const found = await rest.find(api`/search/packages`, foundPackageList, { sort: 'newest', limit })
+  const usable = found?.items.filter(({ held, refusal }) => held && refusal === null) ?? []
+  return { items: usable.map((one) => ({ ...one, published_by: null })), isLive: false }
+}
+
 /** It changes slowly, and many people keep it open. */
-async function newestNow(rest: RestReader, nowMs: number): Promise<LivePart> {
-  const newest = await rest.find(api`/publishes`, publishList, { limit: SHOWN_PUBLISHES })
-  const content =
-    newest &&
-    newest.items.length > 0 &&
-    html`<section><h2>New</h2><ul class="newest">${newest.items.map((one) => publishLine(one, nowMs))}</ul></section>`
-  return { content, isChanging: newest !== undefined, everySeconds: 5 }
+function newSection(
+  { items, isLive }: { items: readonly NewPackage[]; isLive: boolean },
+  { nowMs, signOf }: LiveContext,
+): LivePart {
+  const lines = items.map(({ repository, format, package: name, version, published_by: by, published_at: at }) => {
+    const link = html`<a href="${address.package(repository, name, version)}">${name}</a>`
+    return html`<li>${signOf(format)}<p>${link} ${version} <small>${by !== null && `by ${by} `}in ${repository}</small></p><small>${ago(at, nowMs)}</small></li>`
+  })
+  const content = lines.length > 0 && html`<section><h2>New</h2><ul class="rows">${lines}</ul></section>`
+  return { content, isChanging: isLive, everySeconds: 5 }
 }
 
-function publishLine(one: Publish, nowMs: number): Html {
-  const ago = nowMs - Date.parse(one.published_at)
-  return html`<li><a href="${address.package(one.repository, one.package)}">${one.package}</a> ${one.version} <small>${one.published_by !== null && `by ${one.published_by} `}in ${one.repository}, ${ago < 60_000 ? 'just now' : `${duration(ago)} ago`}</small></li>`
+function popularSection(items: readonly Popular[], { signOf }: PageContext): Content {
+  const lines = items.map(
+    ({ repository, format, package: name, description, downloads }) =>
+      html`<li>${signOf(format)}<p><a href="${address.package(repository, name)}">${name}</a><small class="about">${description ?? `in ${repository}`}</small></p><small>${count(downloads, 'download')}</small></li>`,
+  )
+  return lines.length > 0 && html`<section><h2>Popular</h2><ul class="rows">${lines}</ul></section>`
 }
 
-function repositoryCard({ key, format, description }: { key: string; format: string; description: string }): Content {
-  return html`<li><a href="${address.repository(key)}"><strong>${key}</strong><span>${description || format}</span></a></li>`
+/** `used`: keys of the repositories that come first, since something happens in them. */
+async function repositoryCards(
+  { rest, hasAccounts, visitor, signOf }: PageContext,
+  used: ReadonlySet<string>,
+): Promise<Html> {
+  const { items } = await rest.get(api`/repositories`, repositoryList, { limit: READ_REPOSITORIES })
+  const login = hasAccounts && !visitor.session && html` <a href="/admin/login">Log in</a> to see others.`
+  if (items.length === 0) return html`<p class="empty">No repositories are visible to you.${login}</p>`
+  const rank = ({ key, repo_type, used_bytes }: (typeof items)[number]) =>
+    used.has(key) ? 0 : repo_type === 'virtual' ? 1 : used_bytes ? 2 : 3
+  const cards = items
+    .toSorted((a, b) => rank(a) - rank(b))
+    .slice(0, SHOWN_REPOSITORIES)
+    .map(
+      ({ key, format, description }) =>
+        html`<li><a href="${address.repository(key)}">${signOf(format)}<strong>${key}</strong><small>${description}</small></a></li>`,
+    )
+  return html`<section><div class="heading"><h2>Repositories</h2>${items.length > cards.length && html`<a href="/browse">All repositories</a>`}</div><ul class="cards">${cards}</ul></section>`
 }

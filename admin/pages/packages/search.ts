@@ -1,23 +1,32 @@
 /** The search over all packages that the visitor may see. Repositories and pages of the console are found by their names. */
 import type { z } from 'zod'
-import { foundPackageList, type foundPackageShape } from '../../../protocol/api/shapes/search.js'
+import {
+  foundPackageList,
+  type foundPackageShape,
+  type searchCountsShape,
+} from '../../../protocol/api/shapes/search.js'
 import { repositoryList } from '../../../protocol/api/shapes.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
-import { api, queryOf } from '../../rest.js'
-import { pager } from '../../table.js'
-import { duration } from '../../units.js'
+import { api, queryOf, type RestQuery } from '../../rest.js'
+import { ago, pager } from '../../table.js'
+import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { marked } from './marked.js'
 import { unlessRefused } from './version.js'
 
-type Found = z.output<typeof foundPackageShape>
-type Repositories = z.output<typeof repositoryList>
+type FoundPackage = z.output<typeof foundPackageShape>
+type Counts = z.output<typeof searchCountsShape>
 
 const PER_PAGE = 25
-/** A longer list of repositories becomes a text field, so that the page stays light. */
-const MOST_OPTIONS = 100
 const MOST_PLACES = 5
+const MOST_VALUES = 10
+const FACETS = [
+  ['format', 'Format'],
+  ['repository', 'Repository'],
+  ['licence', 'Licence'],
+] as const
 
 const EXAMPLES: readonly [query: string, finds: string][] = [
   ['button', 'packages with “button” in their name, keywords or description'],
@@ -33,83 +42,92 @@ export const searchPages: readonly AdminPage[] = [
   {
     path: '/search',
     isOpen: true,
-    link: { text: 'Search', for: 'anybody' },
     show: async (context) => {
-      const { rest, query, path } = context
-      const q = filledValue(query, 'q')
-      const wanted = { q, format: filledValue(query, 'format'), repository: filledValue(query, 'repository') }
-      const after = query.get('after')
-      const known = await rest.get(api`/repositories`, repositoryList, { limit: String(MOST_OPTIONS + 1) })
+      const given = (name: string) => filledValue(context.query, name)
+      const q = given('q')
+      const wanted = { q, format: given('format'), repository: given('repository'), licence: given('licence') }
       const isAsked = Object.values(wanted).some((value) => value !== undefined)
-      const packages = isAsked
-        ? await rest.get(api`/search/packages`, foundPackageList, {
-            ...wanted,
-            q: q ?? '',
-            after: after ?? undefined,
-            limit: String(PER_PAGE),
-          })
-        : undefined
+      const sort = given('sort') === 'newest' ? 'newest' : undefined
       return {
         title: q === undefined ? 'Search' : `Search: ${q}`,
         heading: 'Search',
-        content: html`${searchForm(context, known)}
-<div id="results" aria-live="polite">${
-          packages === undefined
-            ? syntax()
-            : [
-                after === null && q !== undefined && (await places(q, context)),
-                list(packages.items, context, q),
-                pager(path, wanted, packages, after),
-              ]
-        }</div>`,
+        content: html`${searchBox(q ?? '', { isHome: false })}
+<div id="results">${isAsked ? await results({ ...wanted, sort }, context) : syntax()}</div>`,
       }
     },
   },
 ]
 
-/** With scripts, results follow while the visitor types. */
-function searchForm({ query, formats }: PageContext, known: Repositories): Html {
-  const options = (all: string, values: readonly { name: string; title: string }[], chosen: string | null) =>
-    html`<option value="">${all}</option>${values.map(({ name, title }) => html`<option value="${name}"${name === chosen && html` selected`}>${title}</option>`)}`
-  const repository = query.get('repository')
-  const isShort = known.items.length <= MOST_OPTIONS
-  return html`<form class="search" role="search" action="/search" hx-get="/search" hx-trigger="submit, input delay:200ms" hx-target="#results" hx-select="#results" hx-swap="outerHTML" hx-replace-url="true" hx-sync="this:replace">
-<input type="search" name="q" value="${query.get('q') ?? ''}" aria-label="Search packages" placeholder="Name, file, checksum, licence:MIT …" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="400"${!query.get('q') && html` autofocus`}>
-<select name="format" aria-label="Format">${options('All formats', formats, query.get('format'))}</select>
-${
-  isShort
-    ? html`<select name="repository" aria-label="Repository">${options(
-        'All repositories',
-        known.items.map(({ key }) => ({ name: key, title: key })),
-        repository,
-      )}</select>`
-    : html`<input name="repository" aria-label="Repository" placeholder="All repositories" value="${repository ?? ''}" maxlength="64">`
-}
-<button class="main">Search</button>
+/** With scripts, results follow while the visitor types. The filters of the results belong to this form. */
+export function searchBox(q: string, { isHome }: { isHome: boolean }): Html {
+  const following = isHome
+    ? html` hx-trigger="input delay:200ms"`
+    : html` hx-trigger="submit, input delay:200ms" hx-replace-url="true"`
+  return html`<form id="search" class="search" role="search" action="/search" hx-get="/search"${following} hx-target="#results" hx-select="#results" hx-swap="outerHTML" hx-sync="this:replace">
+<input type="search" name="q" value="${q}" aria-label="Search packages" placeholder="Name, file, checksum, licence:MIT …" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="400"${!isHome && q === '' && html` autofocus`}><button class="main">Search</button>
 </form>`
 }
 
-function list(items: readonly Found[], context: PageContext, q: string | undefined): Html {
-  if (items.length === 0)
-    return html`<p class="empty">No package that you may see matches${q !== undefined && html` <strong>${q}</strong>`}.${!context.visitor.session && html` <a href="/admin/login?${queryOf({ next: `/search?${context.query}` })}">Log in</a> to search private repositories, too.`}</p>${syntax()}`
-  return html`<ol class="found">${items.map((one) => item(one, context))}</ol>`
+async function results(wanted: RestQuery, context: PageContext): Promise<Html> {
+  const { rest, query, path } = context
+  const { q, ...filters } = wanted
+  const after = query.get('after')
+  const found = await rest.get(api`/search/packages`, foundPackageList, {
+    ...wanted,
+    counts: 'true',
+    after: after ?? undefined,
+    limit: String(PER_PAGE),
+  })
+  const kept = Object.entries(filters).map(
+    ([name, value]) => value && html`<input type="hidden" form="search" name="${name}" value="${value}">`,
+  )
+  const others = after === null && q !== undefined && (await places(q, context))
+  if (!found.counts || found.items.length === 0) return html`${kept}${others}${nothing(wanted, context)}${syntax()}`
+  const { total, is_exact } = found.counts
+  const order = (text: string, sort?: string) =>
+    html`<a href="/search?${queryOf({ ...wanted, sort })}"${sort === wanted.sort && html` aria-current="true"`}>${text}</a>`
+  return html`${kept}<div class="searched"><div>${others}
+<div class="heading"><p role="status">${!is_exact && 'At least '}${count(total, 'package')}</p>${total > 1 && html`<nav class="orders" aria-label="Order">${order('Best first')}${order('Newest first', 'newest')}</nav>`}</div>
+<ol class="found">${found.items.map((one) => item(one, q ?? '', context))}</ol>${pager(path, wanted, found, after)}</div>
+${facets(found.counts, wanted, context)}</div>`
 }
 
-function item(one: Found, { nowMs }: PageContext): Html {
+function nothing({ q, sort: _, ...filters }: RestQuery, { visitor, query, hasAccounts }: PageContext): Html {
+  const isNarrowed = q !== undefined && Object.values(filters).some((value) => value !== undefined)
+  const wider = isNarrowed && html` <a href="/search?${queryOf({ q })}">Search without filters</a>`
+  const login =
+    hasAccounts &&
+    !visitor.session &&
+    html` <a href="/admin/login?${queryOf({ next: `/search?${query}` })}">Log in</a> to search private repositories, too.`
+  return html`<p class="empty" role="status">No package that you may see matches${q !== undefined && html` <strong>${q}</strong>`}.${wider}${login}</p>`
+}
+
+/** A value that is chosen leads back to all values. */
+function facets(counts: Counts, wanted: RestQuery, { formatOf }: PageContext): Html {
+  const lists = FACETS.map(([facet, title]) => {
+    const links = counts[facet].slice(0, MOST_VALUES).map(({ value, count: found }) => {
+      const isChosen = wanted[facet] === value
+      const link = `/search?${queryOf({ ...wanted, [facet]: isChosen ? undefined : value })}`
+      return html`<li><a href="${link}"${isChosen && html` aria-current="true" title="Remove this filter"`}><span>${facet === 'format' ? formatOf(value) : value}</span> <small>${grouped(found)}</small></a></li>`
+    })
+    return links.length > 0 && html`<div><h2>${title}</h2><ul>${links}</ul></div>`
+  })
+  return html`<nav class="facets" aria-label="Filters">${lists}</nav>`
+}
+
+function item(one: FoundPackage, q: string, { nowMs, formatOf }: PageContext): Html {
   const { repository, format, version, description, licence, published_at, matched, path, held, refusal } = one
   const facts = [
-    html`<span class="tag">${format}</span>`,
-    version !== '' && unlessRefused(refusal, version),
+    formatOf(format),
     html`in ${repository}`,
     !held && 'not cached yet',
     licence,
-    published_at !== null &&
-      html`<time datetime="${published_at}">${duration(nowMs - Date.parse(published_at))} ago</time>`,
-    !['name', 'version', 'file', 'checksum'].includes(matched) && `matches by ${matched}`,
+    published_at !== null && ago(published_at, nowMs),
+    ['keyword', 'dependency', 'property'].includes(matched) && `matches by ${matched}`,
   ].filter(Boolean)
   const link = (refusal ? address.why : address.package)(repository, one.package, version)
-  return html`<li><a href="${link}">${one.package}</a>
-<p class="about">${facts.map((fact) => html`<span>${fact ?? undefined}</span> `)}</p>${description !== null && html`<p>${description}</p>`}${path !== null && html`<p><code>${path}</code></p>`}</li>
+  return html`<li><a href="${link}">${marked(one.package, q, { isName: true })}</a> ${version !== '' && unlessRefused(refusal, version)}
+${description !== null && html`<p>${marked(description, q, { isName: false })}</p>`}${path !== null && html`<p><code>${path}</code></p>`}<p class="about">${facts.map((fact) => html`<span>${fact ?? undefined}</span> `)}</p></li>
 `
 }
 
@@ -125,7 +143,7 @@ async function places(q: string, { rest, navigation }: PageContext): Promise<Con
   ].slice(0, MOST_PLACES)
   return (
     matching.length > 0 &&
-    html`<ul class="places" aria-label="Repositories and pages">${matching.map(({ kind, text, path }) => html`<li><a href="${path}"><small>${kind}</small> ${text}</a></li>`)}</ul>`
+    html`<ul class="elsewhere" aria-label="Repositories and pages">${matching.map(({ kind, text, path }) => html`<li><a href="${path}"><small>${kind}</small> ${text}</a></li>`)}</ul>`
   )
 }
 

@@ -31,3 +31,17 @@ export const publishList = z.object({
       .meta({ id: 'RecentPublish' }),
   ),
 })
+
+export const popularList = z.object({
+  items: z.array(
+    z
+      .object({
+        repository: z.string(),
+        format: z.string(),
+        package: z.string(),
+        description: z.string().nullable(),
+        downloads: z.number(),
+      })
+      .meta({ id: 'PopularPackage' }),
+  ),
+})

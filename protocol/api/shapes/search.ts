@@ -31,8 +31,23 @@ const dependentShape = z
   })
   .meta({ id: 'Dependent' })
 
+const frequent = z
+  .array(z.object({ value: z.string(), count: z.number() }))
+  .meta({ description: 'The 20 most frequent' })
+
+export const searchCountsShape = z
+  .object({
+    total: z.number(),
+    is_exact: z.boolean().meta({ description: 'False: more may match' }),
+    format: frequent,
+    repository: frequent,
+    licence: frequent,
+  })
+  .meta({ id: 'SearchCounts' })
+
 export const foundPackageList = pageOf(foundPackageShape).extend({
   is_complete: z.boolean().meta({ description: 'False while packages may be missing, after an upgrade' }),
+  counts: searchCountsShape.optional(),
 })
 
 export const dependentList = pageOf(dependentShape)
