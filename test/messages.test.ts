@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { after, before, describe, it } from 'node:test'
+import { after, afterEach, before, describe, it } from 'node:test'
 import { cairn } from './deploy/scripted.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { openMailServer, type TestMailServer } from './support/mail-server.js'
@@ -21,6 +21,13 @@ describe('notifications of a registry', () => {
     const primary = { databaseUrl: database.url, smtpUrl, mailFrom: 'cairn@corp.example', upstreamAllow: ['127.0.0.1'] }
     fleet = await testFleet({ primary })
     await run('repo create npm-local --format npm')
+    // Messages wait until a test calls `sendNow`, whatever the time is.
+    await database.pool.query("alter table message_recipient alter retry_at set default now() + interval '1 day'")
+  })
+  afterEach(async () => {
+    for (const { id } of JSON.parse(await run('notify list --json'))) await run(`notify delete ${id}`)
+    await noted(0)
+    mails.received.length = chat.received.length = 0
   })
   after(async () => {
     await Promise.all([fleet?.close(), mails?.close(), chat?.close()])
@@ -45,6 +52,11 @@ describe('notifications of a registry', () => {
     fleet.api('PUT', `/repository/npm-local/${name}`, publishDocument({ name, version }))
   const noted = (count: number) =>
     until(async () => (await database.pool.query('select from message_event')).rowCount === count)
+  const sendNow = async () => {
+    await fleet.stopPrimary()
+    await database.pool.query('update message_recipient set retry_at = now()')
+    await fleet.startPrimary()
+  }
 
   it('says why it cannot subscribe', async () => {
     const refusals: [string, RegExp][] = [
@@ -60,6 +72,26 @@ describe('notifications of a registry', () => {
     assert.match((await program('notify list', { token })).err, /A token with restricted scopes/)
   })
 
+  it('reviewers hear of a held version, and those who wait for new versions hear of it when it is released', async () => {
+    await run('repo create npm-held --format npm')
+    await fleet.api('PATCH', '/api/v1/repositories/npm-held', { hold_new_versions: true })
+    await run('notify add npm-held --event version.held --channel mattermost', `${chat.url}/reviewers\n`)
+    await run('notify add npm-held --channel mattermost', `${chat.url}/users\n`)
+    await fleet.api('PUT', '/repository/npm-held/left', publishDocument({ name: 'left', version: '1.0.0' }))
+    await fleet.api('POST', '/api/v1/repositories/npm-held/held/release', {
+      versions: [{ package: 'left', version: '1.0.0' }],
+    })
+    await noted(2)
+    await sendNow()
+    await until(async () => chat.received.length === 2)
+    const told = (path: string) => JSON.parse(chat.received.find((one) => one.path === path)?.text ?? '').text
+    assert.match(
+      told('/reviewers'),
+      /^\*\*1 version held in npm-held\*\*\n`left 1.0.0` is held in npm-held: `.+` \[Open\]/,
+    )
+    assert.match(told('/users'), /^\*\*1 version released in npm-held\*\*\n`admin` released `left 1.0.0`/)
+  })
+
   it('subscriptions, and the events that wait for them, survive a backup and a restore', async () => {
     await fleet.api('PATCH', '/api/v1/users/admin', { email: 'admin@corp.example' })
     assert.equal(await run('notify test'), 'Sent a test message to admin@corp.example\n')
@@ -69,8 +101,6 @@ describe('notifications of a registry', () => {
     const list = await run('notify list')
     assert.match(list, /left in npm-local +version.published +admin +daily at 7:00 UTC +active/)
     assert.doesNotMatch(list + (await run('notify list --all --json')), /sesame/)
-    // Nothing is to be sent before the backup, even if the test runs at seven o'clock.
-    await database.pool.query("alter table message_recipient alter retry_at set default now() + interval '1 day'")
     await publish('left', '1.0.0')
     await noted(1)
     await run('recovery create --out recovery.key')
@@ -82,13 +112,10 @@ describe('notifications of a registry', () => {
     await fleet.startPrimary()
     await publish('left', '1.1.0')
     await noted(2)
-    await fleet.stopPrimary()
-    await database.pool.query('update message_recipient set retry_at = now()')
-    await fleet.startPrimary()
+    await sendNow()
     await until(async () => mails.received.length + chat.received.length === 2)
     assert.equal(mails.received[0]?.headers.subject, '[Cairn] Daily summary: 2 versions published in npm-local')
     assert.ok(mails.received[0]?.text.includes(`${fleet.primaryUrl}/browse/npm-local/package/left\n`))
     assert.equal(chat.received[0]?.path, '/services/open-sesame')
-    for (const { id } of JSON.parse(await run('notify list --json'))) await run(`notify delete ${id}`)
   })
 })

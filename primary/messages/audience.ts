@@ -59,7 +59,8 @@ export class Audience {
 
   /** Whether the subscription asks for the event, whoever reads it. */
   wants({ topics, repository, package: name }: Subscription, { type, data }: WaitingEvent): boolean {
-    if (!topics.includes(type)) return false
+    const isNew = type === 'version.released' && topics.includes('version.published')
+    if (!isNew && !topics.includes(type)) return false
     const source = this.sourcesOf(repository).find(({ key }) => key === data.repository)
     if (!source || name === undefined) return source !== undefined
     const grammar = this.#grammarOf(source)

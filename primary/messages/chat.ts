@@ -37,9 +37,10 @@ const DIALECTS: Readonly<Record<Chat, ChatDialect>> = {
       text: [`**${title}**`, ...lines.map(({ text, label, link }) => `${text} [${label}](${link})`)].join('\n'),
     }),
   },
-  // The webhooks of Teams' Workflows take Adaptive Cards. A TextRun, unlike a TextBlock, is not read as Markdown.
+  // The webhooks of Teams' Workflows take Adaptive Cards. A TextRun, unlike a TextBlock, is not read as Markdown. In case a client does
+  // read it so, the syntax of links is broken up.
   teams: {
-    mark: inert,
+    mark: (text) => inert(text).replaceAll('](', '] ('),
     body: (title, lines) => {
       const rows = lines.map(({ text, label, link }) => [
         { type: 'TextRun', text: `${text} ` },

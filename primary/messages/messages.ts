@@ -143,7 +143,8 @@ export class Messages {
 
 /** undefined: people are not told of such an event. */
 function waitingEvent({ type, time, data: { files, ...data } }: RegistryEvent): WaitingEvent | undefined {
-  if (!isTopic(type)) return undefined
+  // A held version cannot be used yet. Its release is told instead.
+  if (!isTopic(type) || (type === 'version.published' && data.held === true)) return undefined
   // The parts of an image are pushed without a tag, before the image itself.
   if (type === 'version.published' && isDigest(data.version) && tagOf(data) === undefined) return undefined
   const paths = Array.isArray(files) ? files.slice(0, KEPT_PATHS).map(({ path }: { path: string }) => path) : []
