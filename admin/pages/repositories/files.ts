@@ -5,13 +5,14 @@ import { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
 import { artifactDetailShape } from '../../../protocol/api/shapes.js'
 import { copyable } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
-import { api, apiBelow } from '../../rest.js'
-import { moment, properties } from '../../table.js'
-import { bytes, count } from '../../units.js'
+import { api, apiBelow, queryOf } from '../../rest.js'
+import { ago, moment, properties } from '../../table.js'
+import { bytes, count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { copiesSection } from '../packages/copies.js'
 import { type DownloadStatistics, downloadChart } from '../packages/downloads.js'
 import type { AdminPage, PageContext, PageView } from '../page.js'
+import { holdsPlainFiles, repositoryOf } from './kinds.js'
 
 const PER_PAGE = '200'
 type Folder = z.output<typeof folderShape>
@@ -32,6 +33,13 @@ export const filePages: readonly AdminPage[] = [
         : await rest.find(apiBelow`/repositories/${params.repository ?? ''}/artifacts/${wanted}`, artifactDetailShape)
       return file ? showFile(context, file) : showFolder(context, `${wanted}/`)
     },
+    handlers: {
+      remove: async ({ rest, params: { repository = '' }, of }) => {
+        await rest.send('DELETE', apiBelow`/repositories/${repository}/artifacts/${of}`)
+        const notice = `Removed ${of}. To undo it, choose it below.`
+        return { redirect: `${address.repository(repository)}/removed`, notice }
+      },
+    },
   },
   {
     path: '/browse/{repository}/download/{path*}',
@@ -46,23 +54,38 @@ export const filePages: readonly AdminPage[] = [
 ]
 
 async function showFolder(context: PageContext, path: string): Promise<PageView> {
-  const { rest, params, query } = context
-  const key = params.repository ?? ''
-  const after = query.get('after') ?? undefined
-  const page = await rest.get(api`/repositories/${key}/folders`, folderShape, { path, after, limit: PER_PAGE })
+  const key = context.params.repository ?? ''
   const steps = path.split('/').slice(0, -1)
   return {
     title: steps.at(-1) ?? key,
     trail: path === '' ? [] : trailTo(key, steps),
-    content: html`${after !== undefined && html`<p><a href="${address.files(key, path)}">From the beginning</a></p>`}
-${page.items.length === 0 ? html`<p class="empty">Nothing is stored here.</p>` : html`<ul class="tree" id="level">${entries(key, path, page)}</ul>`}`,
+    content: await folderContent(context, path),
   }
 }
 
-function entries(key: string, folderPath: string, { items, next }: Folder): Content {
+/** `path`: with a trailing slash, or '' for the whole repository. */
+export async function folderContent(context: PageContext, path: string): Promise<Html> {
+  const { rest, params, query, nowMs } = context
+  const key = params.repository ?? ''
+  const after = query.get('after') ?? undefined
+  const page = await rest.get(api`/repositories/${key}/folders`, folderShape, { path, after, limit: PER_PAGE })
+  return html`${path !== '' && (await folderHeading(context, key, path))}${after !== undefined && html`<p><a href="${address.files(key, path)}">From the beginning</a></p>`}
+${page.items.length === 0 ? html`<p class="empty">Nothing is stored here.</p>` : html`<ul class="tree" id="level">${entries(key, path, page, nowMs)}</ul>`}`
+}
+
+/** The formats of packages choose the folders of their files themselves. */
+async function folderHeading(context: PageContext, key: string, path: string): Promise<Html> {
+  const { rest, params, publishes, configures, audits } = context
+  const uploads = publishes(key) && (await holdsPlainFiles(rest, await repositoryOf(rest, params)))
+  const link = (tab: string, text: string) =>
+    html`<a class="way" href="${address.repository(key)}/${tab}?${queryOf({ path })}">${text}</a>`
+  return html`<div class="heading"><h2>${path.split('/').at(-2)}</h2><div class="actions">${uploads && link('upload', 'Upload here')}${(configures(key) || audits) && link('access', 'Access to this folder')}</div></div>`
+}
+
+function entries(key: string, folderPath: string, { items, next }: Folder, nowMs: number): Content {
   const more = next !== null && `${address.files(key, folderPath)}?${new URLSearchParams({ after: next })}`
   return [
-    ...items.map((entry) => (entry.is_folder ? folderEntry(key, entry) : fileEntry(key, entry))),
+    ...items.map((entry) => (entry.is_folder ? folderEntry(key, entry) : fileEntry(key, entry, nowMs))),
     more &&
       html`<li><a class="more" href="${more}" hx-get="${more}" hx-select="#level > li" hx-target="closest li" hx-swap="outerHTML">More …</a></li>`,
   ]
@@ -73,18 +96,19 @@ function folderEntry(key: string, { name, path }: { name: string; path: string }
   return html`<li class="folder"><details hx-get="${link}" hx-trigger="toggle once" hx-select="#level > li" hx-target="find ul" hx-swap="innerHTML"><summary aria-label="Contents of ${name}"></summary><ul></ul></details><a href="${link}">${name}</a></li>\n`
 }
 
-function fileEntry(key: string, { name, path, size, published_at }: Folder['items'][number]): Html {
-  return html`<li class="file"><a href="${address.files(key, path)}">${name}</a><span>${size !== null && bytes(size)} ${moment(published_at)}</span></li>\n`
+function fileEntry(key: string, { name, path, size, published_at }: Folder['items'][number], nowMs: number): Html {
+  return html`<li class="file"><a href="${address.files(key, path)}">${name}</a><span>${size !== null && bytes(size)} ${ago(published_at, nowMs)}</span></li>\n`
 }
 
 async function showFile(context: PageContext, file: File): Promise<PageView> {
-  const { rest, params } = context
+  const { rest, params, forms, removes } = context
   const key = params.repository ?? ''
   const downloads = await rest.find(api`/repositories/${key}/statistics`, statisticsShape, {
     path: file.path,
     days: '90',
   })
   const steps = file.path.split('/')
+  const isPlain = file.version === '' && file.package === file.path
   const own = Object.entries(file.properties)
   return {
     title: steps.at(-1) ?? key,
@@ -93,8 +117,8 @@ async function showFile(context: PageContext, file: File): Promise<PageView> {
 ${properties(
   ['Size', html`<span title="${count(file.size, 'byte')}">${bytes(file.size)}</span>`],
   [
-    'Package',
-    html`<a href="${address.package(key, file.package, file.version)}">${file.package}${file.version !== '' && ` ${file.version}`}</a>`,
+    isPlain ? 'More' : 'Package',
+    html`<a href="${address.package(key, file.package, file.version)}">${isPlain ? 'Commands and history' : `${file.package} ${file.version}`.trim()}</a>`,
   ],
   ['Published', moment(file.published_at)],
   ['Downloads', downloadsOf(file, downloads)],
@@ -104,14 +128,16 @@ ${own.length > 0 && html`<section><h2>Properties</h2>${properties(...own)}</sect
 <section><h2>Proof</h2><p>The primary's signed log proves that this file is what was published. This command checks it:</p>
 ${copyable(`cairn verify ${addressOf(file, key)}`, 'Command that verifies the file')}</section>
 ${copiesSection(context, key, file.path)}
-${downloads && downloads.days.length > 0 && html`<section><h2>Downloads over 90 days</h2>${downloadChart(downloads.days, 90, context.nowMs)}</section>`}`,
+${downloads && downloads.days.length > 0 && html`<section><h2>Downloads over 90 days</h2>${downloadChart(downloads.days, 90, context.nowMs)}</section>`}
+${isPlain && removes(key) && forms.form('remove', { button: `Remove ${steps.at(-1)}`, of: file.path, danger: 'Remove this file' })}`,
   }
 }
 
 const NAMES: Record<string, string> = { sha256: 'SHA-256', sha1: 'SHA-1', sha512: 'SHA-512', md5: 'MD5' }
 
 function downloadsOf({ download_count }: File, known: DownloadStatistics | undefined): Content {
-  return (known?.total ?? download_count)?.toLocaleString('en-US') ?? 'known at the primary only'
+  const total = known?.total ?? download_count
+  return total === null ? 'known at the primary only' : grouped(total)
 }
 
 /** The address that clients use, which `cairn verify` takes. */

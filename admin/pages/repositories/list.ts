@@ -1,11 +1,14 @@
 /** All repositories that the visitor may see. */
+import { repositoryUsageList } from '../../../protocol/api/shapes/usage.js'
 import { repositoryList } from '../../../protocol/api/shapes.js'
 import { filledValue } from '../../form.js'
-import { html } from '../../html.js'
+import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { listing, pager, row, table } from '../../table.js'
+import { listing, numbers, pager, row, table } from '../../table.js'
+import { bytes } from '../../units.js'
 import { address } from '../address.js'
-import type { AdminPage } from '../page.js'
+import type { AdminPage, PageContext } from '../page.js'
+import { byTitle, KINDS, type RepositoryJson } from './kinds.js'
 import { NEW_REPOSITORY } from './new-repository.js'
 
 export const repositoryListPages: readonly AdminPage[] = [
@@ -13,7 +16,8 @@ export const repositoryListPages: readonly AdminPage[] = [
     path: '/browse',
     isOpen: true,
     link: { text: 'Repositories', for: 'anybody' },
-    show: async ({ rest, query, path, forms, formats, visitor, administers }) => {
+    show: async (context) => {
+      const { rest, query, path, forms, formats, administers } = context
       const wanted = {
         name: filledValue(query, 'name'),
         format: filledValue(query, 'format'),
@@ -21,31 +25,55 @@ export const repositoryListPages: readonly AdminPage[] = [
       }
       const after = query.get('after')
       const all = await rest.get(api`/repositories`, repositoryList, { ...wanted, after: after ?? undefined })
-      const rows = all.items.map((one) =>
-        row(
-          html`<a href="${address.repository(one.key)}">${one.key}</a>${one.description !== '' && html` <small>${one.description}</small>`}`,
-          one.format,
-          one.repo_type,
-          one.is_public ? 'public' : 'private',
-          one.project ?? '—',
-        ),
-      )
-      const empty = visitor.session
-        ? 'No repositories are visible to you.'
-        : html`There are no public repositories. <a href="/admin/login?next=%2Fbrowse">Log in</a> to see others.`
+      const empty = Object.values(wanted).some(Boolean) ? 'No repository matches.' : noRepositories(context)
       return {
         title: 'Repositories',
         ...(administers && { create: { text: 'New repository', path: NEW_REPOSITORY } }),
         content: html`${forms.filterForm('Filter', query, (fields) => [
           fields.text('name', 'Name contains'),
           fields.select('format', 'Format', [
-            ['', 'all'],
-            ...formats.map(({ name, title }): [string, string] => [name, title]),
+            ['', 'All'],
+            ...byTitle(formats).map(({ name, title }): [string, string] => [name, title]),
           ]),
-          fields.select('repo_type', 'Type', [['', 'all'], 'local', 'remote', 'virtual']),
+          fields.select('repo_type', 'Kind', [['', 'All'], ...Object.entries(KINDS)]),
         ])}
-${listing(table(['Repository', 'Format', 'Type', 'Access', 'Project'], rows, empty), pager(path, wanted, all, after))}`,
+${listing(await repositoryTable(all.items, context, empty), pager(path, wanted, all, after))}`,
       }
     },
   },
 ]
+
+function noRepositories({ visitor, administers }: PageContext): Content {
+  if (administers) return 'There are no repositories yet.'
+  return visitor.session
+    ? 'No repositories are visible to you.'
+    : html`There are no public repositories. <a href="/admin/login?next=%2Fbrowse">Log in</a> to see others.`
+}
+
+async function repositoryTable(
+  items: readonly RepositoryJson[],
+  context: PageContext,
+  empty: Content,
+): Promise<Content> {
+  const sizes = await sizesFor(context)
+  const hasProjects = items.some(({ project }) => project !== undefined)
+  const rows = items.map(({ key, description, format, repo_type, is_public, project }) =>
+    row(
+      html`<a href="${address.repository(key)}">${key}</a>${!is_public && html` <span class="tag">private</span>`}${description !== '' && html` <small>${description}</small>`}`,
+      context.formatOf(format),
+      KINDS[repo_type],
+      ...(hasProjects ? [project ?? '—'] : []),
+      ...(sizes ? [sizes.get(key) ?? '—'] : []),
+    ),
+  )
+  const optional = [...(hasProjects ? ['Project'] : []), ...(sizes ? [numbers('Size')] : [])]
+  return table(['Repository', 'Format', 'Kind', ...optional], rows, empty)
+}
+
+/** Only auditors learn the sizes of many repositories at once. Both lists are in the order of keys, so they share a cursor. */
+async function sizesFor({ rest, query, audits }: PageContext): Promise<Map<string, string> | undefined> {
+  if (!audits) return undefined
+  const page = { after: query.get('after') ?? undefined, limit: '1000' }
+  const { items } = await rest.get(api`/usage`, repositoryUsageList, page)
+  return new Map(items.map(({ repository, stored_bytes }) => [repository, bytes(stored_bytes)]))
+}

@@ -1,29 +1,22 @@
 /** Leads through the creation of a repository: the ecosystem, then what it is for, then its name. */
-import type { z } from 'zod'
-import { formatList, type formatShape, repositoryList, repositoryShape } from '../../../protocol/api/shapes.js'
-import type { FieldBuilder } from '../../fields.js'
+import { formatList, repositoryList, repositoryShape } from '../../../protocol/api/shapes.js'
 import { filledValue } from '../../form.js'
-import { type Content, type Html, html } from '../../html.js'
-import { api, type RestClient, type RestReader } from '../../rest.js'
+import { type Html, html } from '../../html.js'
+import { api, queryOf, type RestClient, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
-import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import type { AdminPage, PageContext } from '../page.js'
+import { byTitle, type FormatJson, KINDS, type RepositoryJson } from './kinds.js'
+import { memberChoices, memberFields } from './members.js'
+import { card, inWords } from './sections.js'
 import { upstreamProblem } from './upstreams.js'
 
-type Format = z.output<typeof formatShape>
-type Repository = z.output<typeof repositoryShape>
-
 export const NEW_REPOSITORY = '/admin/new/repository'
-const MAX_MEMBERS = 10
 
 const PURPOSES = [
-  {
-    type: 'set',
-    title: 'Everything together',
-    text: 'A place for your packages, one for those of another registry, and one address for both. Recommended',
-  },
-  { type: 'local', title: 'Your own packages', text: 'Takes what you publish' },
-  { type: 'remote', title: 'Packages of another registry', text: 'Fetched when somebody asks for them, and kept' },
-  { type: 'virtual', title: 'One address for several', text: 'Shows the packages of other repositories here' },
+  { type: 'set', title: 'Yours and public ones', text: 'Recommended: the three others, set up to work together' },
+  { type: 'local', title: KINDS.local, text: 'Takes what you publish' },
+  { type: 'remote', title: KINDS.remote, text: 'Fetches what somebody asks for, and keeps a copy' },
+  { type: 'virtual', title: KINDS.virtual, text: 'One address for repositories that you have' },
 ] as const
 type Purpose = (typeof PURPOSES)[number]
 
@@ -42,16 +35,22 @@ const wizard: AdminPage = {
         trail,
         content: html`<p class="empty">Ask an administrator to create a repository for you.</p>`,
       }
-    if (!format) return { title: 'New repository', trail, content: chooseFormat(formats) }
+    if (!format) return { title: 'New repository', trail, content: chooseFormat(formats, context) }
     const { items } = await rest.get(api`/repositories`, repositoryList, { format: format.name, limit: '1000' })
-    return { title: `New repository for ${format.name}`, trail, content: chooseRest(format, items, context) }
+    return {
+      title: `New repository for ${format.title}`,
+      trail: [...trail, { text: 'Formats', path: NEW_REPOSITORY }],
+      content: await chooseRest(format, items, context),
+    }
   },
+  effects: { create: effectOf },
   handlers: {
     create: async ({ rest, form }) => {
       const format = form.get('format') ?? ''
       const common = {
         format,
         is_public: form.has('public'),
+        description: filledValue(form, 'description'),
         project: filledValue(form, 'project'),
       }
       const drafts = draftsFor(form)
@@ -64,7 +63,7 @@ const wizard: AdminPage = {
       const problem = far && (await upstreamProblem(rest, far.key))
       if (problem !== undefined) return { title: 'Created', show: await createdWithProblem(keys, problem, rest) }
       const made = new URLSearchParams(keys.map((key): [string, string] => ['made', key]))
-      return { redirect: `${NEW_REPOSITORY}?${made}`, notice: 'made' }
+      return { redirect: `${NEW_REPOSITORY}?${made}`, notice: `Created ${inWords(keys)}.` }
     },
   },
 }
@@ -111,64 +110,69 @@ async function createAll(rest: RestClient, drafts: readonly Draft[]): Promise<vo
   }
 }
 
-function chooseFormat(formats: readonly Format[]): Html {
-  const card = ({ name, clients }: Format) =>
-    html`<li><a href="${NEW_REPOSITORY}?${new URLSearchParams({ format: name }).toString()}"><strong>${name}</strong><span>${clients.join(', ')}</span></a></li>`
-  return html`<p>Which packages will it hold?</p><ul class="choices">${formats.map(card)}</ul>`
+function effectOf(form: URLSearchParams): string {
+  if (filledValue(form, 'key') === undefined) return ''
+  const drafts = draftsFor(form)
+  const each = drafts.map(({ key, repo_type, upstream_url = 'the other registry', members = [] }) => {
+    if (repo_type === 'local') return `${key} takes what you publish.`
+    if (repo_type === 'remote') return `${key} keeps copies from ${upstream_url}.`
+    return members.length === 0 ? `${key} has no members yet.` : `${key} looks in ${members.join(', then in ')}.`
+  })
+  const readers = form.has('public') ? 'Anybody can' : 'Only those who are given access can'
+  return `${each.join(' ')} ${readers} read ${drafts.length > 1 ? 'them' : 'it'}.`
 }
 
-function chooseRest(format: Format, known: readonly Repository[], { query, forms }: PageContext): Html {
+/** Plain files come last: they are the choice when no ecosystem fits. */
+function chooseFormat(formats: readonly FormatJson[], { formatOf }: PageContext): Html {
+  const isPlain = ({ versioning }: FormatJson) => Number(versioning === 'none')
+  const cards = byTitle(formats)
+    .sort((a, b) => isPlain(a) - isPlain(b))
+    .map(({ name, clients }) => card(`${NEW_REPOSITORY}?${queryOf({ format: name })}`, formatOf(name), clients.join(', ')))
+  return html`<p>What will it hold?</p><ul class="choices">${cards}</ul>`
+}
+
+async function chooseRest(
+  format: FormatJson,
+  known: readonly RepositoryJson[],
+  { rest, query, forms }: PageContext,
+): Promise<Html> {
   const possible = PURPOSES.filter(({ type }) => format.has_remote || type === 'local' || type === 'virtual')
   const purpose = possible.find(({ type }) => type === query.get('type')) ?? possible[0] ?? PURPOSES[1]
   const asked = { format: format.name, type: purpose.type }
-  const link = (one: Purpose) =>
-    html`<li><a href="${NEW_REPOSITORY}?${new URLSearchParams({ format: format.name, type: one.type }).toString()}"${one === purpose && html` aria-current="true"`}><strong>${one.title}</strong><span>${one.text}</span></a></li>`
-  return html`<ul class="choices">${possible.map(link)}</ul>
+  const cards = possible.map(({ type, title, text }) =>
+    card(`${NEW_REPOSITORY}?${queryOf({ ...asked, type })}`, title, text, type === purpose.type),
+  )
+  const members = purpose.type === 'virtual' && (await memberChoices(rest, known))
+  return html`<ul class="choices">${cards}</ul>
 ${forms.form('create', { button: 'Create', query: asked, hidden: asked }, (fields) => [
-  fields.text('key', 'Name', { value: freeName(format.name, purpose, known), required: true, hint: nameHint(purpose) }),
+  fields.text('key', 'Name', { value: freeName(format, purpose, known), required: true, hint: 'Part of the address' }),
   (purpose.type === 'remote' || purpose.type === 'set') &&
     fields.text('upstream', 'Address of the other registry', { required: true, hint: format.upstream_hint ?? '' }),
-  purpose.type === 'virtual' && memberFields(fields, known),
-  fields.text('project', 'Project', { hint: 'Optional' }),
+  members && memberFields(fields, members, forms.typed('create')?.getAll('member') ?? []),
   fields.check('public', 'Anybody can read it, also without an account'),
+  fields.more('Description and project', [
+    fields.text('description', 'Description'),
+    fields.choose('project', 'Project', 'project', { hint: 'Its members get their roles here, too' }),
+  ]),
 ])}`
 }
 
-function nameHint({ type }: Purpose): string {
-  return type === 'set' ? 'The repositories are called NAME-local, NAME-remote and NAME-all' : 'Part of the address'
-}
-
 /** The first name of this form that no repository has. */
-function freeName(format: string, { type }: Purpose, known: readonly Repository[]): string {
-  const stem = type === 'set' ? format : `${format}-${type === 'virtual' ? 'all' : type}`
+function freeName({ name, title }: FormatJson, { type }: Purpose, known: readonly RepositoryJson[]): string {
+  const word = /^[a-z]+$/i.test(title) ? title.toLowerCase() : name
+  const stem = type === 'set' ? word : `${word}-${type === 'virtual' ? 'all' : type}`
   const taken = new Set(known.map(({ key }) => key))
-  const isFree = (name: string) =>
-    (type === 'set' ? SET.map((ending) => name + ending) : [name]).every((key) => !taken.has(key))
-  for (let i = 1; i <= known.length + 1; i++) {
-    const name = i === 1 ? stem : `${stem}-${i}`
-    if (isFree(name)) return name
-  }
-  return stem
-}
-
-/** One list for each position, so that members and their order can be chosen without scripts. */
-function memberFields(fields: FieldBuilder, known: readonly Repository[]): Content {
-  // Virtual repositories are left out, since their members would be listed twice. Local ones come first.
-  const order = ['local', 'remote']
-  const single = known.filter(({ repo_type }) => order.includes(repo_type))
-  const sorted = single.toSorted((a, b) => order.indexOf(a.repo_type) - order.indexOf(b.repo_type))
-  const options = sorted.map(({ key, repo_type }): [string, string] => [key, `${key} (${repo_type})`])
-  if (options.length === 0)
-    return html`<p class="note">There is no repository of this format yet that could be a member.</p>`
-  const places = options.slice(0, MAX_MEMBERS).map((_, i) => i + 1)
-  return html`<div class="places">${places.map((place) => fields.select('member', `Member ${place}`, [['', '—'], ...options], options[place - 1]?.[0]))}
-<small>If several have a package, the first of them provides it.</small></div>`
+  const isFree = (one: string) =>
+    (type === 'set' ? SET.map((ending) => one + ending) : [one]).every((key) => !taken.has(key))
+  let free = stem
+  for (let i = 2; !isFree(free); i++) free = `${stem}-${i}`
+  return free
 }
 
 /** The address may be right, and the other registry away for a moment. */
 async function createdWithProblem(made: readonly string[], problem: string, rest: RestReader): Promise<Html> {
   const [far = ''] = made
-  return html`<h1>Created</h1><p class="notice" role="alert">${problem}. <a href="${adminPath`/repositories/${far}/upstream`}">Check its address</a></p>
+  return html`<h1>Created</h1><p class="notice" role="alert">${problem}. <a href="${address.repository(far)}/upstream">Check its address</a></p>
 ${await nextSteps(made, rest)}`
 }
 
@@ -176,10 +180,13 @@ async function nextSteps(made: readonly string[], rest: RestReader): Promise<Htm
   const found = await Promise.all(made.slice(0, 3).map((key) => rest.get(api`/repositories/${key}`, repositoryShape)))
   const own = found.find(({ repo_type }) => repo_type === 'local')
   const front = found.find(({ repo_type }) => repo_type === 'virtual') ?? found[0]
-  return html`<ul class="choices">
-${front && html`<li><a href="${address.repository(front.key)}/connect"><strong>Connect clients to ${front.key}</strong><span>Lines to copy, with a token</span></a></li>`}
-${own && html`<li><a href="${address.repository(own.key)}/upload"><strong>Upload packages to ${own.key}</strong><span>By drag and drop, without any client</span></a></li>`}
-${own && own !== front && html`<li><a href="${address.repository(own.key)}/connect"><strong>Publish to ${own.key}</strong><span>With the usual client</span></a></li>`}
-</ul>
-<ul>${found.map(({ key, repo_type }) => html`<li><a href="/admin/repositories/${key}">Settings of ${key}</a> <small>${repo_type}</small></li>`)}</ul>`
+  const tab = (key: string, name: string) => `${address.repository(key)}/${name}`
+  const cards = [
+    front && card(tab(front.key, 'connect'), `Connect clients to ${front.key}`, 'Lines to copy, with a token'),
+    own && card(tab(own.key, 'upload'), `Upload packages to ${own.key}`, 'By drag and drop, without any client'),
+    own && own !== front && card(tab(own.key, 'connect'), `Publish to ${own.key}`, 'With the usual client'),
+    front && card(tab(front.key, 'access'), `Give access to ${front.key}`, 'For people and teams'),
+  ]
+  return html`<ul class="choices">${cards}</ul>
+<ul>${found.map(({ key, repo_type }) => html`<li><a href="${address.repository(key)}">${key}</a> <small>${KINDS[repo_type]}</small></li>`)}</ul>`
 }

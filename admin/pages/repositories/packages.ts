@@ -1,19 +1,21 @@
-/** The packages of a repository, sorted over the whole repository, and its most important properties. */
+/** A repository's own page: its packages, sorted over the whole repository, or its files if they belong to no packages. */
 import type { z } from 'zod'
 import { packageList } from '../../../protocol/api/shapes/packages.js'
-import { repositoryShape } from '../../../protocol/api/shapes.js'
 import { copyable } from '../../copy.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
-import { type Column, listing, moment, pager, properties, row, table } from '../../table.js'
-import { bytes } from '../../units.js'
+import { ago, type Column, listing, numbers, pager, row, table } from '../../table.js'
+import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
-import { unlessRefused } from '../packages/version.js'
-import type { AdminPage } from '../page.js'
+import { nameOf, unlessRefused } from '../packages/version.js'
+import type { AdminPage, PageContext } from '../page.js'
+import { folderContent } from './files.js'
+import { holdsPlainFiles, type RepositoryJson, repositoryOf } from './kinds.js'
 
-type Repository = z.output<typeof repositoryShape>
-type Packages = z.output<typeof packageList>
+type ListedPackage = z.output<typeof packageList>['items'][number]
+
+const SHOWN_TAGS = 4
 
 /** `firstDescending`: the first click on the heading sorts in descending order. */
 const COLUMNS = [
@@ -24,98 +26,111 @@ const COLUMNS = [
 ] as const
 type Sort = (typeof COLUMNS)[number]['sort']
 
+/** The query of the list, without its start position. */
+type PackageQuery = {
+  sort: Sort
+  descending: 'true' | undefined
+  prefix: string | undefined
+  name: string | undefined
+}
+
 export const repositoryPages: readonly AdminPage[] = [
   {
     path: '/browse/{repository}',
     tab: 'packages',
     isOpen: true,
     show: async (context) => {
-      const { rest, params, query, forms, path } = context
-      const key = params.repository ?? ''
-      const known = await rest.get(api`/repositories/${key}`, repositoryShape)
-      const sort = COLUMNS.find((column) => column.sort === query.get('sort'))?.sort ?? 'name'
-      const descending = query.get('descending') === 'true' ? 'true' : undefined
-      const prefix = filledValue(query, 'prefix')
-      const after = query.get('after')
-      const part = filledValue(query, 'name')
-      const wanted = { sort, descending, prefix, name: part }
-      const found = await rest.get(api`/repositories/${key}/packages`, packageList, {
-        ...wanted,
-        after: after ?? undefined,
-        limit: '100',
-      })
+      const { rest, params, query, forms } = context
+      const known = await repositoryOf(rest, params)
+      const isPlain = await holdsPlainFiles(rest, known)
+      const wanted: PackageQuery = {
+        sort: COLUMNS.find((column) => column.sort === query.get('sort'))?.sort ?? 'name',
+        descending: query.get('descending') === 'true' ? 'true' : undefined,
+        prefix: filledValue(query, 'prefix'),
+        name: filledValue(query, 'name'),
+      }
+      const { name, ...kept } = wanted
       const filter = forms.filterForm('Filter', query, (fields) => [
         fields.text('name', 'Name contains'),
-        html`<input type="hidden" name="sort" value="${sort}">${descending && html`<input type="hidden" name="descending" value="true">`}${prefix !== undefined && html`<input type="hidden" name="prefix" value="${prefix}">`}`,
+        Object.entries(kept).map(([field, value]) => value && html`<input type="hidden" name="${field}" value="${value}">`),
       ])
+      const isTree = isPlain && !(name || kept.prefix || kept.descending || kept.sort !== 'name' || query.has('after'))
       return {
         title: known.name,
-        trail: [],
-        content: html`${known.description !== '' && html`<p>${known.description}</p>`}
-${facts(known)}
+        content: html`<div class="about">${about(known)}${copyable(known.url, 'Address of the repository')}</div>
 ${filter}
-${listing(packages(key, found, { sort, descending, prefix, name: part, path }), pager(path, wanted, found, after))}`,
+${listing(isTree ? await folderContent(context, '') : await packages(known, isPlain, wanted, context))}`,
       }
     },
   },
 ]
 
-function facts(known: Repository): Html {
-  const members = known.members.map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)
-  const upstream: [string, Content][] =
-    known.upstream_url === null ? [] : [['Upstream', html`<code>${known.upstream_url}</code>`]]
-  const used: [string, Content][] = known.used_bytes === null ? [] : [['Storage used', bytes(known.used_bytes)]]
-  return html`${properties(
-    ['Format', known.format],
-    ['Type', known.repo_type],
-    ['Access', known.is_public ? 'public' : 'private'],
-    ...(members.length > 0 ? [['Members', members] satisfies [string, Content]] : []),
-    ...upstream,
-    ...used,
-  )}
-${copyable(known.url, 'Address of the repository')}`
+function about({ description, members, upstream_url, used_bytes }: RepositoryJson): Html {
+  const links = members.map((key, i) => html`${i > 0 && ', then in '}<a href="${address.repository(key)}">${key}</a>`)
+  return html`<div>${description !== '' && html`<p>${description}</p>`}<p class="note">${links.length > 0 && html`Looks in ${links}. `}${upstream_url !== null && html`Keeps copies from <code>${upstream_url}</code>. `}${used_bytes !== null && used_bytes > 0 && `Holds ${bytes(used_bytes)}.`}</p></div>`
 }
 
-interface Listed {
-  sort: Sort
-  descending: 'true' | undefined
-  prefix: string | undefined
-  name: string | undefined
-  path: string
-}
-
-function packages(key: string, { items }: Packages, listed: Listed): Html {
-  if (items.length === 0)
-    return html`<p class="empty">${listed.name === undefined && listed.prefix === undefined ? 'There are no packages yet.' : `No package has ${listed.name ?? listed.prefix} in its name.`}</p>`
+async function packages(
+  known: RepositoryJson,
+  isPlain: boolean,
+  wanted: PackageQuery,
+  context: PageContext,
+): Promise<Content> {
+  const { rest, query, path, nowMs } = context
+  const after = query.get('after')
+  const page = { after: after ?? undefined, limit: '100', tags: isPlain ? undefined : 'true' }
+  const found = await rest.get(api`/repositories/${known.key}/packages`, packageList, { ...wanted, ...page })
   // A node does not know sizes and downloads.
-  const isKnown = (column: Sort) =>
-    column === 'size'
-      ? items.some((item) => item.bytes !== null)
-      : column !== 'downloads' || items.some((item) => item.downloads !== null)
-  const columns = COLUMNS.filter(({ sort }) => isKnown(sort))
-  const [name, ...others] = columns.map((column) => heading(column, listed))
-  const rows = items.map((item) =>
+  const hasFigures = found.items.some((item) => item.bytes !== null)
+  const [first, ...others] = COLUMNS.slice(0, hasFigures ? undefined : 2)
+  const rows = found.items.map((item) =>
     row(
-      html`<a href="${address.package(key, item.package)}">${item.package}</a>`,
-      unlessRefused(item.refusal, item.version),
-      item.versions,
-      ...columns.slice(1).map(({ sort }) => cell(item, sort)),
+      isPlain ? html`<a href="${address.files(known.key, item.package)}">${item.package}</a>` : named(known.key, item),
+      ...(isPlain ? [] : [newest(item), grouped(item.versions)]),
+      ...others.map(({ sort }) => cell(item, sort, nowMs)),
     ),
   )
-  return table([name ?? '', 'Newest version', 'Versions', ...others], rows, '')
+  const columns = [
+    first ? heading({ ...first, text: isPlain ? 'File' : first.text }, wanted, path) : '',
+    ...(isPlain ? [] : ['Newest version', numbers('Versions')]),
+    ...others.map((column) => heading(column, wanted, path)),
+  ]
+  const part = wanted.name ?? wanted.prefix
+  const empty = part === undefined ? nothingYet(known) : `No ${isPlain ? 'file' : 'package'} has ${part} in its name.`
+  return [table(columns, rows, empty), pager(path, wanted, found, after)]
 }
 
-function cell(item: Packages['items'][number], sort: Sort): Content {
-  if (sort === 'published') return moment(item.modified_at)
+function nothingYet({ key }: RepositoryJson): Html {
+  return html`There are no packages yet. <a href="${address.repository(key)}/connect">Connect a client</a>`
+}
+
+function named(key: string, { package: name, description = '' }: ListedPackage): Html {
+  return html`<a href="${address.package(key, name)}">${name}</a>${description !== '' && html` <small class="brief">${description}</small>`}`
+}
+
+/** The package's tags stand below its newest version. `latest` alone tells nothing. */
+function newest({ version, refusal, tags = [] }: ListedPackage): Content {
+  const others = tags.join() === 'latest' ? [] : tags.filter((tag) => tag !== version)
+  const shown = others.slice(0, SHOWN_TAGS).map((tag) => html`<span class="tag">${tag}</span> `)
+  return html`${unlessRefused(refusal, nameOf({ version, tags: [] }))}${shown.length > 0 && html` <div>${shown}${others.length > SHOWN_TAGS && '…'}</div>`}`
+}
+
+function cell(item: ListedPackage, sort: Sort, nowMs: number): Content {
+  if (sort === 'published') return ago(item.modified_at, nowMs)
   if (sort === 'size') return item.bytes === null ? '—' : bytes(item.bytes)
-  return item.downloads?.toLocaleString('en-US') ?? '—'
+  return item.downloads === null ? '—' : grouped(item.downloads)
 }
 
-function heading({ sort, text, firstDescending }: (typeof COLUMNS)[number], listed: Listed): Column {
-  const isSorted = sort === listed.sort
-  const descending = isSorted ? listed.descending === undefined : firstDescending
-  const link = `${listed.path}?${queryOf({ sort, descending: descending ? 'true' : undefined, prefix: listed.prefix, name: listed.name })}`
-  const order = isSorted ? (listed.descending ? 'descending' : 'ascending') : undefined
+function heading(
+  { sort, text, firstDescending }: { sort: Sort; text: string; firstDescending: boolean },
+  wanted: PackageQuery,
+  path: string,
+): Column {
+  const isSorted = sort === wanted.sort
+  const descending = isSorted ? wanted.descending === undefined : firstDescending
+  const link = `${path}?${queryOf({ ...wanted, sort, descending: descending ? 'true' : undefined })}`
+  const order = isSorted ? (wanted.descending ? 'descending' : 'ascending') : undefined
   const arrow = order && html` <span aria-hidden="true">${order === 'ascending' ? '↑' : '↓'}</span>`
-  return { text, order, content: html`<a href="${link}">${text}${arrow}</a>` }
+  const isNumber = sort === 'size' || sort === 'downloads'
+  return { text, order, isNumber, content: html`<a href="${link}">${text}${arrow}</a>` }
 }

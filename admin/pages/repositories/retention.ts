@@ -1,18 +1,33 @@
-/** Retention: rules that remove old versions, a preview of what they would remove, and what they have removed. */
-import type { z } from 'zod'
+/** Retention: rules that remove old versions. Every change is shown with what it would remove before it can be saved. */
 import { projectShape } from '../../../protocol/api/shapes/projects.js'
-import { policyShape, removalList, restoreJobShape, victimList } from '../../../protocol/api/shapes/retention.js'
+import { policyShape, victimList } from '../../../protocol/api/shapes/retention.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
-import { api } from '../../rest.js'
-import { moment, pager, row, table } from '../../table.js'
+import { api, queryOf } from '../../rest.js'
+import { ago, moment, numbers, pager, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { address } from '../address.js'
-import { type AdminPage, adminPath, type PageContext } from '../page.js'
-import { type Policy, policyFields, policyOf, ruleInWords } from './retention-policy.js'
+import { nameOf } from '../packages/version.js'
+import { type AdminPage, adminPath, type FormSubmission, type PageContext } from '../page.js'
+import { formatIn, repositoryOf } from './kinds.js'
+import { draftFields, draftIn, policyOf } from './retention-draft.js'
+import { removedByRulesPage } from './retention-removed.js'
+import { exceptionsInWords, type Policy, type RuleSubject, ruleInWords, USUAL_RULES } from './retention-words.js'
+import { card, sentences } from './sections.js'
 
 const PER_PAGE = 200
+
+/** The rules of a repository or of a project. */
+interface RuleOwner {
+  saved: Policy
+  subject: RuleSubject
+  /** Whether the visitor may change the rules. */
+  may: boolean
+  /** The repositories that the rules hold in. */
+  repositories: readonly string[]
+  /** The field by which a preview replaces these rules. */
+  field: 'policy' | 'project_policy'
+}
 
 const ofRepository: AdminPage = {
   path: '/browse/{repository}/retention',
@@ -21,26 +36,21 @@ const ofRepository: AdminPage = {
     const { rest, params, configures } = context
     const key = params.repository ?? ''
     const saved = await rest.get(api`/repositories/${key}/retention`, policyShape)
-    const draft = draftOf(context)
-    const may = configures(key)
+    const known = await repositoryOf(rest, params)
+    const subject = known.repo_type === 'remote' ? 'copies' : ((await formatIn(rest, known))?.versioning ?? 'numbers')
+    const owner: RuleOwner = { saved, subject, may: configures(key), repositories: [key], field: 'policy' }
     return {
       title: `Retention in ${key}`,
-      content: html`${explanation}
-${rulesInWords(saved, `No rules of ${key}'s own: only those of its project remove versions.`)}
-<p><a href="${`${address.repository(key)}/retention/removed`}">What rules have removed, and how to bring it back</a></p>
-${may && editor(draft.has('draft') ? policyOf(draft) : saved, context)}
-${may && draft.has('draft') && (await preview(key, draft, context, 'policy'))}`,
+      content:
+        (await editor(owner, context)) ??
+        html`${overview(owner, context)}${known.project !== undefined && (await inherited(known.project, subject, context))}
+<p><a href="${address.repository(key)}/retention/removed">What rules have removed, and how to bring it back</a></p>`,
     }
   },
   handlers: {
-    save: async ({ rest, params, form }) => {
-      const key = params.repository ?? ''
-      await rest.send(
-        'PUT',
-        api`/repositories/${key}/retention`,
-        policyOf(new URLSearchParams(form.get('fields') ?? '')),
-      )
-      return { redirect: `${address.repository(key)}/retention`, notice: 'saved' }
+    save: async ({ rest, params: { repository: key = '' }, form }) => {
+      const saved = await save(api`/repositories/${key}/retention`, { rest, form })
+      return { redirect: `${address.repository(key)}/retention`, notice: `${key} ${saved}` }
     },
   },
 }
@@ -48,134 +58,114 @@ ${may && draft.has('draft') && (await preview(key, draft, context, 'policy'))}`,
 const ofProject: AdminPage = {
   path: '/admin/projects/{key}/retention',
   show: async (context) => {
-    const { rest, params, query, manages } = context
-    const known = await rest.get(api`/projects/${params.key ?? ''}`, projectShape)
-    const saved = await rest.get(api`/projects/${known.key}/retention`, policyShape)
-    const draft = draftOf(context)
-    const shown = known.repositories.find((key) => key === query.get('in')) ?? known.repositories[0]
-    const may = manages(known.key)
+    const { rest, params, manages } = context
+    const { key, name, repositories } = await rest.get(api`/projects/${params.key ?? ''}`, projectShape)
+    const saved = await rest.get(api`/projects/${key}/retention`, policyShape)
+    const owner: RuleOwner = { saved, subject: 'mixed', may: manages(key), repositories, field: 'project_policy' }
     return {
-      title: `Retention in project ${known.name}`,
-      content: html`${explanation}
-<p class="note">These rules hold in all repositories of the project, besides their own rules.</p>
-${rulesInWords(saved, 'The project has no rules.')}
-${may && editor(draft.has('draft') ? policyOf(draft) : saved, context, known.repositories)}
-${may && draft.has('draft') && (shown === undefined ? save(draft, context) : await preview(shown, draft, context, 'project_policy'))}`,
+      title: `Retention in project ${name}`,
+      content: html`<p>These rules hold in all repositories of the project, besides their own rules.</p>
+${(await editor(owner, context)) ?? overview(owner, context)}`,
     }
   },
   handlers: {
-    save: async ({ rest, params, form }) => {
-      const key = params.key ?? ''
-      await rest.send('PUT', api`/projects/${key}/retention`, policyOf(new URLSearchParams(form.get('fields') ?? '')))
-      return { redirect: adminPath`/projects/${key}/retention`, notice: 'saved' }
+    save: async ({ rest, params: { key = '' }, form }) => {
+      const saved = await save(api`/projects/${key}/retention`, { rest, form })
+      return { redirect: adminPath`/projects/${key}/retention`, notice: `The project ${key} ${saved}` }
     },
   },
 }
 
-const removed: AdminPage = {
-  path: '/browse/{repository}/retention/removed',
-  tab: 'retention',
-  show: async ({ rest, params, query, path, forms, configures }) => {
-    const [key, after] = [params.repository ?? '', query.get('after')]
-    const wanted = { package: filledValue(query, 'package'), job: filledValue(query, 'job') }
-    const found = await rest.get(api`/repositories/${key}/retention/removals`, removalList, {
-      ...wanted,
-      after: after ?? undefined,
-    })
-    const may = configures(key)
-    const rows = found.items.map((one) =>
-      row(
-        one.package,
-        one.version,
-        one.rule,
-        bytes(one.bytes),
-        moment(one.removed_at),
-        html`<a href="${path}?job=${one.job}">${one.job}</a>`,
-      ),
-    )
-    const narrowed = [wanted.package, wanted.job && `job ${wanted.job}`].filter((words) => words !== undefined)
-    return {
-      title: `Removed from ${key}`,
-      content: html`<h2>Removed by rules</h2><p class="note">Restored versions are left alone by the rules from then on. Versions whose files were deleted since cannot be restored.</p>
-${forms.searchForm('Filter', query, (fields) => [fields.text('package', 'Package'), fields.text('job', 'Job')])}
-${may && found.items.length > 0 && html`<div class="actions">${forms.form('restore', { button: narrowed.length > 0 ? `Restore all of ${narrowed.join(', ')}` : 'Restore everything', hidden: { package: wanted.package ?? '', job: wanted.job ?? '' } })}</div>`}
-${table(['Package', 'Version', 'Removed by rule', 'Size', 'Removed (UTC)', 'Job'], rows, 'Rules have removed nothing.')}${pager(path, wanted, found, after)}`,
-    }
-  },
-  handlers: {
-    restore: async ({ rest, params, form }) => {
-      const [job, name] = [filledValue(form, 'job'), filledValue(form, 'package')]
-      const asked = { ...(job === undefined ? {} : { job }), ...(name === undefined ? {} : { package: name }) }
-      const started = await rest.send('POST', api`/repositories/${params.repository ?? ''}/retention/restore`, asked)
-      return { redirect: adminPath`/jobs/${restoreJobShape.parse(started).job}`, notice: 'started' }
-    },
-  },
+export const retentionPages: readonly AdminPage[] = [ofRepository, ofProject, removedByRulesPage]
+
+/** Returns the end of the notice. */
+async function save(path: string, { rest, form }: Pick<FormSubmission, 'rest' | 'form'>): Promise<string> {
+  const policy = policyOf(new URLSearchParams(form.get('fields') ?? ''))
+  await rest.send('PUT', path, policy)
+  return `now has ${policy.rules.length === 0 ? 'no rules' : count(policy.rules.length, 'rule')} for retention.`
 }
 
-export const retentionPages: readonly AdminPage[] = [ofRepository, ofProject, removed]
-
-const explanation = html`<p class="note">Rules remove old versions once a day, after 03:00 UTC. A version goes when a rule concerns it and none of the rule's reasons keeps it.</p>`
-
-function rulesInWords({ rules, keep_tags, keep_packages }: Policy, empty: string): Content {
-  const rows = rules.map((rule) => row(rule.name, html`<div class="subject">${ruleInWords(rule)}</div>`))
-  const kept = [...keep_tags.map((tag) => `tag ${tag}`), ...keep_packages]
-  return html`${table(['Rule', 'Effect'], rows, empty)}${kept.length > 0 && html`<p>Always stays: ${kept.join(', ')}</p>`}`
+function overview({ saved, subject, may }: RuleOwner, { path }: PageContext): Content {
+  const link = (query: Record<string, string>, text: string, label: string) =>
+    html`<a class="way" href="${path}?${queryOf(query)}" aria-label="${text} ${label}">${text}</a>`
+  const rules = saved.rules.map((rule) => ({
+    text: html`${ruleInWords(rule, subject)} <small>${rule.name}</small>`,
+    actions: may && [
+      link({ edit: rule.name }, 'Change', `the rule ${rule.name}`),
+      link({ drop: rule.name }, 'Remove', `the rule ${rule.name}`),
+    ],
+  }))
+  const kept = exceptionsInWords(saved)
+  const exceptions = kept ? [{ text: kept, actions: may && link({ exceptions: 'yes' }, 'Change', 'the exceptions') }] : []
+  const usual = USUAL_RULES[subject]
+    .filter(({ rule }) => !saved.rules.some(({ name }) => name === rule.name))
+    .map(({ title, rule }) => card(`${path}?${queryOf({ add: rule.name })}`, title, ruleInWords(rule, subject)))
+  return html`<section><h2>Rules</h2>${sentences([...rules, ...exceptions], 'There are no rules here yet.')}
+${rules.length > 0 && html`<p class="note">Rules run once a day, after 03:00 UTC.${subject === 'copies' && ' A removed copy is fetched again when somebody wants it.'}</p>`}</section>
+${may && html`<section><h2>Add a rule</h2><p class="note">You see what it would remove before you save it.</p><ul class="choices">${usual}${card(`${path}?add=own`, 'Your own rule', 'Choose what goes, and when.')}</ul></section>`}`
 }
 
-/** The form sends its fields to the page itself, which shows what the rules would do before they are saved. */
-function editor(policy: Policy, { forms, query }: PageContext, repositories: readonly string[] = []): Content {
-  return html`<section><h2>Change the rules</h2>${forms.searchForm('Preview', new URLSearchParams(), (fields) => [
-    policyFields(fields, policy),
-    repositories.length > 1 && fields.select('in', 'Preview in', repositories, query.get('in') ?? undefined),
-  ])}</section>`
+async function inherited(project: string, subject: RuleSubject, { rest }: PageContext): Promise<Content> {
+  const policy = await rest.find(api`/projects/${project}/retention`, policyShape)
+  const link = html`<a href="${adminPath`/projects/${project}/retention`}">project ${project}</a>`
+  if (!policy) return html`<p>The rules of the project ${project} hold here, too.</p>`
+  return policy.rules.length > 0 && html`<section><h2>Rules of the ${link}</h2>${ruleList(policy, subject)}</section>`
 }
 
-/** `as`: whether the draft replaces the rules of the repository or those of its project. */
-async function preview(
-  key: string,
-  draft: URLSearchParams,
-  { rest, query, path, forms }: PageContext,
-  as: 'policy' | 'project_policy',
-): Promise<Content> {
-  const after = query.get('after')
-  const asked = { [as]: policyOf(draft), limit: PER_PAGE, ...(after === null ? {} : { after }) }
-  let found: z.output<typeof victimList>
-  try {
-    found = await rest.ask(api`/repositories/${key}/retention/preview`, victimList, asked)
-  } catch (error) {
+function ruleList(policy: Policy, subject: RuleSubject): Content {
+  const all = [...policy.rules.map((rule) => ruleInWords(rule, subject)), exceptionsInWords(policy)]
+  return sentences(
+    all.flatMap((text) => (text === undefined ? [] : [{ text }])),
+    'No rules remain.',
+  )
+}
+
+/**
+ * The form sends its fields to the page itself, with scripts while somebody types. Only what the preview shows can be saved. undefined:
+ * there is no draft.
+ */
+async function editor(owner: RuleOwner, context: PageContext): Promise<Content> {
+  const { query, forms, path } = context
+  const refused = forms.typed('save')?.get('fields')
+  const draft = owner.may && draftIn(refused ? new URLSearchParams(refused) : query, owner.saved, owner.subject)
+  if (!draft) return undefined
+  const form = html`<form method="get" action="${path}" class="fields" hx-get="${path}" hx-trigger="submit, input delay:300ms" hx-sync="this:replace" hx-target="#preview" hx-select="#preview > *" hx-replace-url="true">${draftFields(draft, owner.subject, owner.repositories)}<button>Preview</button></form>`
+  const shown = await preview(draft, owner, context).catch((error: unknown) => {
     // The rules stay in the form, to be corrected.
     if (!(error instanceof RegistryError && error.kind === 'invalid')) throw error
     return html`<p class="problem" role="alert">${error.message}.</p>`
-  }
+  })
+  return html`<div class="draft">${!query.has('drop') && form}<section id="preview">${shown}</section></div>`
+}
+
+async function preview(draft: URLSearchParams, owner: RuleOwner, context: PageContext): Promise<Content> {
+  const { rest, query, path, forms, nowMs } = context
+  const policy = policyOf(draft)
+  const actions = () =>
+    html`<div class="actions">${forms.form('save', { button: 'Save these rules', hidden: { fields: draft.toString() }, isMain: true })}<a class="way" href="${path}">Cancel</a></div>`
+  const rules = html`<h2>Rules after saving</h2>${ruleList(policy, owner.subject)}`
+  const key = owner.repositories.find((one) => one === draft.get('in')) ?? owner.repositories[0]
+  if (key === undefined) return [rules, actions()]
+  const after = query.get('after')
+  const asked = { [owner.field]: policy, limit: PER_PAGE, ...(after === null ? {} : { after }) }
+  const found = await rest.ask(api`/repositories/${key}/retention/preview`, victimList, asked)
   const rows = found.items.map((one) =>
     row(
-      one.package,
-      html`${one.version}${one.tags.length > 0 && html` <small>${one.tags.join(', ')}</small>`}`,
-      one.rule,
+      html`${one.package} ${nameOf(one)}${one.tags.filter((tag) => tag !== nameOf(one)).map((tag) => html` <span class="tag">${tag}</span>`)}`,
       bytes(one.bytes),
-      moment(one.published_at),
+      one.rule,
+      ago(one.published_at, nowMs),
     ),
   )
-  const freed = bytes(found.items.reduce((sum, one) => sum + one.bytes, 0))
-  const isWhole = found.next === null && after === null
+  const noun = owner.subject === 'none' || owner.subject === 'copies' ? 'file' : 'version'
+  const [amount, freed] = [count(rows.length, noun), bytes(found.items.reduce((sum, one) => sum + one.bytes, 0))]
+  const whole = rows.length === 0 ? `Nothing in ${key} would go today.` : `${amount} in ${key} would go, which frees ${freed}.`
   const silent = found.silent_nodes.map(
     ({ node, since }) =>
       html`<p class="note">${node} has not reported its downloads${since !== null && html` since ${moment(since)}`}. Everything that it may serve counts as used.</p>`,
   )
-  return html`<section id="preview"><h2>Preview in ${key}</h2>
-<p>${isWhole ? `${count(found.items.length, 'version')} would go, which frees ${freed}.` : `On this page: ${count(found.items.length, 'version')}, ${freed}.`} Removed versions can be restored for ${count(found.restore_days, 'day')}; their files are deleted a day after that.</p>
-${silent}${save(draft, { forms })}
-${table(['Package', 'Version', 'Chosen by rule', 'Frees', 'Published (UTC)'], rows, 'Nothing would be removed.')}${pager(path, Object.fromEntries(draft), found, after)}</section>`
-}
-
-function save(draft: URLSearchParams, { forms }: Pick<PageContext, 'forms'>): Content {
-  const options = { button: 'Save these rules', hidden: { fields: draft.toString() }, isMain: true }
-  return html`<div class="actions">${forms.form('save', options)}</div>`
-}
-
-/** The fields of a draft, from the address or from a form that was refused; empty: there is none. */
-function draftOf({ query, forms }: PageContext): URLSearchParams {
-  const draft = new URLSearchParams(forms.typed('save')?.get('fields') ?? query)
-  for (const other of ['after', 'said', 'seal']) draft.delete(other)
-  return draft
+  return html`${rules}
+<p class="effect" role="status">${found.next === null && after === null ? whole : `On this page: ${amount} in ${key}, ${freed}.`} ${owner.subject === 'copies' ? 'A removed copy is fetched again when somebody wants it.' : `What rules remove can be restored for ${count(found.restore_days, 'day')}.`}</p>
+${silent}${actions()}
+${rows.length > 0 && table(['Would go', numbers('Frees'), 'By rule', 'Published'], rows, '')}${pager(path, Object.fromEntries(draft), found, after)}`
 }

@@ -1,17 +1,24 @@
 /** The space that the packages of a repository and their versions occupy, and what their deletion would free. */
 import { packageUsageList, versionUsageList } from '../../../protocol/api/shapes/usage.js'
-import { html } from '../../html.js'
+import { projectShape } from '../../../protocol/api/shapes/projects.js'
+import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
-import { moment, pager, row, table } from '../../table.js'
-import { bytes } from '../../units.js'
+import { ago, numbers, pager, row, table } from '../../table.js'
+import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { chosen, orderLinks } from '../operations/storage.js'
-import type { AdminPage } from '../page.js'
+import { nameOf } from '../packages/version.js'
+import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { holdsPlainFiles, type RepositoryJson, repositoryOf } from './kinds.js'
+import { quotaBar } from './quota.js'
+import { shareBar } from './sections.js'
 
 const PACKAGE_ORDERS: [order: string, title: string][] = [
   ['largest', 'Largest'],
-  ['least_used', 'Least used'],
+  ['least_used', 'Longest unused'],
 ]
+const FREES = numbers('Deleting it frees')
+const SHARED = html`<p class="note">Equal files are stored once, so deleting something can free less than its size.</p>`
 const PER_PAGE = '100'
 /** Few, because the space that each version would free is computed for the page. */
 const VERSIONS_PER_PAGE = '50'
@@ -19,50 +26,73 @@ const VERSIONS_PER_PAGE = '50'
 const repository: AdminPage = {
   path: '/browse/{repository}/space',
   tab: 'space',
-  show: async ({ rest, params, query, path }) => {
+  show: async (context) => {
+    const { rest, params, query, path, nowMs } = context
     const key = params.repository ?? ''
     const order = chosen(PACKAGE_ORDERS, query)
     const after = query.get('after')
     const found = await rest.get(api`/repositories/${key}/usage`, packageUsageList, {
       ...{ order, after: after ?? undefined, limit: PER_PAGE },
     })
+    const known = await repositoryOf(rest, params)
+    const isPlain = await holdsPlainFiles(rest, known)
+    const linkTo = (name: string) =>
+      isPlain ? address.files(key, name) : `${address.repository(key)}/space/versions?${queryOf({ package: name })}`
+    const size = sizeCells(found.items)
     const rows = found.items.map((one) =>
       row(
-        html`<a href="${address.repository(key)}/space/versions?${queryOf({ package: one.package })}">${one.package || 'files'}</a>`,
-        bytes(one.bytes),
+        one.package === '' ? 'Other files' : html`<a href="${linkTo(one.package)}">${one.package}</a>`,
+        size(one),
         bytes(one.own_bytes),
-        one.files,
-        moment(one.last_download_at),
+        ...(isPlain ? [] : [grouped(one.files)]),
+        one.last_download_at === null ? 'never' : ago(one.last_download_at, nowMs),
       ),
     )
+    const columns = [isPlain ? 'File' : 'Package', numbers('Size'), FREES, ...(isPlain ? [] : [numbers('Files')])]
     return {
-      title: `Storage of ${key}`,
-      content: html`${orderLinks(path, PACKAGE_ORDERS, order)}
-${table(['Package', 'Size', 'Freed if deleted', 'Files', 'Last download'], rows, 'The repository is empty.')}${pager(path, { order }, found, after)}`,
+      title: `Space in ${key}`,
+      content: html`${await quotas(known, context)}${rows.length > 0 && orderLinks(path, PACKAGE_ORDERS, order)}
+${table([...columns, 'Last download'], rows, 'The repository is empty.')}${pager(path, { order }, found, after)}${rows.length > 0 && SHARED}`,
     }
   },
+}
+
+/** The quota of the project limits the repository, too. */
+async function quotas(known: RepositoryJson, { rest, administers }: PageContext): Promise<Content> {
+  const project = known.project === undefined ? undefined : await rest.find(api`/projects/${known.project}`, projectShape)
+  const change = known.quota_bytes === null ? 'Set a quota' : 'Change the quota'
+  return html`<section class="figures"><div><h2>This repository</h2>${quotaBar(known.used_bytes ?? 0, known.quota_bytes)}${administers && html`<a href="${address.repository(known.key)}/settings#quota">${change}</a>`}</div>
+${project && project.quota_bytes !== null && html`<div><h2>Project <a href="${adminPath`/projects/${project.key}`}">${project.name}</a></h2>${quotaBar(project.used_bytes ?? 0, project.quota_bytes)}</div>`}</section>`
+}
+
+/** Sizes with bars, which compare them with the largest on the page. */
+function sizeCells(all: readonly { bytes: number }[]): (one: { bytes: number }) => Content {
+  const largest = Math.max(...all.map((one) => one.bytes))
+  return (one) => html`${bytes(one.bytes)}${shareBar(one.bytes, largest)}`
 }
 
 const version: AdminPage = {
   path: '/browse/{repository}/space/versions',
   tab: 'space',
-  show: async ({ rest, params, query, path }) => {
+  show: async ({ rest, params, query, path, nowMs }) => {
     const [key, name, after] = [params.repository ?? '', query.get('package') ?? '', query.get('after')]
     const found = await rest.get(api`/repositories/${key}/usage/versions`, versionUsageList, {
       ...{ package: name, after: after ?? undefined, limit: VERSIONS_PER_PAGE },
     })
+    const size = sizeCells(found.items)
     const rows = found.items.map((one) =>
       row(
-        html`${one.version}${one.tags.length > 0 && html` <small>${one.tags.join(', ')}</small>`}`,
-        bytes(one.bytes),
+        html`${nameOf(one)}${one.tags.filter((tag) => tag !== nameOf(one)).map((tag) => html` <span class="tag">${tag}</span>`)}`,
+        size(one),
         bytes(one.own_bytes),
-        moment(one.published_at),
+        ago(one.published_at, nowMs),
       ),
     )
     return {
-      title: `Storage of ${name || 'files'}`,
-      content: html`<h2>${name || 'Files'}</h2><p class="note">Versions may share bytes, so deleting one can free less than its size.</p>
-${table(['Version', 'Size', 'Freed if deleted', 'Published (UTC)'], rows, 'Only packages in local repositories have versions to list.')}${pager(path, { package: name }, found, after)}`,
+      title: `Space of ${name}`,
+      trail: [{ text: 'All packages', path: `${address.repository(key)}/space` }],
+      content: html`<h2><a href="${address.package(key, name)}">${name}</a></h2>
+${table(['Version', numbers('Size'), FREES, 'Published'], rows, 'Only packages that are published here have versions to list.')}${pager(path, { package: name }, found, after)}${rows.length > 0 && SHARED}`,
     }
   },
 }

@@ -18,6 +18,8 @@ export type RepositoryTab =
 /** What a visitor may do in a repository. */
 export interface RepositoryStanding {
   type: RepositoryType
+  /** Its files belong to no packages. */
+  isPlain: boolean
   publishes: boolean
   removes: boolean
   /** May see or change how the repository works. */
@@ -36,7 +38,7 @@ const configuring = ({ configures }: RepositoryStanding) => configures
 const storing = ({ configures, type }: RepositoryStanding) => configures && type !== 'virtual'
 
 const TABS: readonly Tab[] = [
-  { name: 'packages', text: 'Packages', isFor: everybody },
+  { name: 'packages', text: 'Packages', isFor: ({ isPlain }) => !isPlain },
   { name: 'files', text: 'Files', isFor: everybody },
   { name: 'connect', text: 'Connect', isFor: everybody },
   { name: 'upload', text: 'Upload', isFor: ({ publishes }) => publishes },
@@ -53,7 +55,18 @@ export function repositoryTabs(
   key: string,
   standing: RepositoryStanding,
 ): { name: RepositoryTab; text: string; path: string }[] {
-  const pathOf = (name: RepositoryTab) =>
-    name === 'packages' ? address.repository(key) : `${address.repository(key)}/${name}`
-  return TABS.filter(({ isFor }) => isFor(standing)).map(({ name, text }) => ({ name, text, path: pathOf(name) }))
+  // The first tab is the repository's own page.
+  return TABS.filter(({ isFor }) => isFor(standing)).map(({ name, text }, i) => ({
+    name,
+    text,
+    path: i === 0 ? address.repository(key) : `${address.repository(key)}/${name}`,
+  }))
 }
+
+/** Where the tabs do not fit, the current one is scrolled into view. */
+export const TABS_SCRIPT = `
+for (const tab of document.querySelectorAll('.tabs > [aria-current]')) {
+  const [own, row] = [tab, tab.parentElement].map((one) => one.getBoundingClientRect())
+  tab.parentElement.scrollLeft = own.left - row.left - (row.width - own.width) / 2
+}
+`

@@ -2,6 +2,7 @@
 import type { z } from 'zod'
 import { guideShape, publishedShape, repositoryShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { FieldBuilder } from '../../fields.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { address } from '../address.js'
@@ -55,15 +56,13 @@ function uploadPath({ params, query }: { params: Record<string, string>; query: 
   return api`/repositories/${params.repository ?? ''}/uploads/${query.get('id') ?? ''}`
 }
 
-function uploadForm(key: string, { endings, fields }: UploadGuide, { forms }: PageContext): Html {
+function uploadForm(key: string, { endings, fields }: UploadGuide, { forms, query }: PageContext): Html {
   const accepted = endings.length === 0 ? 'Any file' : endings.join(', ')
   const data = { upload: 'yes', endings: endings.join(' '), browse: address.repository(key) }
   return html`${forms.fileForm(
     'upload',
     data,
-    ({
-      text,
-    }) => html`${fields.length > 0 && html`<div class="fields">${fields.map(({ name, label, hint }) => text(FIELD + name, label, { hint }))}</div>`}
+    (builder) => html`${fields.length > 0 && html`<div class="fields">${fields.map((one) => uploadField(builder, one, key, query))}</div>`}
 <div class="drop"><label for="file">Choose files, or drop them here</label>
 <input type="file" id="file" name="file" required accept="${endings.map(lastEnding).join(',')}" aria-describedby="accepted">
 <small id="accepted">${accepted}</small></div>
@@ -74,17 +73,28 @@ function uploadForm(key: string, { endings, fields }: UploadGuide, { forms }: Pa
 <p class="note">Files are checked and published as by their own client. <a href="${address.repository(key)}/connect">Connect a client</a></p>`
 }
 
+/** A folder's page links here with its path. */
+function uploadField(
+  builder: FieldBuilder,
+  { name, label, hint }: UploadGuide['fields'][number],
+  key: string,
+  query: URLSearchParams,
+): Html {
+  if (name !== 'path') return builder.text(FIELD + name, label, { hint })
+  return builder.choose(FIELD + name, label, 'folder', { of: key, hint, value: query.get('path') ?? '' })
+}
+
 /** Browsers know only the part after the last dot. */
 function lastEnding(ending: string): string {
   return ending.slice(ending.lastIndexOf('.'))
 }
 
-function noUpload({ key, repo_type, format }: z.output<typeof repositoryShape>, { publishes }: PageContext): Content {
+function noUpload({ key, repo_type }: z.output<typeof repositoryShape>, { publishes }: PageContext): Content {
   const reason =
     repo_type !== 'local'
-      ? `${key} is a ${repo_type} repository. Packages are published to local ones.`
+      ? `Nothing is published to ${key}: it gets its packages from ${repo_type === 'remote' ? 'another registry' : 'its members'}.`
       : publishes(key)
-        ? `Packages of the format ${format} are published with their own client.`
+        ? 'Packages of this format are published with their own client.'
         : `You may not publish to ${key}. Its administrators can change that.`
   return html`<p class="empty">${reason} <a href="${address.repository(key)}/connect">Connect a client</a></p>`
 }

@@ -6,24 +6,27 @@ import {
   upstreamList,
   type upstreamShape,
 } from '../../../protocol/api/shapes/upstreams.js'
-import { formatList, repositoryShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, type RestClient } from '../../rest.js'
-import { moment, pager, row, table } from '../../table.js'
+import { ago, moment, pager, row, table } from '../../table.js'
 import { count } from '../../units.js'
 import { address } from '../address.js'
-import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
+import { formatIn, type RepositoryJson, repositoryOf } from './kinds.js'
+import { closed } from './sections.js'
 
 type Host = z.output<typeof hostShape>
 
 /** Tells the form that removes the keys of an upstream from the one that replaces them. */
 const NO_KEYS = 'none'
 const CHECKED = 'checked'
+/** As many as a page lists. */
+const MOST_CHECKED = 100
 
 const STATES: Record<string, [look: string, words: string]> = {
-  not_asked: ['', 'not asked yet'],
+  not_asked: ['', 'not asked since the start'],
   answers: ['online', 'answers'],
   throttled: ['pending', 'limits requests'],
   fails: ['offline', 'fails'],
@@ -33,29 +36,38 @@ const STATES: Record<string, [look: string, words: string]> = {
 const list: AdminPage = {
   path: '/admin/upstreams',
   link: { text: 'Upstreams', for: 'auditor' },
-  show: async ({ rest, query, path, forms }) => {
+  show: async ({ rest, query, path, forms, formatOf, administers, nowMs }) => {
     const wanted = { troubled: query.get('troubled') === 'true' ? 'true' : undefined }
     const after = query.get('after')
     const found = await rest.get(api`/upstreams`, upstreamList, { ...wanted, after: after ?? undefined })
     const rows = found.items.flatMap((one) =>
       one.hosts.map((each, i) =>
         row(
-          i > 0
-            ? html`<small>mirror of ${one.repository}</small>`
-            : html`<a href="${`${address.repository(one.repository)}/upstream`}">${one.repository}</a> <small>${one.format}</small>`,
+          html`${i > 0 ? `Mirror of ${one.repository}` : html`<a href="${tabOf(one.repository)}">${one.repository}</a>`} <small>${hostOf(each)}</small>`,
+          formatOf(one.format),
           stateOf(each),
-          hostOf(each),
-          html`<div class="subject">${troubleOf(each)}</div>`,
-          i === 0 && (one.has_credentials ? 'set' : 'none'),
-          i === 0 && html`<a href="${`${address.repository(one.repository)}/rules`}">${rulesOf(one)}</a>`,
+          troubleOf(each, nowMs),
+          i > 0 ? '—' : one.has_credentials ? 'set' : 'none',
+          i > 0 ? '—' : html`<a href="${address.repository(one.repository)}/rules">${rulesOf(one)}</a>`,
         ),
       ),
     )
+    const keys = found.items.map(({ repository }) => repository).join(' ')
+    const filter = (text: string, troubled?: string) =>
+      html`<a href="${path}${troubled && '?troubled=true'}"${troubled === wanted.troubled && html` aria-current="true"`}>${text}</a>`
     return {
       title: 'Upstreams',
-      content: html`${forms.searchForm('Filter', query, (fields) => fields.check('troubled', 'Only those with problems', { value: 'true' }))}
-${table(['Repository', 'Status', 'Upstream', 'Last problem', 'Credentials', 'Rules'], rows, wanted.troubled ? 'No upstream has problems.' : 'There are no remote repositories.')}${pager(path, wanted, found, after)}`,
+      content: html`<div class="heading"><nav class="orders" aria-label="Filter">${filter('All')}${filter('With problems', 'true')}</nav>${administers && keys !== '' && forms.form('check', { button: 'Check all now', of: keys })}</div>
+${table(['Repository', 'Format', 'Status', 'Last problem', 'Credentials', 'Rules'], rows, wanted.troubled ? 'No upstream has problems.' : 'No repository fetches from another registry.')}${pager(path, wanted, found, after)}`,
     }
+  },
+  handlers: {
+    check: async ({ rest, of }) => {
+      const keys = of.split(' ').slice(0, MOST_CHECKED)
+      const problems = await Promise.all(keys.map((key) => upstreamProblem(rest, key)))
+      const answering = problems.filter((problem) => problem === undefined).length
+      return { redirect: '/admin/upstreams', notice: `Asked ${count(keys.length, 'upstream')}: ${answering} answered well.` }
+    },
   },
 }
 
@@ -64,17 +76,19 @@ const one: AdminPage = {
   tab: 'upstream',
   show: async (context) => {
     const { rest, params, administers, forms } = context
-    const known = await rest.get(api`/repositories/${params.repository ?? ''}`, repositoryShape)
+    const known = await repositoryOf(rest, params)
     const found = await rest.find(api`/upstreams`, upstreamList, { repository: known.key })
     const [status] = found?.items ?? []
-    const { items: formats } = await rest.get(api`/formats`, formatList)
-    const hasKeys = formats.some((one) => one.name === known.format && one.has_signed_upstreams)
+    const hasKeys = (await formatIn(rest, known))?.has_signed_upstreams
+    const title = `Upstream of ${known.key}`
+    if (known.repo_type !== 'remote')
+      return { title, content: html`<p class="empty">${known.key} fetches nothing from another registry.</p>` }
     return {
-      title: `Upstream of ${known.key}`,
-      content: html`${known.repo_type !== 'remote' && html`<p class="empty">Only remote repositories have an upstream.</p>`}
-${status?.hosts[0] && context.query.has(CHECKED) && outcome(status.hosts[0])}
-${status && hostTable(status.hosts)}
-${administers && known.repo_type === 'remote' && html`<div class="actions">${forms.form('check', { button: 'Check now' })}</div>${settings(known, status?.has_credentials ?? false, context)}${hasKeys && signingKeys(context)}`}`,
+      title,
+      content: html`${status?.hosts[0] && context.query.has(CHECKED) && outcome(status.hosts[0])}
+${status && hostTable(status.hosts, context.nowMs)}
+${administers && html`<div class="actions">${forms.form('check', { button: 'Check now' })}</div>`}
+${addressSection(known, context)}${status && credentialSection(status.has_credentials, context)}${administers && hasKeys && signingKeys(context)}`,
     }
   },
   handlers: {
@@ -85,23 +99,23 @@ ${administers && known.repo_type === 'remote' && html`<div class="actions">${for
       // Some addresses are refused before a request is sent, which is no problem of the other side.
       const isKnown = status !== null || items.some(({ hosts: [first] }) => first && first.problem !== null)
       if (!isKnown) throw new RegistryError('upstream', reason ?? 'It does not answer')
-      return { redirect: `${address.repository(key)}/upstream?${CHECKED}=yes`, notice: `Asked the upstream of ${key}.` }
+      return { redirect: `${tabOf(key)}?${CHECKED}=yes`, notice: `Asked the upstream of ${key}.` }
     },
     edit: async ({ rest, params, form }) => {
       const [ttl, mirrors] = [filledValue(form, 'ttl'), linesOf(form, 'mirrors')]
-      const { upstream_mirrors } = await rest.get(api`/repositories/${params.repository ?? ''}`, repositoryShape)
-      return change(rest, params, {
+      const { upstream_mirrors } = await repositoryOf(rest, params)
+      return change({ rest, params }, 'Saved the address', {
         upstream_url: form.get('url')?.trim() ?? '',
         ...(mirrors.length > 0 || upstream_mirrors ? { upstream_mirrors: mirrors } : {}),
         metadata_ttl_seconds: ttl === undefined ? null : Number(ttl),
       })
     },
-    credentials: ({ rest, params, form }) => change(rest, params, { upstream_auth: credentialsOf(form) }),
-    forget: ({ rest, params }) => change(rest, params, { upstream_auth: null }),
+    credentials: ({ rest, params, form }) => change({ rest, params }, 'Set the credentials', { upstream_auth: credentialsOf(form) }),
+    forget: ({ rest, params }) => change({ rest, params }, 'Removed the credentials', { upstream_auth: null }),
     keys: ({ rest, params, form, of }) => {
       const keys = of === NO_KEYS ? null : filledValue(form, 'keys')
       if (keys === undefined) throw new RegistryError('invalid', 'The keys are missing')
-      return change(rest, params, { upstream_keys: keys })
+      return change({ rest, params }, `${keys === null ? 'Removed' : 'Saved'} the signing keys`, { upstream_keys: keys })
     },
   },
   maxFormBytes: 1024 * 1024,
@@ -131,12 +145,16 @@ function outcome({ state, problem }: Host): Content {
 }
 
 async function change(
-  rest: { send: (method: 'PATCH', path: string, body: object) => Promise<unknown> },
-  { repository = '' }: Record<string, string>,
+  { rest, params: { repository = '' } }: Pick<FormSubmission, 'rest' | 'params'>,
+  done: string,
   body: object,
-) {
+): Promise<FormResult> {
   await rest.send('PATCH', api`/repositories/${repository}`, body)
-  return { redirect: adminPath`/repositories/${repository}/upstream`, notice: 'saved' } as const
+  return { redirect: tabOf(repository), notice: `${done} of the upstream of ${repository}.` }
+}
+
+function tabOf(key: string): string {
+  return `${address.repository(key)}/upstream`
 }
 
 function stateOf({ state }: Host): Content {
@@ -149,64 +167,75 @@ function hostOf({ url }: Host): string {
   return URL.canParse(url) ? new URL(url).host : url
 }
 
-function troubleOf({ problem, paused_until, quota_used_until }: Host): Content {
-  return html`${problem === null ? '—' : html`${problem.sentence}, ${moment(problem.at)}`}
+function troubleOf({ problem, paused_until, quota_used_until }: Host, nowMs: number): Content {
+  if (problem === null && paused_until === null && quota_used_until === null) return '—'
+  return html`${problem !== null && html`${problem.sentence}, ${ago(problem.at, nowMs)}`}
 ${paused_until !== null && html`<small>asked again at ${moment(paused_until, true)}</small>`}
 ${quota_used_until !== null && html`<small>some requests wait until ${moment(quota_used_until, true)}</small>`}`
 }
 
 function rulesOf({ cooldown_days: days, blocked }: z.output<typeof upstreamShape>): string {
-  const words = [days > 0 && `cooldown ${count(days, 'day')}`, blocked > 0 && `${blocked} blocked`].filter(Boolean)
+  const words = [days > 0 && `waits ${count(days, 'day')}`, blocked > 0 && `${blocked} blocked`].filter(Boolean)
   return words.join(', ') || 'none'
 }
 
-function hostTable(hosts: readonly Host[]): Content {
+function hostTable(hosts: readonly Host[], nowMs: number): Content {
   const rows = hosts.map((each, i) =>
     row(
       html`<code>${each.url}</code>${i > 0 && html` <small>mirror</small>`}`,
       stateOf(each),
-      moment(each.answered_at, true),
-      html`<div class="subject">${troubleOf(each)}</div>`,
+      ago(each.answered_at, nowMs),
+      troubleOf(each, nowMs),
       `${each.requests_running} running, ${each.requests_waiting} waiting${each.requests_per_second === null ? '' : `, at most ${each.requests_per_second} a second`}`,
     ),
   )
-  return table(['Address', 'Status', 'Last answer (UTC)', 'Last problem', 'Requests'], rows, '')
+  return table(['Address', 'Status', 'Last answer', 'Last problem', 'Requests'], rows, '')
 }
 
-function settings(known: z.output<typeof repositoryShape>, hasCredentials: boolean, { forms }: PageContext): Content {
-  return html`<section><h2>Address</h2>${forms.form('edit', { button: 'Save' }, (fields) => [
-    fields.text('url', 'Upstream URL', { value: known.upstream_url ?? '', required: true }),
-    fields.text('ttl', 'Look for new versions after', {
-      type: 'number',
-      value: String(known.metadata_ttl_seconds ?? ''),
-      hint: 'In seconds. Empty: 60',
-    }),
-    fields.area('mirrors', 'Mirrors', {
-      value: known.upstream_mirrors?.join('\n') ?? '',
-      rows: 2,
-      hint: 'URLs, one on each line. They are asked in this order while the upstream does not answer',
-    }),
-  ])}</section>
-<section><h2>Credentials</h2><p class="note">${hasCredentials ? 'Credentials are set. They are never shown.' : 'No credentials are set.'} A new host in the upstream URL removes them.</p>
-${forms.form('credentials', { button: hasCredentials ? 'Replace credentials' : 'Set credentials' }, (fields) => [
-  fields.select('kind', 'Kind', [
-    ['basic', 'user name and password'],
-    ['token', 'token (Bearer)'],
-    ['header', 'header of another name'],
-  ]),
-  fields.text('name', 'User name or header', { hint: 'Not for a token' }),
-  fields.text('secret', 'Password, token or value', { type: 'password', required: true }),
-])}
-${hasCredentials && forms.form('forget', { button: 'Remove credentials' })}</section>`
+function addressSection(known: RepositoryJson, { forms, administers }: PageContext): Content {
+  const { upstream_url: url, upstream_mirrors: mirrors = [], metadata_ttl_seconds: ttl } = known
+  const form = () =>
+    forms.form('edit', { button: 'Save' }, (fields) => [
+      fields.text('url', 'Upstream URL', { value: url ?? '', required: true, hint: 'A new host removes the credentials' }),
+      fields.text('ttl', 'Look for new versions after', {
+        type: 'number',
+        value: String(ttl ?? ''),
+        hint: 'In seconds. Empty: 60',
+      }),
+      fields.area('mirrors', 'Mirrors', {
+        value: mirrors.join('\n'),
+        rows: 2,
+        hint: 'URLs, one on each line. They are asked in this order while the upstream does not answer',
+      }),
+    ])
+  return html`<section><h2>Address</h2><p>Packages come from ${url === null ? 'another registry' : html`<code>${url}</code>`}${mirrors.length > 0 && ` or ${count(mirrors.length, 'mirror')}`}. New versions are looked for after ${count(ttl ?? 60, 'second')}.</p>
+${administers && closed('Change the address or its mirrors', form(), forms.wasRefused('edit'))}</section>`
+}
+
+function credentialSection(areSet: boolean, { forms, administers }: PageContext): Content {
+  const form = () =>
+    forms.form('credentials', { button: 'Save credentials' }, (fields) => [
+      fields.select('kind', 'Kind', [
+        ['basic', 'user name and password'],
+        ['token', 'token (Bearer)'],
+        ['header', 'header of another name'],
+      ]),
+      fields.text('name', 'User name or header', { hint: 'Not for a token' }),
+      fields.text('secret', 'Password, token or value', { type: 'password', required: true }),
+    ])
+  return html`<section><h2>Credentials</h2><p>${areSet ? 'Credentials are set. They are never shown.' : 'The upstream is asked without credentials.'}</p>
+${administers && [closed(areSet ? 'Replace the credentials' : 'Set credentials', form(), forms.wasRefused('credentials')), areSet && forms.form('forget', { button: 'Remove credentials' })]}</section>`
 }
 
 function signingKeys({ forms }: PageContext): Content {
-  return html`<section><h2>Signing keys of the upstream</h2>${forms.form('keys', { button: 'Save keys' }, (fields) =>
+  const form = forms.form('keys', { button: 'Save keys' }, (fields) =>
     fields.area('keys', 'OpenPGP keys', {
       required: true,
-      hint: 'In ASCII armour. They replace the present keys, which are not shown. New indexes are accepted only if one of them signed these',
+      hint: 'In ASCII armour. They replace the present keys, which are not shown',
     }),
-  )}
+  )
+  return html`<section><h2>Signing keys</h2><p>With keys, a new index of the upstream is accepted only if one of them signed it.</p>
+${closed('Set keys', form, forms.wasRefused('keys'))}
 ${forms.form('keys', { button: 'Remove keys', of: NO_KEYS, danger: 'Accept indexes that nobody signed' })}</section>`
 }
 

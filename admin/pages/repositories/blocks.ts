@@ -1,0 +1,92 @@
+/** Blocks: rules that refuse versions to everybody. They are shown as sentences, also while somebody types one. */
+import { packageShape } from '../../../protocol/api/shapes/packages.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { filledValue } from '../../form.js'
+import { type Content, type Html, html } from '../../html.js'
+import { api, type RestReader } from '../../rest.js'
+import { address } from '../address.js'
+import type { FormResult, FormSubmission, PageContext } from '../page.js'
+import { type RepositoryJson, repositoryOf } from './kinds.js'
+import { sentences } from './sections.js'
+
+type Block = NonNullable<RepositoryJson['blocked']>[number]
+
+export function blockList(blocked: readonly Block[], { administers, forms }: PageContext): Html {
+  const all = blocked.map((one) => ({
+    text: html`<strong>Nobody gets ${blockedInWords(one)}.</strong> ${one.reason}`,
+    actions: administers && forms.form('unblock', { button: 'Unblock', of: textOf(one), label: `Unblock ${blockedInWords(one)}` }),
+  }))
+  return sentences(all, 'No version is blocked.')
+}
+
+/** The page of a package links here with its name and versions. */
+export function blockForm(key: string, { forms, query }: PageContext): Html {
+  const value = (name: string) => query.get(name) ?? ''
+  return forms.form('create', { button: 'Block' }, (fields) => [
+    fields.choose('name', 'Package', 'package', { of: key, value: value('name'), hint: 'Or a pattern, such as @acme/*' }),
+    fields.text('versions', 'Versions', { value: value('versions'), hint: 'Such as 1.4.1, or >=1.0 <1.4.2. Empty: all' }),
+    fields.text('reason', 'Reason', { required: true, hint: 'Shown to everybody who asks for the version' }),
+    fields.more('By licence or checksum', [
+      fields.text('licence', 'Licence', { hint: 'Such as AGPL-*' }),
+      fields.text('digest', 'SHA-256', { hint: 'The checksum of any of its files' }),
+    ]),
+    forms.wasRefused('create') && fields.check('anyway', 'Block it even if there is no such package yet'),
+  ])
+}
+
+export function blockEffect(form: URLSearchParams): Content {
+  const { reason, ...what } = blockOf(form)
+  if (Object.values(what).every((value) => value === undefined)) return ''
+  return `Nobody will get ${blockedInWords(what)}. Nothing is deleted.${reason === '' ? '' : ` Clients are told: ${reason}`}`
+}
+
+export async function block({ rest, params, form }: FormSubmission): Promise<FormResult> {
+  const { key, blocked = [] } = await repositoryOf(rest, params)
+  const added = blockOf(form)
+  if (added.name !== undefined && !added.name.includes('*') && !form.has('anyway')) await refuseUnknown(rest, key, added.name)
+  await rest.send('PATCH', api`/repositories/${key}`, { blocked: [...blocked, added] })
+  return { redirect: `${address.repository(key)}/rules`, notice: `Blocked ${blockedInWords(added)}.` }
+}
+
+export async function unblock({ rest, params, of }: FormSubmission): Promise<FormResult> {
+  const { key, blocked = [] } = await repositoryOf(rest, params)
+  const gone = blocked.find((one) => textOf(one) === of)
+  await rest.send('PATCH', api`/repositories/${key}`, { blocked: blocked.filter((one) => textOf(one) !== of) })
+  const notice = gone ? `Unblocked ${blockedInWords(gone)}.` : 'That block was gone already.'
+  return { redirect: `${address.repository(key)}/rules`, notice }
+}
+
+/** A misspelt name would block nothing. An upstream that does not answer must not delay a block. */
+async function refuseUnknown(rest: RestReader, key: string, name: string): Promise<void> {
+  try {
+    await rest.get(api`/repositories/${key}/package`, packageShape, { package: name })
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    if (error.kind === 'missing') throw new RegistryError('invalid', `${key} has no package ${name}`)
+  }
+}
+
+function blockOf(form: URLSearchParams): Block {
+  const [name, versions, digest, licence, reason = ''] = ['name', 'versions', 'digest', 'licence', 'reason'].map((field) =>
+    filledValue(form, field),
+  )
+  return { name, versions, digest, licence, reason }
+}
+
+/** For example 'left-pad 1.4.1', or 'any package under the licence AGPL-*'. */
+function blockedInWords({ name, versions, licence, digest }: Omit<Block, 'reason'>): string {
+  const named = versions === undefined ? `any version of ${name}` : `${name} ${versions}`
+  const unnamed = versions === undefined ? 'any package' : `version ${versions} of any package`
+  return [
+    name === undefined ? unnamed : named,
+    licence !== undefined && `under the licence ${licence}`,
+    digest !== undefined && `with a file whose SHA-256 is ${digest.replace(/^sha256:/, '').slice(0, 12)}…`,
+  ]
+    .filter((words) => words !== false)
+    .join(' ')
+}
+
+/** Rules have no id, so a rule is named by its content. */
+function textOf({ name, versions, digest, licence, reason }: Block): string {
+  return JSON.stringify([name, versions, digest, licence, reason])
+}

@@ -1,0 +1,97 @@
+/** The members of a virtual repository: choosing them for a new one, and changing them later. */
+import { upstreamList } from '../../../protocol/api/shapes/upstreams.js'
+import { memberList, repositoryList } from '../../../protocol/api/shapes.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { FieldBuilder } from '../../fields.js'
+import { filledValue } from '../../form.js'
+import { type Content, html } from '../../html.js'
+import { api, type RestReader } from '../../rest.js'
+import { address } from '../address.js'
+import type { FormResult, FormSubmission, PageContext } from '../page.js'
+import { KINDS, type RepositoryJson } from './kinds.js'
+import { closed, sentences } from './sections.js'
+
+const FIRST_WINS = 'If several have a package, the first of them provides it.'
+
+/** A repository that could become a member. */
+export interface MemberChoice {
+  key: string
+  hint: string
+  /** Everybody may read it, and nothing is known to be wrong with it. */
+  isSafe: boolean
+}
+
+/** Local repositories come first. Virtual ones are left out, since their members would be asked twice. */
+export async function memberChoices(rest: RestReader, known: readonly RepositoryJson[]): Promise<MemberChoice[]> {
+  const troubled = await rest.find(api`/upstreams`, upstreamList, { troubled: 'true', limit: '1000' })
+  const broken = new Set(troubled?.items.map(({ repository }) => repository))
+  const ofType = (type: string) => known.filter(({ repo_type }) => repo_type === type)
+  return [...ofType('local'), ...ofType('remote')].map(({ key, repo_type, is_public }) => {
+    const warnings = [...(is_public ? [] : ['private']), ...(broken.has(key) ? ['its upstream has problems'] : [])]
+    return { key, hint: [KINDS[repo_type], ...warnings].join(', '), isSafe: warnings.length === 0 }
+  })
+}
+
+/** Browsers send boxes in the order in which they stand, and a script moves them (member-order.ts). `typed`: of a refused form. */
+export function memberFields(fields: FieldBuilder, all: readonly MemberChoice[], typed: readonly string[]): Content {
+  if (all.length === 0) return html`<p class="note">No repository of this format could be a member yet.</p>`
+  const placeOf = ({ key }: MemberChoice) => (typed.includes(key) ? typed.indexOf(key) : typed.length)
+  const rows = all
+    .toSorted((a, b) => placeOf(a) - placeOf(b) || Number(b.isSafe) - Number(a.isSafe))
+    .map(
+      ({ key, hint, isSafe }) =>
+        html`<li>${fields.check('member', key, { value: key, on: isSafe, hint })}<button type="button" data-move-up aria-label="Move up: ${key}">Move up</button></li>`,
+    )
+  return html`<fieldset class="list members"><legend>Members</legend><ul class="sentences">${rows}</ul><small>${FIRST_WINS} You can change the order later, too.</small></fieldset>`
+}
+
+export async function memberSection(known: RepositoryJson, { rest, forms, configures }: PageContext): Promise<Content> {
+  const { key, members, format } = known
+  const may = configures(key)
+  const rows = members.map((member, i) => ({
+    text: html`${i + 1}. <a href="${address.repository(member)}">${member}</a>`,
+    actions: may && [
+      i > 0 && forms.form('raise', { button: 'Move up', of: member, label: `Move up: ${member}` }),
+      forms.form('leave', { button: 'Remove', of: member, label: `Remove ${member} from ${key}` }),
+    ],
+  }))
+  const all = may ? (await rest.get(api`/repositories`, repositoryList, { format, limit: '1000' })).items : []
+  const others = all
+    .filter((one) => one.key !== key && !members.includes(one.key))
+    .map((one): [string, string] => [one.key, `${one.key}${one.is_public ? '' : ' (private)'}`])
+  const add = () =>
+    forms.form('member', { button: 'Add as the last member' }, (fields) =>
+      fields.select('member', 'Repository', others),
+    )
+  return html`<section><h2>Members</h2><p class="note">${FIRST_WINS}</p>${sentences(rows, 'No members are visible to you.')}
+${others.length > 0 && closed('Add a member', add(), forms.wasRefused('member'))}</section>`
+}
+
+export const memberHandlers = {
+  member: async ({ rest, params: { repository = '' }, form }: FormSubmission) => {
+    const member_key = filledValue(form, 'member') ?? ''
+    await rest.send('POST', api`/repositories/${repository}/members`, { member_key })
+    return told(repository, `Added ${member_key} to ${repository}.`)
+  },
+  raise: async ({ rest, params: { repository = '' }, of }: FormSubmission) => {
+    const path = api`/repositories/${repository}/members`
+    const { items } = await rest.get(path, memberList)
+    const at = items.findIndex(({ member_key }) => member_key === of)
+    const above = items[at - 1]
+    if (!above) throw new RegistryError('conflict', `${of} is the first member of ${repository} already, or none`)
+    // A member whose priority is set goes behind the others that have this priority.
+    const priority = items[at]?.priority ?? above.priority
+    const behind = items.slice(at + 1).filter((one) => one.priority === priority)
+    await rest.send('POST', path, { member_key: of, priority: above.priority })
+    for (const { member_key } of [above, ...behind]) await rest.send('POST', path, { member_key, priority })
+    return told(repository, `${of} now comes before ${above.member_key}.`)
+  },
+  leave: async ({ rest, params: { repository = '' }, of }: FormSubmission) => {
+    await rest.send('DELETE', api`/repositories/${repository}/members/${of}`)
+    return told(repository, `Removed ${of} from ${repository}.`)
+  },
+}
+
+function told(key: string, notice: string): FormResult {
+  return { redirect: `${address.repository(key)}/settings`, notice }
+}

@@ -1,0 +1,65 @@
+/** The versions that the rules of a repository withhold at the moment. */
+import type { z } from 'zod'
+import { withheldList } from '../../../protocol/api/shapes/withheld.js'
+import { type Content, html } from '../../html.js'
+import { api } from '../../rest.js'
+import { moment, pager, row, table } from '../../table.js'
+import { address } from '../address.js'
+import { nameOf } from '../packages/version.js'
+import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
+import { repositoryOf } from './kinds.js'
+
+/** The page of the rules shows this many. */
+const FIRST = '10'
+
+export const withheldPage: AdminPage = {
+  path: '/browse/{repository}/withheld',
+  tab: 'rules',
+  show: async (context) => {
+    const { rest, params, query, path } = context
+    const [key, after] = [params.repository ?? '', query.get('after')]
+    const found = await rest.get(api`/repositories/${key}/withheld`, withheldList, { after: after ?? undefined })
+    return {
+      title: `Versions that ${key} withholds`,
+      trail: [{ text: 'Rules', path: `${address.repository(key)}/rules` }],
+      content: html`<h2>Withheld at the moment</h2>
+<p class="note">Nobody gets these versions. Of another registry, only packages that somebody has asked for are known.</p>
+${withheldTable(key, found, context)}${pager(path, {}, found, after)}`,
+    }
+  },
+  handlers: { allow: (submission) => allowNow(submission, 'withheld') },
+}
+
+export async function withheldSection(key: string, context: PageContext): Promise<Content> {
+  const found = await context.rest.get(api`/repositories/${key}/withheld`, withheldList, { limit: FIRST })
+  return html`<section><h2>Withheld at the moment</h2>${withheldTable(key, found, context)}
+${found.next !== null && html`<p><a href="${address.repository(key)}/withheld">All withheld versions</a></p>`}</section>`
+}
+
+/** Ends the waiting time of one version. `page`: the one that has the button. */
+export async function allowNow({ rest, params, of }: FormSubmission, page: 'rules' | 'withheld'): Promise<FormResult> {
+  const { key, cooldown_exceptions = [] } = await repositoryOf(rest, params)
+  const exceptions = [...new Set([...cooldown_exceptions, of])]
+  await rest.send('PATCH', api`/repositories/${key}`, { cooldown_exceptions: exceptions })
+  return { redirect: `${address.repository(key)}/${page}`, notice: `${of} need not wait any longer.` }
+}
+
+function withheldTable(
+  key: string,
+  { items, next }: z.output<typeof withheldList>,
+  { forms, administers }: PageContext,
+): Content {
+  const rows = items.map(({ package: name, version, rule, reason, until }) =>
+    row(
+      html`<a href="${address.why(key, name, version)}">${name} ${nameOf({ version, tags: [] })}</a>`,
+      rule === 'cooldown' ? html`<span class="tag wait">waiting</span>` : html`<span class="tag bad">${rule}</span>`,
+      reason,
+      moment(until),
+      administers &&
+        rule === 'cooldown' &&
+        forms.form('allow', { button: 'Allow now', of: `${name}@${version}`, label: `Allow now: ${name} ${version}` }),
+    ),
+  )
+  const empty = next === null ? 'No version is withheld.' : 'No version is withheld in this part of the repository.'
+  return table(['Version', 'State', 'Reason', 'Until', ''], rows, empty)
+}
