@@ -206,6 +206,9 @@ async function renderPage(
     const type = record?.type ?? 'local'
     return {
       type,
+      format: record?.format ?? '',
+      isPublic: record?.public ?? false,
+      isPlain: source.formats.some(({ name, isPlain }) => isPlain && name === record?.format),
       publishes: changes(key, 'write'),
       removes: changes(key, 'delete'),
       configures: isLoggedIn && mayConfigure,
@@ -230,6 +233,7 @@ async function renderPage(
     if ('download' in shown) return shown.download
     const { title, head, content } = headed(shown, {
       ...{ page, params, areas, path: request.path, query: context.query, isRefused: forms.wasRefused('create') },
+      formatOf: context.formatOf,
       // Auditors see how everything works.
       standingIn: (key) => ({ ...standingIn(key), ...(audits && { configures: true }) }),
     })

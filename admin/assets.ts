@@ -10,6 +10,8 @@ import type { HttpRequest } from '../protocol/http/request.js'
 import { COPY_SCRIPT } from './copy.js'
 import { type AssetUrls, icon } from './layout.js'
 import { OLD_LINKS_SCRIPT } from './old-links.js'
+import { MEMBER_ORDER_SCRIPT } from './pages/repositories/member-order.js'
+import { TABS_SCRIPT } from './pages/repositories/tabs.js'
 import { PASSKEY_SCRIPT } from './passkeys.js'
 import { SEARCH_SCRIPT } from './search-box.js'
 import { STYLE } from './style/style.js'
@@ -17,7 +19,15 @@ import { UPLOAD_SCRIPT } from './upload-script.js'
 
 const SCRIPT = 'text/javascript; charset=utf-8'
 /** The console's own scripts. Each has its own scope. */
-const OWN_SCRIPTS = [SEARCH_SCRIPT, OLD_LINKS_SCRIPT, PASSKEY_SCRIPT, COPY_SCRIPT, UPLOAD_SCRIPT]
+const OWN_SCRIPTS = [
+  SEARCH_SCRIPT,
+  OLD_LINKS_SCRIPT,
+  PASSKEY_SCRIPT,
+  COPY_SCRIPT,
+  UPLOAD_SCRIPT,
+  TABS_SCRIPT,
+  MEMBER_ORDER_SCRIPT,
+]
 
 interface File {
   body: Uint8Array

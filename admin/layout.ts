@@ -110,9 +110,14 @@ ${node && standing(node)}${content}
 }
 
 /** The heading of a page, below its breadcrumbs. `create`: leads to the form for another item of the page's list. */
-export function pageHeading(title: string, trail: readonly NavigationLink[], create?: NavigationLink): Html {
+export function pageHeading(
+  title: string,
+  trail: readonly NavigationLink[],
+  create?: NavigationLink,
+  beside?: Content,
+): Html {
   const crumbs = trail.map(({ text, path }) => html`<li><a href="${path}">${text}</a></li>`)
-  return html`${crumbs.length > 0 && html`<nav class="trail" aria-label="Breadcrumbs"><ol>${crumbs}</ol></nav>`}<div class="heading"><h1>${title}</h1>${create && html`<a class="way main" href="${create.path}">${create.text}</a>`}</div>
+  return html`${crumbs.length > 0 && html`<nav class="trail" aria-label="Breadcrumbs"><ol>${crumbs}</ol></nav>`}<div class="heading"><h1>${title}</h1>${beside}${create && html`<a class="way main" href="${create.path}">${create.text}</a>`}</div>
 `
 }
 

@@ -3,6 +3,7 @@ import { type Content, type Html, html } from './html.js'
 import { type NavigationArea, type NavigationLink, pageHeading, tabs } from './layout.js'
 import { trailOf } from './navigation.js'
 import type { AdminPage, PageView } from './pages/page.js'
+import { KINDS } from './pages/repositories/kinds.js'
 import { type RepositoryStanding, repositoryTabs } from './pages/repositories/tabs.js'
 
 /** Query parameter that asks a list for the form of its new items. */
@@ -16,6 +17,7 @@ export interface HeadSource {
   query: URLSearchParams
   areas: readonly NavigationArea[]
   standingIn: (repository: string) => RepositoryStanding
+  formatOf: (name: string) => Html
   /** The form of new items was refused, so it is shown again. */
   isRefused: boolean
 }
@@ -47,15 +49,17 @@ function plain(
 /** A page about a repository has the repository's name as its heading. What it shows of the repository, such as a folder, comes below. */
 function tabbed(
   { trail = [] }: PageView,
-  { page, params, standingIn }: HeadSource,
+  { page, params, standingIn, formatOf }: HeadSource,
   tab: NonNullable<AdminPage['tab']>,
   what: string | undefined,
   create?: NavigationLink,
 ): Html {
   const key = params.repository ?? ''
-  const all = repositoryTabs(key, standingIn(key))
-  const current = all.find(({ name }) => name === tab)?.path
+  const standing = standingIn(key)
+  const all = repositoryTabs(key, standing)
+  const current = (tab === 'packages' ? all[0] : all.find(({ name }) => name === tab))?.path
+  const kind = html`<p class="kind">${formatOf(standing.format)}<span>${KINDS[standing.type]}</span>${!standing.isPublic && html`<span class="tag">private</span>`}</p>`
   const crumbs = trail.map(({ text, path }) => html`<li><a href="${path}">${text}</a></li>`)
-  return html`${pageHeading(key, trailOf(page, params).slice(0, 1), create)}${tabs(key, all, current)}${crumbs.length > 0 && html`<nav class="trail" aria-label="Within ${key}"><ol>${crumbs}</ol></nav>`}${what !== undefined && html`<h2>${what}</h2>`}
+  return html`${pageHeading(key, trailOf(page, params).slice(0, 1), create, kind)}${tabs(key, all, current)}${crumbs.length > 0 && html`<nav class="trail" aria-label="Within ${key}"><ol>${crumbs}</ol></nav>`}${what !== undefined && html`<h2>${what}</h2>`}
 `
 }

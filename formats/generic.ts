@@ -13,6 +13,7 @@ export const generic: Format = {
   name: 'generic',
   title: 'Files',
   sign: { letters: 'Fi', colour: '#5c6268' },
+  isPlain: true,
   hashes: [],
   routes: [
     write('GET', '/-/uploads/:path*', readUpload, { subject: ({ path = '' }) => path }),

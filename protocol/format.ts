@@ -71,6 +71,8 @@ export interface Format {
   /** The only Warning code that this ecosystem's clients tolerate. Default: any. */
   readonly warnCode?: number
 
+  /** Its files belong to no packages and have no versions, so the console shows folders. */
+  readonly isPlain?: true
   /** How names and versions are written and compared. */
   readonly grammar?: Grammar
   /**

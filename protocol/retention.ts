@@ -11,6 +11,7 @@ import { newestVersions, type VersionOrder } from './newest-versions.js'
 import type { FileRecord, HeldFile, RetentionPolicy, RetentionRule, Step, VersionRecord } from './records.js'
 import type { PackageRecords } from './repository.js'
 import { parseRange, type VersionRange } from './rules/range.js'
+import { parseTagRange, type TagRange } from './rules/tag-range.js'
 import { matches, matchesAny } from './runtime/glob.js'
 
 const DAY_MS = 86_400_000
@@ -91,7 +92,7 @@ export interface RetentionInput {
 
 interface ReadyRule {
   rule: RetentionRule
-  concerns: VersionRange
+  concerns: TagRange
 }
 
 /** Applies the policies of a repository and of its project. */
@@ -107,7 +108,9 @@ export class Retention {
     const rangeOf = (text: string | undefined) => (text === undefined ? all : parseRange(text, grammar))
     this.#policies = policies
     this.#grammar = grammar
-    this.#rules = policies.flatMap(({ rules }) => rules.map((rule) => ({ rule, concerns: rangeOf(rule.versions) })))
+    this.#rules = policies
+      .flatMap(({ rules }) => rules)
+      .map((rule) => ({ rule, concerns: rule.versions === undefined ? all : parseTagRange(rule.versions, grammar) }))
     this.#keptPackages = policies.flatMap(({ keepPackages }) =>
       keepPackages.map((text) => {
         // The names of some packages begin with an @.
@@ -158,7 +161,7 @@ export class Retention {
       if (untagged || (days === undefined && unusedDays === undefined)) return false
       const isOld = Date.parse(file.publishedAt) <= nowMs - Math.max(days ?? 0, unusedDays ?? 0) * DAY_MS
       const isUsed = unusedDays !== undefined && lastUseMs > nowMs - unusedDays * DAY_MS
-      return this.#isOf(rule, file.package) && concerns(file.version) && isOld && !isUsed
+      return this.#isOf(rule, file.package) && concerns(file.version, []) && isOld && !isUsed
     })?.rule
   }
 
@@ -170,7 +173,7 @@ export class Retention {
     nowMs: number,
   ): LabelledVersion[] {
     const matching = versions.filter(
-      ({ record, tags }) => concerns(this.#label(record)) && !(rule.untagged && tags.length > 0),
+      ({ record, tags }) => concerns(this.#label(record), tags) && !(rule.untagged && tags.length > 0),
     )
     // A package with a single, unnamed version is a plain file: it has no newer ones, and only time can decide about it.
     const isFile = versions.every(({ record }) => record.version === '')

@@ -31,7 +31,6 @@ details.change > form.fields { margin: .6rem 0 1.25rem; }
 .draft > form.fields[method=get] { display: grid; flex: 0 1 24rem; }
 .draft > form.fields[method=get] .field { width: 100%; }
 .draft > section { flex: 1 1 30rem; min-width: 0; }
-@media (scripting: enabled) { .draft > form > button { display: none; } }
 .share { display: block; width: 100%; min-width: 7rem; height: .35rem; margin-top: .2rem; border-radius: 1rem; background: var(--raised); fill: var(--accent); }
 .share.full { fill: var(--bad); }
 .quota { margin: 0 0 .4rem; }

@@ -1,5 +1,6 @@
 /** The endpoint behind the pages that connect clients to a repository and upload files to it. */
 
+import type { z } from 'zod'
 import type { Gate } from '../access/gate.js'
 import { type GuideTarget, TOKEN } from '../format/client-guide.js'
 import { stepsOf } from '../format/guide-text.js'
@@ -8,7 +9,9 @@ import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
-import { formatList, guideShape, repositoryUrl } from './shapes.js'
+import { formatList, type formatShape, guideShape, repositoryUrl } from './shapes.js'
+
+type Versioning = z.output<typeof formatShape>['versioning']
 
 export function guideEndpoint({ formats, gate }: { formats: readonly Format[]; gate: Gate }): ApiEndpoint {
   return endpoint({
@@ -52,8 +55,10 @@ export function formatsEndpoint({ formats }: { formats: readonly Format[] }): Ap
     access: 'anyone',
     reply: formatList,
     handle: async () => ({
-      items: formats.map(({ name, clients, upstream }) => ({
+      items: formats.map(({ name, title = name, clients, upstream, ...format }) => ({
         name,
+        title,
+        versioning: versioningOf(format),
         clients: clients?.(example).map(({ client }) => client) ?? [],
         has_remote: upstream !== undefined,
         has_signed_upstreams: upstream?.indexSets?.signed !== undefined,
@@ -61,4 +66,10 @@ export function formatsEndpoint({ formats }: { formats: readonly Format[] }): Ap
       })),
     }),
   })
+}
+
+function versioningOf({ isPlain, grammar, parts }: Pick<Format, 'isPlain' | 'grammar' | 'parts'>): Versioning {
+  if (isPlain) return 'none'
+  if (parts && !grammar) return 'tags'
+  return (grammar?.compare?.('1.0.0-pr.1', '1.0.0') ?? 0) < 0 ? 'prereleases' : 'numbers'
 }

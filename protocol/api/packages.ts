@@ -1,6 +1,7 @@
 /** REST endpoints for packages and their versions: lists, tags, and what a version says about itself. */
 import { z } from 'zod'
 import { refuseStale } from '../access/refusal.js'
+import { firstTags } from '../catalogue/first-tags.js'
 import { listPackages } from '../catalogue/list.js'
 import { newestFirst } from '../catalogue/newest.js'
 import type { ShownVersion } from '../catalogue/reader.js'
@@ -45,6 +46,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         descending: z.enum(['true', 'false']).default('false'),
         prefix: z.string().max(1024).optional(),
         name: z.string().max(1024).default('').meta({ description: 'A part of the name' }),
+        tags: z.enum(['true', 'false']).default('false').meta({ description: 'Whether to name tags, too' }),
         after,
         limit,
       }),
@@ -55,11 +57,16 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         const isDescending = query.descending === 'true'
         const request = { sort, isDescending, prefix, part: query.name.trim(), after: cursor, limit: most }
         const { items, next } = await listPackages(reads, repository, principal, request)
+        const view = CatalogueView.ofHeld(reads, repository, principal)
+        const tags =
+          query.tags === 'true' ? await Promise.all(items.map(({ entry }) => firstTags(view, entry.name))) : []
         return {
-          items: items.map(({ entry, use, refusal }) => ({
+          items: items.map(({ entry, use, refusal }, i) => ({
             package: entry.name,
             version: entry.version,
             versions: entry.versions,
+            description: entry.description,
+            ...(tags[i] && { tags: tags[i] }),
             modified_at: entry.modified || null,
             bytes: use?.bytes ?? null,
             downloads: use?.downloads ?? null,

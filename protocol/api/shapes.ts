@@ -105,6 +105,11 @@ export const removedList = pageOf(removedShape)
 export const formatShape = z
   .object({
     name: z.string(),
+    title: z.string().meta({ description: 'As people call it' }),
+    versioning: z.enum(['none', 'tags', 'numbers', 'prereleases']).meta({
+      description:
+        'What names a version: nothing (plain files), tags (images), numbers, or numbers like 1.0.0-pr.1, too',
+    }),
     clients: z.array(z.string()),
     has_remote: z.boolean(),
     has_signed_upstreams: z

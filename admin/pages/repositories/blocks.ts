@@ -14,7 +14,9 @@ type Block = NonNullable<RepositoryJson['blocked']>[number]
 export function blockList(blocked: readonly Block[], { administers, forms }: PageContext): Html {
   const all = blocked.map((one) => ({
     text: html`<strong>Nobody gets ${blockedInWords(one)}.</strong> ${one.reason}`,
-    actions: administers && forms.form('unblock', { button: 'Unblock', of: textOf(one), label: `Unblock ${blockedInWords(one)}` }),
+    actions:
+      administers &&
+      forms.form('unblock', { button: 'Unblock', of: textOf(one), label: `Unblock ${blockedInWords(one)}` }),
   }))
   return sentences(all, 'No version is blocked.')
 }
@@ -23,8 +25,15 @@ export function blockList(blocked: readonly Block[], { administers, forms }: Pag
 export function blockForm(key: string, { forms, query }: PageContext): Html {
   const value = (name: string) => query.get(name) ?? ''
   return forms.form('create', { button: 'Block' }, (fields) => [
-    fields.choose('name', 'Package', 'package', { of: key, value: value('name'), hint: 'Or a pattern, such as @acme/*' }),
-    fields.text('versions', 'Versions', { value: value('versions'), hint: 'Such as 1.4.1, or >=1.0 <1.4.2. Empty: all' }),
+    fields.choose('name', 'Package', 'package', {
+      of: key,
+      value: value('name'),
+      hint: 'Or a pattern, such as @acme/*',
+    }),
+    fields.text('versions', 'Versions', {
+      value: value('versions'),
+      hint: 'Such as 1.4.1, or >=1.0 <1.4.2. Empty: all',
+    }),
     fields.text('reason', 'Reason', { required: true, hint: 'Shown to everybody who asks for the version' }),
     fields.more('By licence or checksum', [
       fields.text('licence', 'Licence', { hint: 'Such as AGPL-*' }),
@@ -43,7 +52,8 @@ export function blockEffect(form: URLSearchParams): Content {
 export async function block({ rest, params, form }: FormSubmission): Promise<FormResult> {
   const { key, blocked = [] } = await repositoryOf(rest, params)
   const added = blockOf(form)
-  if (added.name !== undefined && !added.name.includes('*') && !form.has('anyway')) await refuseUnknown(rest, key, added.name)
+  if (added.name !== undefined && !added.name.includes('*') && !form.has('anyway'))
+    await refuseUnknown(rest, key, added.name)
   await rest.send('PATCH', api`/repositories/${key}`, { blocked: [...blocked, added] })
   return { redirect: `${address.repository(key)}/rules`, notice: `Blocked ${blockedInWords(added)}.` }
 }
@@ -67,8 +77,8 @@ async function refuseUnknown(rest: RestReader, key: string, name: string): Promi
 }
 
 function blockOf(form: URLSearchParams): Block {
-  const [name, versions, digest, licence, reason = ''] = ['name', 'versions', 'digest', 'licence', 'reason'].map((field) =>
-    filledValue(form, field),
+  const [name, versions, digest, licence, reason = ''] = ['name', 'versions', 'digest', 'licence', 'reason'].map(
+    (field) => filledValue(form, field),
   )
   return { name, versions, digest, licence, reason }
 }

@@ -127,7 +127,9 @@ function chooseFormat(formats: readonly FormatJson[], { formatOf }: PageContext)
   const isPlain = ({ versioning }: FormatJson) => Number(versioning === 'none')
   const cards = byTitle(formats)
     .sort((a, b) => isPlain(a) - isPlain(b))
-    .map(({ name, clients }) => card(`${NEW_REPOSITORY}?${queryOf({ format: name })}`, formatOf(name), clients.join(', ')))
+    .map(({ name, clients }) =>
+      card(`${NEW_REPOSITORY}?${queryOf({ format: name })}`, formatOf(name), clients.join(', ')),
+    )
   return html`<p>What will it hold?</p><ul class="choices">${cards}</ul>`
 }
 

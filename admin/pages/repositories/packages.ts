@@ -52,7 +52,9 @@ export const repositoryPages: readonly AdminPage[] = [
       const { name, ...kept } = wanted
       const filter = forms.filterForm('Filter', query, (fields) => [
         fields.text('name', 'Name contains'),
-        Object.entries(kept).map(([field, value]) => value && html`<input type="hidden" name="${field}" value="${value}">`),
+        Object.entries(kept).map(
+          ([field, value]) => value && html`<input type="hidden" name="${field}" value="${value}">`,
+        ),
       ])
       const isTree = isPlain && !(name || kept.prefix || kept.descending || kept.sort !== 'name' || query.has('after'))
       return {
@@ -104,7 +106,7 @@ function nothingYet({ key }: RepositoryJson): Html {
   return html`There are no packages yet. <a href="${address.repository(key)}/connect">Connect a client</a>`
 }
 
-function named(key: string, { package: name, description = '' }: ListedPackage): Html {
+function named(key: string, { package: name, description }: ListedPackage): Html {
   return html`<a href="${address.package(key, name)}">${name}</a>${description !== '' && html` <small class="brief">${description}</small>`}`
 }
 

@@ -98,7 +98,10 @@ ${roles && changes(known, context)}`,
     account: async ({ rest, params, form }) => {
       const [key, username] = [params.key ?? '', form.get('username') ?? '']
       await rest.send('POST', api`/projects/${key}/service-accounts`, { username, role: filledValue(form, 'role') })
-      return { redirect: adminPath`/projects/${key}/service-accounts/${username}`, notice: `Created the service account ${username}.` }
+      return {
+        redirect: adminPath`/projects/${key}/service-accounts/${username}`,
+        notice: `Created the service account ${username}.`,
+      }
     },
     remove: async ({ rest, params }: FormSubmission) => {
       await rest.send('DELETE', api`/projects/${params.key ?? ''}`)
@@ -118,7 +121,9 @@ async function removeMember(rest: RestClient, key: string, kind: 'user' | 'group
 
 function repositoryLinks(keys: readonly string[], most = keys.length): Content {
   if (keys.length === 0) return '—'
-  const links = keys.slice(0, most).map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)
+  const links = keys
+    .slice(0, most)
+    .map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)
   return html`${links}${keys.length > most && ` and ${keys.length - most} more`}`
 }
 
@@ -160,11 +165,17 @@ function accountTable(
 ): Content {
   const rows = items.map(({ username, created_at }) =>
     row(
-      manages(key) ? html`<a href="${adminPath`/projects/${key}/service-accounts/${username}`}">${username}</a>` : username,
+      manages(key)
+        ? html`<a href="${adminPath`/projects/${key}/service-accounts/${username}`}">${username}</a>`
+        : username,
       ago(created_at, nowMs),
     ),
   )
-  return table(['Service account', 'Created'], rows, 'A service account lets a program log in without a person’s token.')
+  return table(
+    ['Service account', 'Created'],
+    rows,
+    'A service account lets a program log in without a person’s token.',
+  )
 }
 
 function newAccount(roles: readonly RoleChoice[], { forms }: PageContext): Content {

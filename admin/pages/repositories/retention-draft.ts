@@ -23,7 +23,10 @@ export function draftIn(query: URLSearchParams, saved: Policy, subject: RuleSubj
   if (query.has('exceptions')) return fieldsOf(saved)
   if (!query.has('add')) return undefined
   const usual = USUAL_RULES[subject].find(({ rule }) => rule.name === query.get('add'))?.rule
-  const rule = usual ?? { name: 'rule', ...(isByTime(subject) ? { keep_newest: 0, keep_days: 90 } : { keep_newest: 10 }) }
+  const rule = usual ?? {
+    name: 'rule',
+    ...(isByTime(subject) ? { keep_newest: 0, keep_days: 90 } : { keep_newest: 10 }),
+  }
   return fieldsOf({ ...saved, rules: [...rules, { ...rule, name: freeName(rule.name, rules) }] }, rules.length)
 }
 

@@ -45,7 +45,9 @@ ${table(['Version', numbers('Size'), 'By rule', 'Removed', 'Job'], rows, 'Rules 
   handlers: {
     restore: async ({ rest, params: { repository = '' }, form }) => {
       const asked = { job: filledValue(form, 'job'), package: filledValue(form, 'package') }
-      const { job } = restoreJobShape.parse(await rest.send('POST', api`/repositories/${repository}/retention/restore`, asked))
+      const { job } = restoreJobShape.parse(
+        await rest.send('POST', api`/repositories/${repository}/retention/restore`, asked),
+      )
       return { redirect: adminPath`/jobs/${job}`, notice: `Started to restore what rules removed from ${repository}.` }
     },
   },

@@ -57,12 +57,14 @@ export function ruleInWords(rule: Rule, subject: RuleSubject): string {
     days !== undefined && ` after ${count(days, 'day')}`,
     used !== undefined && ` once nobody has downloaded them for ${count(used, 'day')}`,
   ].filter((words) => words !== false)
-  const kept = newest > 0 && !isByTime(subject) ? `, but keeps the newest ${newest === 1 ? 'one' : newest} of each package` : ''
+  const kept =
+    newest > 0 && !isByTime(subject) ? `, but keeps the newest ${newest === 1 ? 'one' : newest} of each package` : ''
   return `Removes ${concerned(rule, subject)}${when.join(',')}${kept}.`
 }
 
 function concerned({ packages, versions, untagged }: Rule, subject: RuleSubject): string {
-  const noun = subject === 'none' ? 'files' : subject === 'copies' ? 'copies' : subject === 'tags' ? 'images' : 'versions'
+  const noun =
+    subject === 'none' ? 'files' : subject === 'copies' ? 'copies' : subject === 'tags' ? 'images' : 'versions'
   const { range, tags } = splitVersions(versions ?? '')
   const which = [range, tags.length > 0 && `tagged only ${tags.join(' or ')}`].filter(Boolean).join(', or ')
   const first = untagged ? 'untagged ' : versions === undefined && packages === undefined ? 'all ' : ''

@@ -96,7 +96,9 @@ function overview({ saved, subject, may }: RuleOwner, { path }: PageContext): Co
     ],
   }))
   const kept = exceptionsInWords(saved)
-  const exceptions = kept ? [{ text: kept, actions: may && link({ exceptions: 'yes' }, 'Change', 'the exceptions') }] : []
+  const exceptions = kept
+    ? [{ text: kept, actions: may && link({ exceptions: 'yes' }, 'Change', 'the exceptions') }]
+    : []
   const usual = USUAL_RULES[subject]
     .filter(({ rule }) => !saved.rules.some(({ name }) => name === rule.name))
     .map(({ title, rule }) => card(`${path}?${queryOf({ add: rule.name })}`, title, ruleInWords(rule, subject)))
@@ -159,7 +161,8 @@ async function preview(draft: URLSearchParams, owner: RuleOwner, context: PageCo
   )
   const noun = owner.subject === 'none' || owner.subject === 'copies' ? 'file' : 'version'
   const [amount, freed] = [count(rows.length, noun), bytes(found.items.reduce((sum, one) => sum + one.bytes, 0))]
-  const whole = rows.length === 0 ? `Nothing in ${key} would go today.` : `${amount} in ${key} would go, which frees ${freed}.`
+  const whole =
+    rows.length === 0 ? `Nothing in ${key} would go today.` : `${amount} in ${key} would go, which frees ${freed}.`
   const silent = found.silent_nodes.map(
     ({ node, since }) =>
       html`<p class="note">${node} has not reported its downloads${since !== null && html` since ${moment(since)}`}. Everything that it may serve counts as used.</p>`,

@@ -18,7 +18,10 @@ const rules: AdminPage = {
     const known = await repositoryOf(rest, params)
     const title = `Rules of ${known.key}`
     if (known.blocked === undefined)
-      return { title, content: html`<p class="empty">Only the repository's administrators and auditors see its rules.</p>` }
+      return {
+        title,
+        content: html`<p class="empty">Only the repository's administrators and auditors see its rules.</p>`,
+      }
     return {
       title,
       ...(administers && { create: { text: 'Block a version', form: blockForm(known.key, context) } }),
@@ -93,9 +96,7 @@ ${administers && closed('Change the waiting time', form(), forms.wasRefused('coo
 
 function namesInWords(reserved: readonly string[], merged: readonly string[]): string {
   const own =
-    reserved.length === 0
-      ? 'No names are reserved.'
-      : `Other registries are never asked for ${inWords(reserved)}.`
+    reserved.length === 0 ? 'No names are reserved.' : `Other registries are never asked for ${inWords(reserved)}.`
   return merged.length === 0 ? own : `${own} All members show their versions of ${inWords(merged)}.`
 }
 

@@ -30,11 +30,17 @@ ${forms.form('remove', { button: `Remove ${name}`, danger: 'Remove this account 
       newTokenPage(await rest.send('POST', tokenOf(params, of, '/rotate'), rotation(form)), back(params)),
     revoke: async ({ rest, params, form, chosen }) => {
       await chosen((id) => rest.send('DELETE', tokenOf(params, id)))
-      return { redirect: back(params), notice: `Revoked ${count(form.getAll('of').length, 'token')} of ${params.name}.` }
+      return {
+        redirect: back(params),
+        notice: `Revoked ${count(form.getAll('of').length, 'token')} of ${params.name}.`,
+      }
     },
     remove: async ({ rest, params }) => {
       await rest.send('DELETE', api`/projects/${params.key ?? ''}/service-accounts/${params.name ?? ''}`)
-      return { redirect: adminPath`/projects/${params.key ?? ''}`, notice: `Removed the service account ${params.name}.` }
+      return {
+        redirect: adminPath`/projects/${params.key ?? ''}`,
+        notice: `Removed the service account ${params.name}.`,
+      }
     },
   },
   needsFreshLogin: ['create', 'rotate'],
@@ -51,4 +57,3 @@ function tokenOf({ key = '', name = '' }: Record<string, string>, id: string, ac
 function back({ key = '', name = '' }: Record<string, string>): string {
   return adminPath`/projects/${key}/service-accounts/${name}`
 }
-

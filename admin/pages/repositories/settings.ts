@@ -58,7 +58,10 @@ function description(known: RepositoryJson, { forms }: PageContext): Content {
     fields.check('public', 'Anybody can read it, also without an account', { on: known.is_public }),
     known.repo_type === 'local' &&
       html`<input type="hidden" name="redeploys" value="yes">${fields.check('redeploy', 'Published files may be overwritten', { on: known.allow_redeploy, hint })}`,
-    fields.more('More', fields.text('name', 'Name', { value: known.name, hint: `Addresses keep the key, ${known.key}` })),
+    fields.more(
+      'More',
+      fields.text('name', 'Name', { value: known.name, hint: `Addresses keep the key, ${known.key}` }),
+    ),
   ])}</section>`
 }
 
@@ -76,10 +79,17 @@ function described({ name, description, is_public, repo_type, allow_redeploy }: 
 function systemSettings(known: RepositoryJson, { forms }: PageContext): Content {
   const stores = known.repo_type !== 'virtual'
   const hidden = { used: String(known.used_bytes ?? 0) }
-  return html`<section id="quota"><h2>${stores ? 'Project and quota' : 'Project'}</h2>${forms.form('system', { button: 'Save', hidden }, (fields) => [
-    fields.choose('project', 'Project', 'project', { value: known.project, hint: 'Its members get their roles here, too' }),
-    stores && quotaField(fields, known.quota_bytes),
-  ])}</section>
+  return html`<section id="quota"><h2>${stores ? 'Project and quota' : 'Project'}</h2>${forms.form(
+    'system',
+    { button: 'Save', hidden },
+    (fields) => [
+      fields.choose('project', 'Project', 'project', {
+        value: known.project,
+        hint: 'Its members get their roles here, too',
+      }),
+      stores && quotaField(fields, known.quota_bytes),
+    ],
+  )}</section>
 ${forms.form('remove', { button: `Remove ${known.key}`, danger: stores ? 'Remove this repository and everything in it' : 'Remove this repository; its members stay' })}`
 }
 

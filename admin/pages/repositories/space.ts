@@ -1,6 +1,7 @@
 /** The space that the packages of a repository and their versions occupy, and what their deletion would free. */
-import { packageUsageList, versionUsageList } from '../../../protocol/api/shapes/usage.js'
+
 import { projectShape } from '../../../protocol/api/shapes/projects.js'
+import { packageUsageList, versionUsageList } from '../../../protocol/api/shapes/usage.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { ago, numbers, pager, row, table } from '../../table.js'
@@ -59,7 +60,8 @@ ${table([...columns, 'Last download'], rows, 'The repository is empty.')}${pager
 
 /** The quota of the project limits the repository, too. */
 async function quotas(known: RepositoryJson, { rest, administers }: PageContext): Promise<Content> {
-  const project = known.project === undefined ? undefined : await rest.find(api`/projects/${known.project}`, projectShape)
+  const project =
+    known.project === undefined ? undefined : await rest.find(api`/projects/${known.project}`, projectShape)
   const change = known.quota_bytes === null ? 'Set a quota' : 'Change the quota'
   return html`<section class="figures"><div><h2>This repository</h2>${quotaBar(known.used_bytes ?? 0, known.quota_bytes)}${administers && html`<a href="${address.repository(known.key)}/settings#quota">${change}</a>`}</div>
 ${project && project.quota_bytes !== null && html`<div><h2>Project <a href="${adminPath`/projects/${project.key}`}">${project.name}</a></h2>${quotaBar(project.used_bytes ?? 0, project.quota_bytes)}</div>`}</section>`

@@ -15,9 +15,11 @@ export type RepositoryTab =
   | 'access'
   | 'settings'
 
-/** What a visitor may do in a repository. */
+/** What a repository is, and what a visitor may do in it. */
 export interface RepositoryStanding {
   type: RepositoryType
+  format: string
+  isPublic: boolean
   /** Its files belong to no packages. */
   isPlain: boolean
   publishes: boolean

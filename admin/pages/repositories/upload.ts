@@ -62,7 +62,9 @@ function uploadForm(key: string, { endings, fields }: UploadGuide, { forms, quer
   return html`${forms.fileForm(
     'upload',
     data,
-    (builder) => html`${fields.length > 0 && html`<div class="fields">${fields.map((one) => uploadField(builder, one, key, query))}</div>`}
+    (
+      builder,
+    ) => html`${fields.length > 0 && html`<div class="fields">${fields.map((one) => uploadField(builder, one, key, query))}</div>`}
 <div class="drop"><label for="file">Choose files, or drop them here</label>
 <input type="file" id="file" name="file" required accept="${endings.map(lastEnding).join(',')}" aria-describedby="accepted">
 <small id="accepted">${accepted}</small></div>

@@ -66,7 +66,10 @@ ${table(['Repository', 'Format', 'Status', 'Last problem', 'Credentials', 'Rules
       const keys = of.split(' ').slice(0, MOST_CHECKED)
       const problems = await Promise.all(keys.map((key) => upstreamProblem(rest, key)))
       const answering = problems.filter((problem) => problem === undefined).length
-      return { redirect: '/admin/upstreams', notice: `Asked ${count(keys.length, 'upstream')}: ${answering} answered well.` }
+      return {
+        redirect: '/admin/upstreams',
+        notice: `Asked ${count(keys.length, 'upstream')}: ${answering} answered well.`,
+      }
     },
   },
 }
@@ -110,12 +113,15 @@ ${addressSection(known, context)}${status && credentialSection(status.has_creden
         metadata_ttl_seconds: ttl === undefined ? null : Number(ttl),
       })
     },
-    credentials: ({ rest, params, form }) => change({ rest, params }, 'Set the credentials', { upstream_auth: credentialsOf(form) }),
+    credentials: ({ rest, params, form }) =>
+      change({ rest, params }, 'Set the credentials', { upstream_auth: credentialsOf(form) }),
     forget: ({ rest, params }) => change({ rest, params }, 'Removed the credentials', { upstream_auth: null }),
     keys: ({ rest, params, form, of }) => {
       const keys = of === NO_KEYS ? null : filledValue(form, 'keys')
       if (keys === undefined) throw new RegistryError('invalid', 'The keys are missing')
-      return change({ rest, params }, `${keys === null ? 'Removed' : 'Saved'} the signing keys`, { upstream_keys: keys })
+      return change({ rest, params }, `${keys === null ? 'Removed' : 'Saved'} the signing keys`, {
+        upstream_keys: keys,
+      })
     },
   },
   maxFormBytes: 1024 * 1024,
@@ -196,7 +202,11 @@ function addressSection(known: RepositoryJson, { forms, administers }: PageConte
   const { upstream_url: url, upstream_mirrors: mirrors = [], metadata_ttl_seconds: ttl } = known
   const form = () =>
     forms.form('edit', { button: 'Save' }, (fields) => [
-      fields.text('url', 'Upstream URL', { value: url ?? '', required: true, hint: 'A new host removes the credentials' }),
+      fields.text('url', 'Upstream URL', {
+        value: url ?? '',
+        required: true,
+        hint: 'A new host removes the credentials',
+      }),
       fields.text('ttl', 'Look for new versions after', {
         type: 'number',
         value: String(ttl ?? ''),

@@ -61,6 +61,8 @@ const listedPackageShape = z
     package: z.string(),
     version: z.string().meta({ description: 'The newest one' }),
     versions: z.number(),
+    description: z.string(),
+    tags: tags.optional().meta({ description: 'With `tags=true`: at most 10, `latest` first' }),
     modified_at: time.nullable().meta({ description: 'Null if this machine knows the name alone' }),
     bytes: z.number().nullable().meta({ description: 'Null at nodes' }),
     downloads: z.number().nullable().meta({ description: 'Null at nodes' }),
