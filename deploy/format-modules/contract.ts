@@ -49,6 +49,7 @@ const FIELDS = {
   error: callable.optional(),
   quotaStatus: z.literal(413, must('413')).optional(),
   warnCode: z.number(must('a number')).optional(),
+  isPlain: z.literal(true).optional(),
   grammar: having({ name: callable, path: callable, compare: callable, licence: callable }).partial().optional(),
   facts: callable.optional(),
   purl: having({ type: text, name: callable }).partial().optional(),

@@ -68,16 +68,16 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/new/identity-provider': { shows: 'auditor', does: { create: 'administrator' } },
   '/browse/{repository}/settings': {
     shows: 'sees a repository',
-    does: { ...all('administers a repository', 'edit system member leave'), remove: 'administrator' },
+    does: { ...all('administers a repository', 'edit system member raise leave'), remove: 'administrator' },
   },
-  '/admin/upstreams': { shows: 'auditor', does: {} },
+  '/admin/upstreams': { shows: 'auditor', does: { check: 'administrator' } },
   '/browse/{repository}/upstream': {
     shows: 'sees a repository',
     does: { check: 'administrator', ...all('administers a repository', 'edit credentials forget keys') },
   },
   '/browse/{repository}/rules': {
     shows: 'sees a repository',
-    does: all('administers a repository', 'block unblock cooldown names'),
+    does: all('administers a repository', 'create unblock allow cooldown names'),
   },
   '/browse/{repository}/withheld': {
     shows: 'audits a repository',
@@ -132,7 +132,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/browse/{repository}/package/{name*}': { shows: 'sees a repository', does: { remove: 'deletes a path' } },
   '/browse/{repository}/why/{name*}': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/files': { shows: 'sees a repository', does: {} },
-  '/browse/{repository}/files/{path*}': { shows: 'sees a repository', does: {} },
+  '/browse/{repository}/files/{path*}': { shows: 'sees a repository', does: { remove: 'deletes a path' } },
   '/browse/{repository}/contents/{path*}': { shows: 'reads a repository', does: {} },
   '/browse/{repository}/compare/{name*}': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/changes/{path*}': { shows: 'reads a repository', does: {} },
@@ -166,6 +166,7 @@ const READ: Record<string, object> = {
     ...{ nodes: null, repositories: [], more_repositories: 0 },
   },
   'edge_nodes.get': NODE,
+  'members.list': { items: ['first', 'something'].map((member_key, priority) => ({ member_key, priority })) },
   'repositories.get': {
     ...{ key: 'mine', name: 'mine', format: 'maven', repo_type: 'remote', is_public: false, allow_redeploy: false },
     ...{
