@@ -13,12 +13,10 @@ export const ruleShape = z
   .strictObject({
     name: z.string().trim().min(1).max(100),
     packages: glob.optional().meta({ description: 'Glob over package names; default: all' }),
-    versions: glob
-      .optional()
-      .meta({
-        description:
-          'Versions as in other rules: `*-SNAPSHOT`, `>=1.0 <2`; `tag:pr-*`: those with only such tags; default: all',
-      }),
+    versions: glob.optional().meta({
+      description:
+        'Versions as in other rules: `*-SNAPSHOT`, `>=1.0 <2`; `tag:pr-*`: those with only such tags; default: all',
+    }),
     untagged: z.boolean().optional().meta({ description: 'Only versions that no tag names, such as old images' }),
     keep_newest: z.number().int().min(0).max(1_000_000).default(1).meta({
       description:
