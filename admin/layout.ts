@@ -146,20 +146,28 @@ function searchBox(): Html {
 }
 
 function areasMenu(areas: readonly NavigationArea[]): Html {
-  const items = areas.flatMap(({ title, links: [first], isCurrent, isOwn }) =>
-    first && !isOwn
-      ? [html`<li><a href="${first.path}"${isCurrent && html` aria-current="true"`}>${title}</a></li>`]
-      : [],
+  const items = areas.map(
+    ({ title, links, isCurrent, isOwn }) =>
+      !isOwn &&
+      html`<li><a href="${links[0]?.path}"${isCurrent && html` aria-current="true"`}>${title}</a>${shortcuts(links)}</li>`,
   )
   return html`<nav class="areas" id="areas" aria-label="Areas" popover><ul>${items}</ul></nav>
 `
 }
 
-function viewer({ visitor, administrator, node, address }: PageLayout, path: string): Content {
+/** The pages of an area, shown while the pointer rests on its name. Keyboards and fingers reach them by the area's tabs. */
+function shortcuts(links: readonly NavigationLink[] = []): Content {
+  return (
+    links.length > 1 &&
+    html`<ul class="shortcuts">${links.map(({ text, path }) => html`<li><a href="${path}">${text}</a></li>`)}</ul>`
+  )
+}
+
+function viewer({ visitor, administrator, node, address, navigation }: PageLayout, path: string): Content {
   const { principal, session } = visitor
   if (node && principal.user) return html`<p><strong>${principal.name}</strong></p>`
   if (session)
-    return html`<p><a href="/admin/account"><span class="hidden">Your account, </span>${principal.name}</a>${administrator && html`<span class="hidden">, administrator</span>`}</p>
+    return html`<div class="own"><p><a href="/admin/account"><span class="hidden">Your account, </span>${principal.name}</a>${administrator && html`<span class="hidden">, administrator</span>`}</p>${shortcuts(navigation.find(({ isOwn }) => isOwn)?.links)}</div>
 <form method="post" action="/admin/logout">${csrfField(visitor)}<button>Log out</button></form>`
   if (path.startsWith('/admin/login')) return undefined
   const next = path === '/' ? '' : `?${new URLSearchParams({ next: address })}`

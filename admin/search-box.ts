@@ -1,6 +1,6 @@
 /**
  * Keyboard access to the search: `/` focuses the search box, the arrow keys move between the box and the results. Forms that
- * ask a question leave empty fields out of the address.
+ * ask a question leave empty fields out of the address. Escape closes the list of an area's pages.
  */
 export const SEARCH_SCRIPT = `
 // Sections that the visitor opened stay open when their page is updated.
@@ -14,6 +14,11 @@ document.addEventListener('keydown', (event) => {
     event.preventDefault()
     box()?.select()
     box()?.focus()
+  }
+  const open = key === 'Escape' && document.querySelector(':hover > .shortcuts')
+  if (open) {
+    open.hidden = true
+    open.parentElement.addEventListener('mouseleave', () => { open.hidden = false }, { once: true })
   }
   if (key !== 'ArrowDown' && key !== 'ArrowUp') return
   const all = results()

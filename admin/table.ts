@@ -35,7 +35,7 @@ export function table(columns: readonly (string | Column)[], rows: readonly Row[
 
 /** A card leaves out the cells that have only a dash. */
 function cell(content: Content, column: Column | undefined): Html {
-  const name = content === '—' ? 'none' : column?.isNumber ? 'number' : undefined
+  const name = [content === '—' && 'none', column?.isNumber && 'number'].filter(Boolean).join(' ')
   return html`<td${name && html` class="${name}"`}${column?.text && html` data-label="${column.text}"`}>${content}</td>`
 }
 

@@ -149,6 +149,7 @@ kbd { padding: .05rem .4rem; border: 1px solid var(--line); border-bottom-width:
 .tag.good { background: var(--good-ground); color: var(--good); }
 .tag.bad { background: var(--bad-ground); color: var(--bad); }
 .tag.wait { background: var(--wait-ground); color: var(--wait); }
+meter::-webkit-meter-optimum-value { background: var(--accent); }
 meter { width: 5rem; height: .8rem; vertical-align: middle; margin-right: .4rem; }
 
 .said, .problem, .notice { padding: .6rem .9rem; border-radius: .4rem; margin: 0 0 1rem; overflow-wrap: anywhere; }
@@ -220,10 +221,15 @@ main { flex: 1; width: 100%; max-width: 92rem; min-width: 0; margin: 0 auto; pad
 .foot { padding: 1rem; border-top: 1px solid var(--line); color: var(--soft); font-size: .8125rem; text-align: center; }
 .foot p { margin: 0; }
 
-.areas ul { list-style: none; margin: 0; padding: 0; }
-.areas a { display: block; padding: .35rem .7rem; border-radius: .4rem; color: var(--ink); text-decoration: none; font-size: .9375rem; white-space: nowrap; }
-.areas a:hover { background: var(--raised); }
+.areas > ul { list-style: none; margin: 0; padding: 0; }
+.areas a, .shortcuts a { display: block; padding: .35rem .7rem; border-radius: .4rem; color: var(--ink); text-decoration: none; font-size: .9375rem; white-space: nowrap; }
+.areas a:hover, .shortcuts a:hover { background: var(--raised); }
 .areas a[aria-current] { background: var(--accent-ground); color: var(--accent); font-weight: 600; }
+.areas > ul > li, .own { position: relative; min-width: 0; }
+ul.shortcuts { display: none; position: absolute; top: 100%; left: 0; z-index: 3; min-width: 11rem; margin: 0; padding: .35rem; list-style: none; background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); box-shadow: 0 .5rem 1.5rem rgb(0 0 0 / .15); }
+.own .shortcuts { left: auto; right: 0; }
+.own p { padding: .35rem 0; }
+@media (hover: hover) and (min-width: 72rem) { :hover > .shortcuts:not([hidden]) { display: block; } }
 
 @media (max-width: 71.99rem) {
   .areas { border: 1px solid var(--line); border-radius: var(--radius); background: var(--card); padding: 1rem; width: min(24rem, 100vw - 2rem); box-shadow: 0 1rem 3rem rgb(0 0 0 / .3); }
@@ -242,7 +248,7 @@ main { flex: 1; width: 100%; max-width: 92rem; min-width: 0; margin: 0 auto; pad
   .menu { display: none; }
   .top { padding: .5rem max(1.5rem, calc((100% - 92rem) / 2 + 1.5rem)); }
   .areas[popover] { display: block; position: static; inset: auto; width: auto; height: auto; margin: 0; padding: 0; border: 0; background: none; overflow: visible; }
-  .areas ul { display: flex; gap: .15rem; }
+  .areas > ul { display: flex; gap: .15rem; }
   .find { flex-basis: 10rem; }
   main { padding: 1.5rem 1.5rem 3rem; }
 }

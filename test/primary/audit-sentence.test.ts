@@ -10,6 +10,11 @@ const rows: [action: string, subject: string, outcome: string, sentence: string]
   ['tokens.revoke', '/api/v1/auth/tokens/12ab', 'ok', 'ann revoked token 12ab'],
   ['users.delete', '/api/v1/users/b%C3%B6b', 'begun', 'ann began to remove user böb'],
   ['repositories.update', '/api/v1/repositories/npm-local', 'ok', 'ann changed repository npm-local'],
+  ['groups.add_member', '/api/v1/groups/web/members/bob', 'ok', 'ann added bob to the group web'],
+  ['artifacts.delete', '/api/v1/repositories/files/artifacts/a/b%20c', 'ok', 'ann removed the file a/b c from files'],
+  ['users.set_password', '/api/v1/users/bob/password', 'forbidden', 'ann tried to set the password of bob'],
+  ['webhooks.test', '/api/v1/webhooks/chat/test', 'ok', 'ann tested webhook chat'],
+  ['jobs.retry', '/api/v1/jobs/7/retry', 'ok', 'ann retried job 7'],
 ]
 
 for (const [action, subject, outcome, sentence] of rows)

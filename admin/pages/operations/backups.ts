@@ -41,7 +41,7 @@ CAIRN_BACKUP=/backups/cairn cairn primary</pre>`,
         .map(({ id, at, full_at, bytes: size }) =>
           row(
             moment(at),
-            at === full_at ? 'everything' : 'the changes',
+            at === full_at ? 'full' : 'incremental',
             bytes(size),
             html`<div class="actions">${administers && forms.form('verify', { button: 'Verify', of: id, label: `Verify the backup of ${at}` })}<a class="way" href="${path}?${queryOf({ restore: id })}" aria-label="Restore from the backup of ${at}">Restore …</a></div>`,
           ),
@@ -52,7 +52,7 @@ CAIRN_BACKUP=/backups/cairn cairn primary</pre>`,
         content: html`${is_late && html`<p class="problem" role="alert">The newest backup is too old. The last run of the job says why.</p>`}
 ${newest_at !== null && html`<p>The newest backup was made ${ago(newest_at, nowMs)}.${typeof first === 'string' && html` Any moment from ${moment(first)} to ${moment(newest_at)} can be restored.`}</p>`}
 <div class="actions">${administers && [forms.form('create', { button: 'Back up now', isMain: true }), forms.form('create', { button: 'Back up everything anew', of: 'full', hidden: { full: 'yes' } })]}<a class="way" href="${adminPath`/jobs/schedules/backup`}">Schedule and runs</a></div>
-${table(['Made', 'Read', numbers('Restores'), ''], rows, 'There is no backup yet.')}
+${table(['Made', 'Kind', numbers('Size'), ''], rows, 'There is no backup yet.')}
 ${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}">Older</a></p>`}`,
       }
     },

@@ -14,7 +14,7 @@ const STATES: Record<string, [look: string, word: string]> = {
 export const expiringPages: readonly AdminPage[] = [
   {
     path: '/admin/expiring',
-    link: { text: 'Credentials', for: 'auditor' },
+    link: { text: 'Expiring credentials', for: 'auditor' },
     show: async ({ rest }) => {
       const { items } = await rest.get(api`/expiring-credentials`, expiringList)
       const rows = items.map(({ credential, of, expires_at, state }) => {

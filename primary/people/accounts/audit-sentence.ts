@@ -3,42 +3,104 @@ import { isEventType } from '../../events/event.js'
 import { sentenceOf } from '../../events/sentence.js'
 import type { AuditRow } from './audit.js'
 
-/** Verbs of actions, as people say them. */
-const VERBS: Readonly<Record<string, [present: string, past: string]>> = {
-  add: ['add', 'added'],
-  cancel: ['cancel', 'cancelled'],
-  create: ['create', 'created'],
-  delete: ['remove', 'removed'],
-  end: ['end', 'ended'],
-  login: ['log in', 'logged in'],
-  logout: ['log out', 'logged out'],
-  put: ['store', 'stored'],
-  remove: ['remove', 'removed'],
-  renew: ['renew', 'renewed'],
-  restore: ['restore', 'restored'],
-  retry: ['retry', 'retried'],
-  revoke: ['revoke', 'revoked'],
-  rotate: ['replace', 'replaced'],
-  set: ['set', 'set'],
-  test: ['test', 'tested'],
-  update: ['change', 'changed'],
+/**
+ * What an action does, where its name does not say it well. `$2` is the second segment of the path below /api/v1, `$4+` is the path from the
+ * fourth on, and `{kind}` is a detail.
+ */
+const PHRASES: Readonly<Record<string, string>> = {
+  'artifacts.delete': 'remove the file $4+ from $2',
+  'artifacts.put': 'store the file $4+ in $2',
+  'artifacts.restore': 'restore a file in $2',
+  'artifacts.update': 'change the properties of $4+ in $2',
+  'auth.exchange': 'log in from CI',
+  'auth.password': 'log in with a package client',
+  'auth.refresh': 'renew a log-in',
+  'auth.token_exchange': 'log in from CI',
+  'backups.prune': 'start the removal of old backups',
+  'backups.restore_repository': 'start the restore of {repository}',
+  'backups.verify': 'start the check of a backup',
+  'edge_nodes.create': 'create a token for a new node',
+  'edge_nodes.revoke': 'remove the node $2',
+  'edge_nodes.sync': 'synchronize the node $2',
+  'edge_nodes.update': 'change the node $2',
+  'grants.create': 'set rights for {subject}',
+  'groups.add_member': 'add $4 to the group $2',
+  'groups.remove_member': 'remove $4 from the group $2',
+  'held.reject': 'reject held versions in $2',
+  'held.release': 'release held versions in $2',
+  'job_schedules.update': 'change the schedule of $2',
+  'jobs.create': 'start the job {kind}',
+  'log.rotate_key': 'replace the key that signs the log',
+  'members.add': 'add {member} to $2',
+  'members.remove': 'remove $4 from $2',
+  'project_members.remove_group': 'remove the group $4 from the project $2',
+  'project_members.remove_user': 'remove $4 from the project $2',
+  'project_members.set_group': 'add the group $4 to the project $2',
+  'project_members.set_user': 'add $4 to the project $2',
+  'providers.delete': 'remove the identity provider $2',
+  'providers.sync': 'synchronize the identity provider $2',
+  'providers.update': 'change the identity provider $2',
+  'recovery.set': 'set the recovery key',
+  'repositories.rotate_key': 'replace the signing key of $2',
+  'retention.preview': 'preview retention rules for $2',
+  'retention.restore': 'restore what retention had removed from $2',
+  'retention.set': 'set the retention rules of $2',
+  'trust.delete': 'remove the trusted CI $2',
+  'trust.put': 'set the trusted CI $2',
+  'uploads.begin': 'start an upload to $2',
+  'uploads.publish': 'finish an upload to $2',
+  'uploads.put': 'upload $4 to $2',
+  'upstreams.check': 'check the upstream of $2',
+  'users.end_sessions': 'end the sessions of $2',
+  'users.remove_passkey': 'remove a passkey of $2',
+  'users.remove_second_factor': 'remove the second factor of $2',
+  'users.set_password': 'set the password of $2',
+  'workload.exchange': 'log in from CI',
 }
 
-export function auditSentence({ who, action, subject, outcome, detail }: AuditRow): string {
+/** Verbs in the names of actions that people say in another way. */
+const VERBS: Readonly<Record<string, string>> = {
+  delete: 'remove',
+  login: 'log in',
+  logout: 'log out',
+  put: 'store',
+  rotate: 'replace',
+  update: 'change',
+}
+const IRREGULAR: Readonly<Record<string, string>> = {
+  cancel: 'cancelled',
+  log: 'logged',
+  retry: 'retried',
+  send: 'sent',
+  set: 'set',
+}
+
+export function auditSentence(row: AuditRow): string {
+  const { who, action, outcome, detail } = row
   if (isEventType(action)) {
     const tags = typeof detail.tags === 'string' ? detail.tags.split(', ') : []
     return sentenceOf(action, { ...detail, by: who, tags })
   }
-  const [things = '', verb = ''] = action.split('.')
-  const words = VERBS[verb]
-  if (!words) return `${who}: ${action}`
-  const done = outcome === 'ok' ? words[1] : `${outcome === 'begun' ? 'began' : 'tried'} to ${words[0]}`
-  if (verb.startsWith('log')) return `${who} ${done}`
+  const phrase = phraseOf(row).trimEnd()
+  if (outcome !== 'ok') return `${who} ${outcome === 'begun' ? 'began' : 'tried'} to ${phrase}`
+  return `${who} ${phrase.replace(/^\w+/, (verb) => IRREGULAR[verb] ?? `${verb.replace(/e$/, '')}ed`)}`
+}
+
+/** For example 'remove user bob'. */
+function phraseOf({ action, subject, detail }: AuditRow): string {
+  const segments = subject.split('/').slice(2).map(decoded)
+  const known = PHRASES[action]?.replace(/\$(\d)(\+?)|\{(\w+)\}/g, (_, at: string, isRest: string, name?: string) =>
+    name === undefined
+      ? segments.slice(Number(at), isRest ? undefined : Number(at) + 1).join('/')
+      : String(detail[name] ?? '…'),
+  )
+  if (known !== undefined) return known
+  const [things = '', named = ''] = action.split('.')
+  const verb = VERBS[named] ?? named.replaceAll('_', ' ')
+  if (named.startsWith('log')) return verb
   const thing = things.replaceAll('_', ' ').replace(/ies$/, 'y').replace(/s$/, '')
-  // Only the path of a single thing ends with its name.
-  const [collection, last = ''] = subject.split('/').slice(-2)
-  const name = collection === things.replaceAll('_', '-') ? last : (detail.created ?? '')
-  return `${who} ${done} ${thing} ${decoded(String(name))}`.trimEnd()
+  const at = segments.indexOf(things.replaceAll('_', '-'))
+  return `${verb} ${thing} ${(at < 0 ? undefined : segments[at + 1]) ?? String(detail.created ?? '')}`
 }
 
 function decoded(segment: string): string {
