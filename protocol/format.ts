@@ -38,7 +38,10 @@ export interface Format {
   readonly title?: string
   /** Two letters on a dark colour, by which people find it in lists. */
   readonly sign?: { letters: string; colour: string }
-  /** Tried in order. A GET that matches no route requests a file of the repository. */
+  /**
+   * Tried in order. A GET that matches no route requests a file of the repository. Rights and leases go by a route's `subject`, which
+   * should be the name of the package.
+   */
   readonly routes: readonly FormatRoute[]
   /** A path segment that this ecosystem's clients require at the root: /{root}/{key}/… means /repository/{key}/{root}/…. */
   readonly root?: string
@@ -112,7 +115,10 @@ export interface Format {
 
   /** Formats without it cannot have remote repositories. */
   readonly upstream?: UpstreamProtocol
-  /** Indexes over a whole repository, built by the primary. */
+  /**
+   * Indexes over a whole repository, built by the primary and stored as files. Send them by a route with `whole`, so that they reach only
+   * clients who may read every package.
+   */
   readonly indexSets?: IndexSetSupport
 
   /** How to read the ecosystem's lock files. Absent if it has none. */
@@ -132,6 +138,6 @@ export function credentialsOf(format: Format, request: HttpRequest): string | un
 
 /** The error for a repository whose format comes from a module that this process has not loaded. */
 export function formatMissingError({ key, format }: Pick<RepositoryRecord, 'key' | 'format'>): RegistryError {
-  const sentence = `${key} has the format ${format}, which this machine does not know; start it with the format's module in CAIRN_FORMATS`
+  const sentence = `The repository ${key} has the format ${format}, which this machine does not know; start it with the format's module in CAIRN_FORMATS`
   return new RegistryError('unavailable', sentence, { code: 'format_missing', retryAfter: 0 })
 }

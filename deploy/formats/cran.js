@@ -44,6 +44,9 @@ const INDEX_FIELDS = [
 ]
 const RECORDED_FIELDS = [...INDEX_FIELDS, 'Title', 'Description', 'Maintainer', 'URL', 'BugReports']
 
+/** Rights and leases are about the name of a package, and the paths of its files begin with it. */
+const OF_PACKAGE = { subject: ({ file = '' }) => nameIn(file) }
+
 /** @type {import('cairn/format').Format} */
 export const cran = {
   name: 'cran',
@@ -51,12 +54,13 @@ export const cran = {
   sign: { letters: 'R', colour: '#1f5aa6' },
   hashes: ['md5'],
   routes: [
-    write('PUT', '/src/contrib/:file', publish),
+    read('/src/contrib/:file', sendIndex, { whole: true, params: { file: /PACKAGES(?:\.gz)?/ } }),
+    read('/src/contrib/:file', sendPackage, OF_PACKAGE),
+    write('PUT', '/src/contrib/:file', publish, OF_PACKAGE),
     // renv and remotes look here for a version that is not the newest.
-    read('/src/contrib/Archive/:name/:file', sendArchived, { subject: ({ file }) => FOLDER + file }),
+    read('/src/contrib/Archive/:name/:file', sendPackage, OF_PACKAGE),
   ],
   grammar: {
-    path: (name) => `${FOLDER}${name}_`,
     compare: compareVersions,
     licence: (meta) => textOr(fieldsIn(meta).License),
   },
@@ -94,9 +98,10 @@ async function publish(call) {
   const { blob, fields } = await receive(call.request, target, name)
   if (fields.Package !== name || fields.Version !== version)
     throw new RegistryError('invalid', `The DESCRIPTION in ${file} is not that of ${name} ${version}`)
-  if (fields.Built !== undefined) throw new RegistryError('invalid', `${file} is a binary package, not a source package`)
+  if (fields.Built !== undefined)
+    throw new RegistryError('invalid', `${file} is a binary package, not a source package`)
 
-  const path = FOLDER + file
+  const path = `${name}/${file}`
   if ((await call.repository.file(path))?.digest === blob.digest) return empty(200)
   const meta = JSON.stringify(fields, RECORDED_FIELDS)
   const manifest = { package: name, version, files: [{ ...blob, path }], meta, publishedAt: target.now() }
@@ -129,10 +134,23 @@ async function receive({ body, signal }, target, name) {
 }
 
 /** @param {import('cairn/format').RouteCall<{ file: string }>} call */
-async function sendArchived({ params: { file }, send }) {
-  const reply = FILE_NAME.test(file) ? await send(FOLDER + file) : undefined
+async function sendIndex(call) {
+  const reply = await call.send(FOLDER + call.params.file)
+  if (!reply) throw new RegistryError('missing', 'The index has not been built yet')
+  return reply
+}
+
+/** @param {import('cairn/format').RouteCall<{ file: string }>} call */
+async function sendPackage(call) {
+  const { file } = call.params
+  const reply = await call.send(`${nameIn(file)}/${file}`)
   if (!reply) throw new RegistryError('missing', `There is no package ${file}`)
   return reply
+}
+
+/** @param {string} file */
+function nameIn(file) {
+  return file.split('_')[0] ?? file
 }
 
 /**
