@@ -8,7 +8,7 @@ import {
   existsSync,
   readdirSync,
   readFileSync,
-  realpathSync,
+ 
   renameSync,
   rmSync,
   statSync,
@@ -60,7 +60,7 @@ async function prepare() {
 /** npm also packs a clone of its own when it installs from Git. It then works for a project in another folder. */
 function isPacking() {
   const { npm_command: command, npm_config_local_prefix: project = root } = process.env
-  return command === 'pack' || command === 'publish' || realpathSync(project) !== root
+  return command === 'pack' || command === 'publish' || project !== root
 }
 
 async function build() {

@@ -107,7 +107,7 @@ describe('R packages through a format module', missing(R), () => {
     module = join(dir, 'cran.js')
     await copyFile(join(packageRoot(), 'deploy', 'formats', 'cran.js'), module)
     primary = await machine('primary', 'primary', module, {
-      CAIRN_DATABASE_URL: await newDatabase(),
+      CAIRN_DATABASE_URL: (await newDatabase()) ?? '',
       CAIRN_ADMIN_PASSWORD: ADMIN_PASSWORD,
       CAIRN_FLEET_PORT: `${await freePort()}`,
     })
