@@ -163,21 +163,8 @@ export class RepositoryCall implements RouteCall {
     render: () => Promise<RenderedIndex | undefined>,
     reference?: string,
   ): Promise<Reply> {
-    try {
-      return this.#aged(await this.#index({ name, reference }, variant, render), name, reference)
-    } catch (error) {
-      throw reference === undefined || this.request.method === 'HEAD' ? this.#forPublisher(error, name) : error
-    }
-  }
-
-  /** Clients ask what exists while they publish, and give up when they are refused. For them, what is held does not exist yet. */
-  #forPublisher(error: unknown, name: string): unknown {
-    if (!(error instanceof RegistryError) || !['held', 'rejected'].includes(error.code)) return error
-    if (!this.repository.target || !this.may('write', this.#format.grammar?.path?.(name) ?? name)) return error
-    return new RegistryError('missing', error.message, {
-      code: error.code,
-      ...(error.about ? { about: error.about } : {}),
-    })
+    const reply = await this.#index({ name, reference }, variant, render)
+    return this.#aged(reply, name, reference)
   }
 
   async #index(

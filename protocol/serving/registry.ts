@@ -24,7 +24,7 @@ import { Callers } from './callers.js'
 import { type FindForClient, RepositoryCall } from './calling.js'
 import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
-import { withHeldNotice } from './held-notice.js'
+import { forPublisher, isReviewRefusal, withHeldNotice } from './held-notice.js'
 import { HotReplies } from './hot.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import {
@@ -215,7 +215,14 @@ export class Registry {
     if (target.allow) return refuseMethod(request, target.allow, format)
     const call = this.#call(request, target, principal)
     const { configured } = metadata
-    const reply = await (route ? route.handle(call) : call.send(path.slice(1)))
+    let reply: Reply | undefined
+    try {
+      reply = await (route ? route.handle(call) : call.send(path.slice(1)))
+    } catch (error) {
+      throw isReviewRefusal(error) && call.may('write', subject)
+        ? await forPublisher(error, request, target, metadata)
+        : error
+    }
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
     if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
     // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read.

@@ -31,6 +31,19 @@ describe('leases', () => {
     assert.deepEqual([items.length, items[0].status, items[0].closed_at], [1, 'ended', null])
   })
 
+  it('a repository that begins to forbid leases ends those that it has, and no others', async () => {
+    const { call, leases, forbidden } = await world()
+    const draft = { repository: 'lib', node: 'ship', names: ['acme-*'] }
+    await call('root', 'POST', A, draft)
+    await call('root', 'POST', A, { ...draft, repository: 'other' })
+    forbidden.add('lib')
+    await leases.endForbidden('admission')
+    const { items } = (await call('root', 'GET', A)).json
+    const states = items.map(({ repository, status }: Record<string, string>) => `${repository} ${status}`)
+    assert.deepEqual(states.sort(), ['lib ended', 'other active'])
+    assert.match((await call('root', 'POST', A, { ...draft, names: ['b*'] })).text, /A validator must agree/)
+  })
+
   it('impossible leases are refused with a sentence that says what to do', async () => {
     const { call } = await world()
     const draft = { repository: 'lib', node: 'ship', names: ['acme-*'] }
@@ -126,7 +139,9 @@ async function world() {
   })
   const gate = new Gate(state, { verify: async () => false })
   const name = (text: string) => text.toLowerCase().replaceAll(/[._-]/g, '-')
+  const forbidden = new Set<string>()
   const leases = new Leases({
+    forbidden: ({ key }) => (forbidden.has(key) ? 'A validator must agree' : undefined),
     metadata: state,
     ledger,
     grammar: () => ({ name }),
@@ -150,7 +165,7 @@ async function world() {
       return { status: error.kind, text: error.message, json: undefined as never }
     }
   }
-  return { call, at, ledger, leases }
+  return { forbidden, call, at, ledger, leases }
 }
 
 function node(more: Partial<NodeRecord> & Pick<NodeRecord, 'id' | 'name'>): Step {

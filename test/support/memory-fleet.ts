@@ -2,12 +2,15 @@
  * A primary and a node over one set of records in memory, without network: the ground for tests of formats. The node is the
  * same program as everywhere (Registry over Remote), its link to the primary is a function call that can be cut.
  */
+
 import { formats } from '../../formats/index.js'
 import { guard } from '../../primary/network/guard.js'
+import { Admission } from '../../primary/packages/admission/admission.js'
 import type { Indexer } from '../../primary/packages/index-sets/indexer.js'
 import { openIndexer } from '../../primary/packages/index-sets/open.js'
 import { Keyring } from '../../primary/packages/openpgp/keyring.js'
 import { SigningKey } from '../../primary/packages/openpgp/signing-key.js'
+import { Repositories } from '../../primary/packages/repositories/repositories.js'
 import { UpstreamClient, type UpstreamClientOptions } from '../../primary/packages/upstream/client.js'
 import { MemoryDocuments } from '../../primary/packages/upstream/documents.js'
 import { UpstreamOrigin } from '../../primary/packages/upstream/origin.js'
@@ -65,6 +68,7 @@ export class MemoryFleet {
   readonly gate: Gate
   readonly nodeGate: Gate
   readonly accounts: Accounts
+  readonly admission: Admission
   readonly primary: Registry
   readonly node: Registry
   /** Builds indexes over whole repositories; `settled` waits for it. */
@@ -107,7 +111,27 @@ export class MemoryFleet {
     const stale = ({ key }: RepositoryRecord) => (this.stale.has(key) ? `${key} is too old here.` : undefined)
     this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale })
     this.accounts = memoryAccounts(this)
-    const parts = { blobs: this.blobs, ledger, now: () => this.now(), maxUploadBytes, restoreMs: 86_400_000 }
+    this.admission = new Admission({
+      ...{ metadata: ledger.state, rows: ledger.rows, ledger, blobs: this.blobs, formats, now: () => this.now() },
+      ending: new AbortController().signal,
+      onError: (error) => void this.failures.push(error),
+    })
+    this.admission.start({
+      repositories: new Repositories({
+        metadata: ledger.state,
+        ledger,
+        formats: formats.map(({ name }) => name),
+        types: [],
+      }),
+      recorded: (record) => this.primary.recorded(record),
+    })
+    const parts = {
+      blobs: this.blobs,
+      ledger: this.admission,
+      now: () => this.now(),
+      maxUploadBytes,
+      restoreMs: 86_400_000,
+    }
     const shared = {
       metadata: ledger.state,
       access: this.gate,
@@ -133,6 +157,7 @@ export class MemoryFleet {
       metadata: ledger.state,
       listings: this.#listings,
       formats,
+      isJudged: (record, name) => this.admission.judges(record, name),
       maxFileBytes: parts.maxUploadBytes,
     })
     this.primary = new Registry({

@@ -8,7 +8,7 @@ import type { Format } from '../../../protocol/format.js'
 import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import type { Blobs } from '../../../protocol/ports.js'
-import type { Position, RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { Position, RepositoryRecord } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import type { Repositories } from '../repositories/repositories.js'
@@ -86,9 +86,9 @@ export class Admission implements Ledger, ValidatorHost {
   }
 
   /** Whether a file of an upstream may be refused once it is complete, so that clients must not get it while it arrives. */
-  judges(repository: RepositoryRecord, key: VersionKey): boolean {
+  judges(repository: RepositoryRecord, name: string): boolean {
     const isAdmitting = hasReviews(repository) || this.#panel.of(repository).length > 0
-    return isAdmitting && isAdmitted(this.#formatOf(repository), key)
+    return isAdmitting && isAdmitted(this.#formatOf(repository), { package: name, version: '' })
   }
 
   /** Why nodes may not publish in the repository by themselves; undefined: they may. */

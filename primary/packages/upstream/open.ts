@@ -68,7 +68,7 @@ export async function openUpstreams(
     credentials,
     metadata: state,
     ledger: admission,
-    isJudged: (repository, name) => admission.judges(repository, { package: name, version: '' }),
+    isJudged: (repository, name) => admission.judges(repository, name),
     blobs,
     listings,
     formats,

@@ -1,4 +1,5 @@
 /** Brings repositories back from a backup into a running registry: a real database, ledger and content store, without processes. */
+
 import assert from 'node:assert/strict'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtemp, rename, rm, truncate } from 'node:fs/promises'
@@ -16,9 +17,11 @@ import { PostgresRows } from '../../../primary/database/postgres/rows.js'
 import { Repositories } from '../../../primary/packages/repositories/repositories.js'
 import { Gate } from '../../../protocol/access/gate.js'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
+import { markOf } from '../../../protocol/metadata/review-mark.js'
 import { MetadataState } from '../../../protocol/metadata/state.js'
-import { type Digest, FLEET, type GrantRecord, type Step } from '../../../protocol/records.js'
+import { type Digest, FLEET, type GrantRecord, type Step, type VersionReview } from '../../../protocol/records.js'
 import { newRecoveryKey, parseRecoveryKey, publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
+import { hasReviews, NO_RULES } from '../../../protocol/rules/review.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import { type TestDatabase, testDatabase } from '../../support/postgres.js'
 
@@ -285,5 +288,21 @@ describe('a repository in a backup', () => {
     await rename(join(place, 'away'), join(place, rowsPath(key, keys)))
     await truncate(join(place, manifestPath(backup.id)), 1000)
     await assert.rejects(vault.backup(backup.id), { kind: 'corrupt' })
+  })
+
+  it('a version that was held in the backup is held in the restored repository', async () => {
+    await repositories.create(
+      { key: 'waiting', format: 'npm', type: 'local', rules: { ...NO_RULES, holdsNew: true } },
+      'alice',
+    )
+    await publish('waiting', 'saw', '1', 'a new saw')
+    const review: VersionReview = { state: 'held', reasons: [{ reason: 'new' }], since: NOW, by: 'alice', arrived: [] }
+    await commit('waiting', { kind: 'add', package: 'saw', version: '1', files: [markOf(review)] })
+    await backUp()
+    await restore('waiting', { as: 'still-waiting' })
+    const record = state.repository('still-waiting') ?? assert.fail()
+    assert.ok(hasReviews(record))
+    assert.deepEqual((await state.version(record.scope, 'saw', '1'))?.review, review)
+    assert.equal((await restore('waiting')).restored, 0)
   })
 })

@@ -1,0 +1,129 @@
+/** Held versions as people use them: by command, by REST, at the console and with webhooks, at a primary with a node. */
+import assert from 'node:assert/strict'
+import { after, before, describe, it } from 'node:test'
+import { cairn } from './deploy/scripted.js'
+import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { packed, publishDocument } from './support/npm-package.js'
+import { openReceiver } from './support/receiver.js'
+
+const WAITS = 'every new version waits until it is released'
+
+describe('a repository that holds every new version', () => {
+  let fleet: TestFleet
+  let node: string
+  before(async () => {
+    fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
+    node = fleet.nodeUrls[0] ?? ''
+    await run('repo', 'create', 'own', '--format', 'npm', '--public', '--hold')
+  })
+  after(() => fleet?.close())
+
+  const program = (...args: string[]) =>
+    cairn(args, {
+      folder: fleet.dir,
+      environment: { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') },
+    })
+  const run = async (...args: string[]) => {
+    const { code, out, err } = await program(...args)
+    assert.equal(code, 0, err)
+    return out
+  }
+  const json = async (...args: string[]) => JSON.parse(await run(...args, '--json'))
+  const publish = async (name: string, version: string) => {
+    const headers = { authorization: fleet.admin, 'content-type': 'application/json' }
+    const reply = await fetch(`${node}/repository/own/${name}`, {
+      method: 'PUT',
+      headers,
+      body: JSON.stringify(publishDocument({ name, version })),
+    })
+    assert.equal(reply.status, 201, await reply.text())
+    return reply
+  }
+  const download = async (url: string, name: string, version: string) => {
+    const reply = await fetch(`${url}/repository/own/${name}/-/${name}-${version}.tgz`)
+    return `${reply.status} ${reply.ok ? (await reply.arrayBuffer()).byteLength : await reply.text()}`
+  }
+  const labels = async (...flags: string[]) =>
+    (await json('held', 'list', 'own', ...flags)).map(({ label }: { label: string }) => label)
+
+  it('reviewers list, release and reject versions, which the trail and webhooks tell', async (t) => {
+    const receiver = await openReceiver()
+    t.after(() => receiver.close())
+    await run('webhook', 'create', 'watcher', '--to', receiver.url)
+    const sentence = `left@1.0.0 is held for review in own: ${WAITS}`
+    assert.equal((await publish('left', '1.0.0')).headers.get('x-cairn-held'), sentence)
+    await publish('left', '1.1.0')
+    for (const url of [node, fleet.primaryUrl])
+      assert.match(await download(url, 'left', '1.0.0'), /^403 .*is held for review/)
+    const explained = await json('explain', 'own', 'left@1.0.0')
+    assert.deepEqual([explained.rule, explained.reason], ['held', sentence])
+    assert.match(await run('held', 'list', 'own'), new RegExp(`^left@1.1.0 .* admin +${WAITS}$`, 'm'))
+    const page = (await fleet.api('GET', '/api/v1/repositories/own/held?limit=1')) as { next: string; total: number }
+    const rest = (await fleet.api('GET', `/api/v1/repositories/own/held?after=${page.next}`)) as { items: object[] }
+    assert.deepEqual([page.total, rest.items.length], [2, 1])
+
+    const partly = await program('held', 'release', 'own', 'left@1.0.0', 'left@9.0.0')
+    assert.deepEqual([partly.out.trim(), partly.code === 0], ['Released left@1.0.0', false])
+    assert.match(partly.err, /left@9.0.0 is not held in own/)
+    await run('held', 'reject', 'own', 'left@1.1.0', '--reason', 'it phones home')
+    assert.deepEqual([await labels(), await labels('--rejected')], [[], ['left@1.1.0']])
+    await until(async () => (await download(node, 'left', '1.1.0')).includes('was rejected in own: it phones home'))
+    assert.match(await download(node, 'left', '1.0.0'), /^200 /)
+
+    const reviews = (types: string[]) => types.filter((type) => /held|released|rejected/.test(type))
+    const expected = ['version.held', 'version.held', 'version.released', 'version.rejected']
+    await until(async () => receiver.types().includes('version.rejected'))
+    assert.deepEqual(reviews(receiver.types()), expected)
+    assert.ok(!receiver.types().some((type) => type.startsWith('files.')))
+    const trail = (await fleet.api('GET', '/api/v1/admin/audit?repository=own&package=left')) as {
+      items: { action: string }[]
+    }
+    assert.deepEqual(reviews(trail.items.map(({ action }) => action)).reverse(), expected)
+    await run('webhook', 'delete', 'watcher')
+  })
+
+  it('a version is released when all plugins have allowed it, which can read its files before', async (t) => {
+    const [quick, slow] = [await openReceiver(), await openReceiver()]
+    t.after(() => Promise.all([quick.close(), slow.close()]))
+    quick.answer = (response) => response.end('{"verdict":"allow"}')
+    const answer = new Promise<(text: string) => void>((resolve) => {
+      slow.answer = (response) => resolve((text) => response.end(text))
+    })
+    for (const [name, { url }] of Object.entries({ quick, slow }))
+      await run('webhook', 'create', name, '--to', url, '--event', 'version.published', '--plugin')
+    await publish('right', '1.0.0')
+    await until(async () => (await json('webhook', 'deliveries', 'quick'))[0]?.state === 'delivered')
+    const reply = await answer
+    assert.match(await download(fleet.primaryUrl, 'right', '1.0.0'), /^403 /)
+    const query = 'package=right&version=1.0.0&path=right/-/right-1.0.0.tgz'
+    const file = await fetch(`${fleet.primaryUrl}/api/v1/repositories/own/held/file?${query}`, {
+      headers: { authorization: fleet.admin },
+    })
+    assert.deepEqual(Buffer.from(await file.arrayBuffer()), packed({ name: 'right', version: '1.0.0' }))
+    slow.answer = (response, { event }) =>
+      response.end(JSON.stringify({ verdict: event.data.version === '1.0.0' ? 'allow' : 'block', reason: 'a virus' }))
+    reply('{"verdict":"allow"}')
+    await until(async () => (await download(node, 'right', '1.0.0')).startsWith('200 '))
+    await publish('right', '2.0.0')
+    await until(async () => (await labels('--rejected')).includes('right@2.0.0'))
+    for (const name of ['quick', 'slow']) await run('webhook', 'delete', name)
+  })
+
+  it('holding and leases exclude each other', async () => {
+    assert.match((await program('lease', 'create', 'own', 'a*', '--node', 'node-1')).err, /own holds every new version/)
+    await run('repo', 'create', 'leased', '--format', 'npm')
+    await run('lease', 'create', 'leased', 'a*', '--node', 'node-1')
+    assert.match((await program('repo', 'update', 'leased', '--hold')).err, /end lease/)
+  })
+
+  it('a version stays held when the rules are replaced, and at a node that restarts without the primary', async () => {
+    await publish('stays', '1.0.0')
+    const changed = await fleet.api('PATCH', '/api/v1/repositories/own', { hold_new_versions: false, blocked: [] })
+    assert.deepEqual((changed as { blocked: object[] }).blocked, [])
+    assert.equal((await publish('stays', '2.0.0')).headers.get('x-cairn-held'), null)
+    await fleet.stopPrimary()
+    await fleet.stopNode(0)
+    await fleet.startNode(0)
+    await until(async () => /^403 .*is held for review/.test(await download(node, 'stays', '1.0.0')))
+  })
+})

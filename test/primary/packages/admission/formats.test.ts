@@ -1,0 +1,123 @@
+/** Validators and held versions in every format: all read routes and all files are asked, at the primary and at a node. */
+import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import { gunzipSync } from 'node:zlib'
+import { formats } from '../../../../formats/index.js'
+import { isAdmitted } from '../../../../primary/packages/admission/versions.js'
+import { isIndexSet } from '../../../../protocol/format/index-set.js'
+import type { Format } from '../../../../protocol/format.js'
+import { plant } from '../../../access/flowers.js'
+import { requestsFor } from '../../../access/routes.js'
+import { scripts } from '../../../formats/scripts.js'
+import type { MemoryFleet } from '../../../support/memory-fleet.js'
+import { admittingFleet, HOLDING, PASS } from './admitting-fleet.js'
+
+const NAME = 'violet'
+const NO_TAGS = JSON.stringify({ name: NAME, tags: [] })
+
+/** The requests whose replies show the package. Layers of images are uploaded before their image, and are no part of it. */
+async function sightings(fleet: MemoryFleet, format: Format, keys: string[]): Promise<string[]> {
+  await fleet.indexer.settled()
+  await fleet.catalogue.settled()
+  const routes = requestsFor(format).flatMap(({ method, writes, path, need }) =>
+    method === 'GET' && !writes ? [path(NAME) + (need === 'list' ? `?q=${NAME}&text=${NAME}` : '')] : [],
+  )
+  const found: string[] = []
+  for (const key of keys) {
+    const files = (
+      await Promise.all(['own', key].map((one) => fleet.ledger.state.files(`scope-of-${one}`, { limit: 100 })))
+    ).flat()
+    const own = files.filter((file) => isAdmitted(format, file)).map(({ path }) => `/${path}`)
+    const indexes = files.filter((file) => isIndexSet(file.package)).map(({ path }) => `/${path}`)
+    for (const side of ['primary', 'node'] as const)
+      for (const path of new Set([...routes, ...own, ...indexes])) {
+        const reply = await fleet.client(side)(`/repository/${key}${path}`)
+        const bytes = Buffer.from(await reply.arrayBuffer())
+        const text = (bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes).toString('latin1')
+        const isShown = own.includes(path) || (text.includes(NAME) && text !== NO_TAGS && !path.includes('/blobs/'))
+        if (reply.ok && isShown) found.push(`${side} ${key} ${path.replace(/[0-9a-f]{64}/, '')}`)
+      }
+  }
+  return [...new Set(found)].sort()
+}
+
+for (const format of formats)
+  describe(`admission of ${format.name}`, () => {
+    it(`a held version is in no view, and after its release in all that show another one: ${format.name}`, async (t) => {
+      const [plain, holding] = [await admittingFleet(t), await admittingFleet(t)]
+      for (const [{ fleet, ann }, more] of [
+        [plain, {}],
+        [holding, HOLDING],
+      ] as const) {
+        await fleet.repository('own', format.name, more)
+        await fleet.repository('all', format.name, { type: 'virtual', members: ['own'] })
+        await plant(ann, '/repository/own', format.name, NAME)
+      }
+      const look = (fleet: MemoryFleet) => sightings(fleet, format, ['own', 'all'])
+      const usual = await look(plain.fleet)
+      assert.ok(usual.length > 0)
+      assert.deepEqual(await look(holding.fleet), [])
+      await holding.decide('reject', 'own')
+      assert.deepEqual(await look(holding.fleet), [])
+      await holding.decide('release', 'own')
+      assert.deepEqual(await look(holding.fleet), usual)
+      assert.deepEqual(holding.fleet.failures, [])
+    })
+
+    it(`a validator reads the files, and its refusal reaches the client and leaves nothing: ${format.name}`, async (t) => {
+      const { fleet, ann, validate } = await admittingFleet(t)
+      await fleet.repository('own', format.name)
+      const asked = validate('own', async ({ files, read }) => {
+        const [{ path, size } = assert.fail()] = files
+        assert.equal((await read(path, size + 1, t.signal))?.bytes.length, size)
+        return { verdict: 'refuse', reason: 'no flowers\nhere' }
+      })
+      await assert.rejects(
+        plant(ann, '/repository/own', format.name, NAME),
+        /: 403 .*is refused in own: gate: no flowers here/,
+      )
+      assert.deepEqual(
+        asked.map(({ package: name, publisher }) => [name.includes(NAME), publisher]),
+        [[true, 'ann']],
+      )
+      assert.deepEqual(await sightings(fleet, format, ['own']), [])
+    })
+
+    const below = scripts.find((script) => script.format === format.name)?.upstream
+    if (below === undefined) return
+    it(`a file of an upstream is judged once, before its first download: ${format.name}`, async (t) => {
+      const { fleet, ann, validate, decide, front, underReview } = await admittingFleet(t)
+      const { scope } = await fleet.repository('own', format.name)
+      await plant(ann, '/repository/own', format.name, NAME)
+      await fleet.indexer.settled()
+      const upstream = `${await front()}/repository/own${below}`
+      let path = ''
+      for await (const version of fleet.ledger.state.allVersions(scope))
+        if (isAdmitted(format, version)) path ||= version.files[0]?.path ?? ''
+      for (const verdict of ['pass', 'hold', 'refuse'] as const) {
+        await fleet.repository(verdict, format.name, { type: 'remote', upstream })
+        const asked = validate(verdict, () => (verdict === 'pass' ? PASS : { verdict, reason: 'too purple' }))
+        const get = (side: 'primary' | 'node') => fleet.client(side)(`/repository/${verdict}/${path}`)
+        for (const side of ['node', 'primary', 'node'] as const) {
+          const reply = await get(side)
+          assert.equal(reply.status, verdict === 'pass' ? 200 : 403, await reply.clone().text())
+          if (!reply.ok) assert.match(await reply.text(), /gate: too purple/)
+        }
+        const states = (await underReview(verdict)).map(({ review }) => review.state)
+        assert.deepEqual(states, { pass: [], hold: ['held'], refuse: ['rejected'] }[verdict])
+        await decide('release', verdict)
+        assert.equal((await get('node')).status, 200)
+        assert.deepEqual(
+          asked.map(({ package: name, isFromUpstream }) => [name.includes(NAME), isFromUpstream]),
+          [[true, true]],
+        )
+        const stored = fleet.admission.storedCandidates(fleet.ledger.state.repository(verdict) ?? assert.fail())
+        const labels: string[] = []
+        for await (const one of stored) labels.push(`${one.package}@${one.version}`)
+        assert.deepEqual(
+          labels,
+          asked.map((one) => `${one.package}@${one.version}`),
+        )
+      }
+    })
+  })
