@@ -1,8 +1,18 @@
 /** A text to copy, with a button that needs a script. Without scripts the text can be selected with one click. */
-import { type Html, html } from './html.js'
+import { type Content, type Html, html } from './html.js'
 
 /** `label`: what the text is, for users of screen readers. `isSecret`: the text is shown only once. */
 export function copyable(text: string, label: string, isSecret = false): Html {
+  return withButton(text, label, isSecret)
+}
+
+/** Commands or the lines of a file. They wrap at spaces only, never at the hyphen of an option or within an address. */
+export function copyableLines(text: string, label: string): Html {
+  const words = text.split(/(\s+)/).map((word) => (/^[\w\s]*$/.test(word) ? word : html`<span>${word}</span>`))
+  return withButton(words, label, false)
+}
+
+function withButton(text: Content, label: string, isSecret: boolean): Html {
   return html`<div class="copyable"><pre${isSecret && html` class="once"`} tabindex="0" aria-label="${label}">${text}</pre><button type="button" class="copy" aria-label="Copy: ${label}">Copy</button></div>`
 }
 

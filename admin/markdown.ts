@@ -3,6 +3,7 @@
  * or mailto, and text. The result never contains scripts, styles, forms, ids or htmx attributes, however a browser reads the original.
  * Images are shown as links, because loading them would tell strangers who reads what.
  */
+import { colourOf, highlighterFor } from './highlight.js'
 import { Html, html } from './html.js'
 
 export interface ReadmeText {
@@ -10,10 +11,15 @@ export interface ReadmeText {
   isMarkdown: boolean
   /** Pages for relative addresses, as far as there are any. */
   pagesFor?: (relative: readonly string[]) => Promise<ReadonlyMap<string, string>>
+  /** The page that shows the file as it is. */
+  wholePage?: string
 }
 
 /** In characters. Longer ones are cut. */
 const LIMIT = 100_000
+/** The HTML ends here, so that the page stays below 150 kB with script and style sheet, also without compression. */
+const MOST_BYTES = 40_000
+const MOST_DEPTH = 100
 const KEPT = new Set(
   'p br hr b strong i em u s del ins sub sup small code kbd samp var q blockquote pre ul ol li dl dt dd div table caption thead tbody tfoot tr th td details summary'.split(
     ' ',
@@ -27,13 +33,33 @@ const OMITTED = new Set(
   ),
 )
 
+const FENCE = /(?:```|~~~)[ \t]*([\w+#-]{1,20})/g
+const TASK = /^\[([ xX])\] /
+/** The end of what is written where the text of a list item begins. */
+const ITEM_BEGUN = /<li>\s*(?:<p>)?$/
+
 /** The libraries are loaded when somebody reads the first README. */
-export async function renderMarkdown({ text, isMarkdown, pagesFor }: ReadmeText): Promise<Html> {
+export async function renderMarkdown({ text, isMarkdown, pagesFor, wholePage }: ReadmeText): Promise<Html> {
   const shown = text.slice(0, LIMIT)
-  const rest = text.length > LIMIT && html`<p class="notice">Only the beginning is shown.</p>`
-  if (!isMarkdown) return html`<pre tabindex="0">${shown}</pre>${rest}`
-  const [{ default: MarkdownIt }, { Parser }] = await Promise.all([import('markdown-it'), import('htmlparser2')])
-  const source = new MarkdownIt({ html: true, linkify: true }).render(shown)
+  const writer = isMarkdown ? await writeMarkdown(shown, pagesFor) : writePlain(shown)
+  const isCut = writer.isFull || text.length > LIMIT
+  return html`${writer.end()}${isCut && html`<p class="notice">Only the beginning is shown.${wholePage && html` <a href="${wholePage}">Read the whole file</a>`}</p>`}${writer.hasImages && html`<p class="note about-images">Images are links here, so that no other site learns who reads this page.</p>`}`
+}
+
+function writePlain(text: string): ReadmeWriter {
+  const writer = new ReadmeWriter()
+  writer.open('pre', {})
+  writer.text(text)
+  return writer
+}
+
+async function writeMarkdown(text: string, pagesFor: ReadmeText['pagesFor']): Promise<ReadmeWriter> {
+  const [{ default: MarkdownIt }, { Parser }, highlight] = await Promise.all([
+    import('markdown-it'),
+    import('htmlparser2'),
+    highlighterFor([...text.matchAll(FENCE)].map(([, language = '']) => language)),
+  ])
+  const source = new MarkdownIt({ html: true, linkify: true, highlight }).render(text)
   const relative = new Set<string>()
   const onopentag = (_name: string, { href, src }: Record<string, string>) => {
     for (const one of [href, src]) if (one && !one.startsWith('#') && !URL.canParse(one)) relative.add(one)
@@ -45,11 +71,17 @@ export async function renderMarkdown({ text, isMarkdown, pagesFor }: ReadmeText)
     ontext: (part) => writer.text(part),
     onclosetag: (name) => writer.close(name),
   }).end(source)
-  return html`${writer.end()}${rest}`
+  return writer
 }
 
 class ReadmeWriter {
+  /** Something did not fit any more. From then on, only the ends of open elements are written. */
+  isFull = false
+  hasImages = false
   #written = ''
+  #room = MOST_BYTES
+  /** The end of what is written. */
+  #last = ''
   /** The elements that are open, as they were read and as they were written; '' if they were not. */
   readonly #open: { read: string; written: string }[] = []
   readonly #pages: ReadonlyMap<string, string>
@@ -60,19 +92,25 @@ class ReadmeWriter {
   }
 
   open(name: string, attributes: Record<string, string>): void {
+    if (this.#open.length === MOST_DEPTH) this.isFull = true
+    if (this.isFull) return
     if (OMITTED.has(name)) this.#omitted++
     const written = this.#omitted > 0 ? '' : this.#write(name, attributes)
     this.#open.push({ read: name, written })
   }
 
   text(part: string): void {
-    if (this.#omitted === 0) this.#add(html`${part}`)
+    if (this.#omitted > 0) return
+    const [task = '', mark] = (ITEM_BEGUN.test(this.#last) && TASK.exec(part)) || []
+    if (mark === ' ') this.#add(html`<span class="task" role="img" aria-label="To do"></span>`)
+    else if (mark) this.#add(html`<span class="task done" role="img" aria-label="Done"></span>`)
+    for (const piece of part.slice(task.length).match(/.{1,500}/gsu) ?? []) this.#add(html`${piece}`)
   }
 
   close(name: string): void {
     if (!this.#open.some(({ read }) => read === name)) return
     for (let closed = this.#open.pop(); closed; closed = this.#open.pop()) {
-      if (closed.written !== '') this.#written += `</${closed.written}>`
+      if (closed.written !== '') this.#append(`</${closed.written}>`)
       if (OMITTED.has(closed.read)) this.#omitted--
       if (closed.read === name) return
     }
@@ -84,9 +122,14 @@ class ReadmeWriter {
   }
 
   /** Returns the name of the written element, or '' for none that has an end. */
-  #write(name: string, { href, src, alt = '' }: Record<string, string>): string {
+  #write(name: string, { href, src, alt = '', class: classes = '' }: Record<string, string>): string {
     if (name === 'a') return this.#link(href)
+    if (name === 'span') {
+      const colour = this.#isIn('pre') ? colourOf(classes) : undefined
+      return colour !== undefined && this.#add(html`<span class="${colour}">`) ? 'span' : ''
+    }
     if (name === 'img') {
+      this.hasImages = true
       const address = this.#isIn('a') ? undefined : this.#addressOf(src)
       const text = alt.trim()
       this.#add(
@@ -101,15 +144,14 @@ class ReadmeWriter {
     const written = heading === undefined ? name : `h${Math.min(6, Number(heading) + 1)}`
     if (heading === undefined && !KEPT.has(name)) return ''
     // What can be scrolled must be reachable with the keyboard.
-    this.#written += name === 'pre' ? '<pre tabindex="0">' : `<${written}>`
-    return VOID.has(name) ? '' : written
+    const start = name === 'pre' || name === 'table' ? `<${name} tabindex="0">` : `<${written}>`
+    return this.#add(new Html(start)) && !VOID.has(name) ? written : ''
   }
 
   #link(href: string | undefined): string {
     const address = this.#addressOf(href)
     if (address === undefined || this.#isIn('a')) return ''
-    this.#add(html`<a href="${address}" rel="${REL}">`)
-    return 'a'
+    return this.#add(html`<a href="${address}" rel="${REL}">`) ? 'a' : ''
   }
 
   #addressOf(text: string | undefined): string | undefined {
@@ -120,8 +162,17 @@ class ReadmeWriter {
     return this.#open.some((one) => one.written === written)
   }
 
-  #add({ text }: Html): void {
+  /** Tells whether it still fitted. */
+  #add({ text }: Html): boolean {
+    if (Buffer.byteLength(text) > this.#room) this.isFull = true
+    if (!this.isFull) this.#append(text)
+    return !this.isFull
+  }
+
+  #append(text: string): void {
+    this.#room -= Buffer.byteLength(text)
     this.#written += text
+    this.#last = (this.#last + text).slice(-16)
   }
 }
 

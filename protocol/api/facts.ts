@@ -6,6 +6,7 @@ import type { factsShape } from './shapes/packages.js'
 export function factsJson(facts: VersionFacts): z.input<typeof factsShape> {
   const { homepage = null, source = null, issues = null, documentation = null } = facts.links ?? {}
   return {
+    name: facts.name ?? null,
     description: facts.description ?? null,
     licence: facts.licence ?? null,
     keywords: [...(facts.keywords ?? [])],

@@ -30,6 +30,7 @@ import {
   versionShape,
 } from './shapes/packages.js'
 import { encodePath } from './shapes.js'
+import { versionDetails } from './version-details.js'
 
 const name = z.string().min(1).max(1024)
 
@@ -107,19 +108,30 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
       path: '/api/v1/repositories/{key}/package/versions',
       summary: 'Lists the versions of a package, the newest first, also those that package rules refuse',
       access: { repository: 'see' },
-      query: z.strictObject({ package: name, after, limit }),
+      query: z.strictObject({
+        package: name,
+        tagged: z
+          .enum(['true', 'false'])
+          .optional()
+          .meta({ description: 'Only versions with tags, beginning with the one that people mean by default; or only those without' }),
+        details: z.enum(['true', 'false']).default('false').meta({ description: 'Adds publishers and downloads' }),
+        after,
+        limit,
+      }),
       reply: versionList,
-      handle: async ({ repository, principal, query }) => {
+      handle: async ({ repository, principal, query, request }) => {
         const known = await requirePackage(reads, repository, principal, query)
         const { view, entry, unknownTags } = known
-        const versions = allVersions(known)
-        const sorted = newestFirst(versions, view.format?.grammar)
+        const sorted = withTags(newestFirst(allVersions(known), view.format?.grammar), query.tagged, known.newest)
         const start = startOf(sorted, query.after)
         const page = sorted.slice(start, start + query.limit)
-        const isLast = start + page.length >= versions.length
-        const items = await Promise.all(page.map((version) => rowOf(view, entry, version)))
+        const isLast = start + page.length >= sorted.length
+        const rows = await Promise.all(page.map((version) => rowOf(view, entry, version)))
+        const target = targetOf(repository, principal, request)
+        const details = query.details === 'true' && (await versionDetails(reads, view, page, target))
+        const items = details ? rows.map((row, i) => ({ ...row, details: details[i] })) : rows
         return {
-          items: [...items, ...(isLast ? unknownTags.map(unknownRow) : [])],
+          items: [...items, ...(isLast && query.tagged !== 'false' ? unknownTags.map(unknownRow) : [])],
           next: isLast ? null : `${start + page.length}:${page.at(-1)?.record.version}`,
         }
       },
@@ -187,6 +199,12 @@ function allVersions({ versions, refused }: KnownPackage): readonly ShownVersion
   if (refused.length === 0) return versions
   const timeOf = ({ record }: ShownVersion) => Date.parse(record.publishedAt) || 0
   return [...versions, ...refused].sort((a, b) => timeOf(a) - timeOf(b))
+}
+
+function withTags(sorted: ShownVersion[], tagged: 'true' | 'false' | undefined, newest: ShownVersion): ShownVersion[] {
+  if (tagged === undefined) return sorted
+  const wanted = sorted.filter(({ tags }) => tags.length > 0 === (tagged === 'true'))
+  return wanted.sort((a, b) => Number(b === newest) - Number(a === newest))
 }
 
 export function noPackage({ key }: RepositoryRecord, what: string): RegistryError {

@@ -6,6 +6,8 @@ import { apiBelow } from '../../rest.js'
 import { count } from '../../units.js'
 import { address, type FilePlace } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { withinPackageOf } from './head.js'
+import { shortened } from './version.js'
 
 type Contents = z.output<typeof contentsShape>
 
@@ -27,12 +29,13 @@ export const changesPages: readonly AdminPage[] = [
         rest.get(apiBelow`/repositories/${key}/contents/${path}`, contentsShape, { entry })
       const texts = await Promise.all([read(old), read(recent)])
       const link = ({ path, entry }: FilePlace) =>
-        html`<a class="way" href="${address.contents(key, path, entry)}">${path.split('/').at(-1)}</a>`
-      return {
-        title: (recent.entry || recent.path).split('/').at(-1) ?? '',
+        html`<a class="way" href="${address.contents(key, path, entry)}">${shortened(path.split('/').at(-1) ?? '')}</a>`
+      const view = {
+        title: shortened((recent.entry || recent.path).split('/').at(-1) ?? ''),
         trail: [{ text: key, path: address.repository(key) }],
         content: html`<p class="actions">${link(old)} ${link(recent)}</p>${await changesIn(context, [old, recent], texts)}`,
       }
+      return withinPackageOf(context, recent.path, view, { tab: 'compare' })
     },
   },
 ]

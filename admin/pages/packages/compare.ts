@@ -5,11 +5,12 @@ import { versionList, versionShape } from '../../../protocol/api/shapes/packages
 import { RegistryError } from '../../../protocol/errors.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { pager, row, table } from '../../table.js'
+import { numbers, pager, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { changedDependencies, changedFacts, changedLayers } from './changed-facts.js'
+import { withinPackage } from './head.js'
 import { configurationOf } from './image-configuration.js'
 import { nameOf } from './version.js'
 
@@ -29,20 +30,27 @@ export const comparePages: readonly AdminPage[] = [
       const known = { package: name, limit: '1000' }
       const { items } = await rest.get(api`/repositories/${key}/package/versions`, versionList, known)
       const versions = items.filter(({ refusal }) => refusal === null)
-      const to = query.get('to') || versions[0]?.version
-      const from = query.get('from') || before(versions, to)?.version
+      // Boxes that were ticked in the list of versions arrive in its order, the newest first.
+      const [newer, ...older] = query.getAll('pick').map((id) => items.find((one) => one.id === id)?.version ?? id)
+      const to = query.get('to') || newer || versions[0]?.version
+      const from = query.get('from') || older.at(-1) || before(versions, to)?.version
       const trail = [
         { text: key, path: address.repository(key) },
         { text: name, path: address.package(key, name) },
       ]
       const content =
         from === undefined || to === undefined
-          ? html`<p class="empty">There is only one version, so there is nothing to compare it with.</p>`
-          : html`${chooser(versions, from, to)}${await differences(context, from, to)}`
-      return { title: 'Compare versions', trail, content }
+          ? html`<p class="empty">There is no earlier version to compare it with.</p>`
+          : html`${older.length > 1 && html`<p class="notice">More than two versions were ticked, so the first and the last are compared.</p>`}${chooser(versions, from, to)}${await differences(context, from, to).catch(refusedVersion)}`
+      return withinPackage(context, { name, version: to, tab: 'compare' }, { title: 'Compare versions', trail, content })
     },
   },
 ]
+
+function refusedVersion(error: unknown): Html {
+  if (!(error instanceof RegistryError) || error.kind !== 'forbidden') throw error
+  return html`<p class="problem" role="alert">These versions cannot be compared: ${error.message}.</p>`
+}
 
 /** The versions are sorted from new to old. */
 function before(versions: readonly Row[], version: string | undefined): Row | undefined {
@@ -54,7 +62,7 @@ function chooser(versions: readonly Row[], from: string, to: string): Html {
     const isListed = versions.some(({ version }) => version === chosen)
     return html`<p class="field"><label for="${name}">${label}</label><select id="${name}" name="${name}">${!isListed && html`<option selected>${chosen}</option>`}${versions.map((one) => html`<option value="${one.version}"${one.version === chosen && html` selected`}>${nameOf(one)}</option>`)}</select></p>`
   }
-  return html`<form class="fields">${choice('from', 'From', from)}${choice('to', 'To', to)}<button class="main">Compare</button></form>`
+  return html`<form method="get" class="fields">${choice('from', 'From', from)}${choice('to', 'To', to)}<button class="main">Compare</button></form>`
 }
 
 async function differences(context: PageContext, from: string, to: string): Promise<Html> {
@@ -62,9 +70,17 @@ async function differences(context: PageContext, from: string, to: string): Prom
   const [key, name] = [params.repository ?? '', params.name ?? '']
   const versionOf = (version: string) =>
     rest.get(api`/repositories/${key}/version`, versionShape, { package: name, version })
-  const [old, recent] = await Promise.all([versionOf(from), versionOf(to)])
+  const wholes = await Promise.all([versionOf(from), versionOf(to)])
+  // Images for several platforms are compared by the first one that both have.
+  const platform = wholes[1].platforms.find((one) => wholes[0].platforms.includes(one))
+  const imageOf = (whole: Version) => {
+    const part = whole.parts.find(({ platforms }) => platform !== undefined && platforms.includes(platform))
+    return part ? versionOf(part.id) : whole
+  }
+  const [old, recent] = await Promise.all([imageOf(wholes[0]), imageOf(wholes[1])])
+  const isPart = old !== wholes[0] || recent !== wholes[1]
   const isImage = old.facts.layers.length > 0 || recent.facts.layers.length > 0
-  return html`${changedFacts(old, recent)}${changedDependencies(old, recent)}
+  return html`${isPart && html`<p class="note">These are the images for ${platform}.</p>`}${changedFacts(old, recent)}${changedDependencies(old, recent)}
 ${isImage ? html`${changedLayers(old, recent)}${await changedConfiguration(context, old, recent)}` : html`<section><h2>Files</h2>${await changedFiles(context, from, to)}</section>`}`
 }
 
@@ -100,7 +116,7 @@ function filesOf(key: string, { items, unchanged, is_complete }: Comparison): Co
     ),
   )
   return html`${!is_complete && html`<p class="notice">An archive is too large to be read to its end, so only a part of it was compared.</p>`}
-${table(['File', 'Change', 'Size before', 'Size after'], rows, 'The files are the same.')}
+${table(['File', 'Change', numbers('Size before'), numbers('Size after')], rows, 'The files are the same.')}
 <p class="note">${count(unchanged, 'file')} did not change.</p>`
 }
 

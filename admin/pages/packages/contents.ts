@@ -3,10 +3,12 @@ import type { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
 import { type Content, type Html, html } from '../../html.js'
 import { apiBelow } from '../../rest.js'
-import { moment, row, table } from '../../table.js'
+import { moment, numbers, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext, PageView } from '../page.js'
+import { withinPackageOf } from './head.js'
+import { shortened } from './version.js'
 
 type Contents = z.output<typeof contentsShape>
 
@@ -27,7 +29,10 @@ export const contentsPages: readonly AdminPage[] = [
         after,
         limit: PER_PAGE,
       })
-      return { title: titleOf(path, entry), trail: trailTo(key, path, entry), content: contentOf(context, key, found) }
+      const inside = trailWithin(key, path, entry)
+      const trail = [{ text: key, path: address.repository(key) }, { text: path, path: address.files(key, path) }, ...inside]
+      const view = { title: titleOf(path, entry), trail, content: contentOf(context, key, found) }
+      return withinPackageOf(context, path, view, { above: inside })
     },
   },
 ]
@@ -52,7 +57,7 @@ function folderOf(key: string, { path, entry, items, next, is_complete }: Conten
   )
   const more = next !== null && `${address.contents(key, path)}?${new URLSearchParams({ entry, after: next })}`
   return html`${!is_complete && html`<p class="notice">The archive is too large to be read to its end. This is a part of it.</p>`}
-${table(['Name', 'Size', 'Modified'], rows, 'The archive is empty.')}
+${table(['Name', numbers('Size'), 'Modified'], rows, 'The archive is empty.')}
 ${more && html`<nav class="pager" aria-label="Parts of the list"><a href="${more}">Next</a></nav>`}`
 }
 
@@ -81,19 +86,14 @@ function endOf(lines: readonly string[], first: number): number {
 
 function titleOf(path: string, entry: string): string {
   const name = (text: string) => text.split('/').filter(Boolean).at(-1) ?? ''
-  return name(entry) || name(path)
+  return name(entry) || shortened(name(path))
 }
 
-function trailTo(key: string, path: string, entry: string): NonNullable<PageView['trail']> {
+function trailWithin(key: string, path: string, entry: string): NonNullable<PageView['trail']> {
   const steps = entry.split('/').filter(Boolean).slice(0, -1)
   const inside = steps.map((text, i) => ({
     text,
     path: address.contents(key, path, `${steps.slice(0, i + 1).join('/')}/`),
   }))
-  return [
-    { text: key, path: address.repository(key) },
-    { text: path, path: address.files(key, path) },
-    ...(entry === '' ? [] : [{ text: 'contents', path: address.contents(key, path) }]),
-    ...inside,
-  ]
+  return entry === '' ? [] : [{ text: titleOf(path, ''), path: address.contents(key, path) }, ...inside]
 }

@@ -5,15 +5,17 @@ import { apiBelow } from '../../rest.js'
 import { count } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { withinPackageOf } from './head.js'
 
 export const copiesPages: readonly AdminPage[] = [
   {
     path: '/browse/{repository}/copies/{path*}',
-    show: async ({ rest, params }) => {
+    show: async (context) => {
+      const { rest, params } = context
       const [key, path] = [params.repository ?? '', params.path ?? '']
       const { primary, nodes, silent } = await rest.get(apiBelow`/repositories/${key}/copies/${path}`, copiesShape)
       const places = [...(primary ? ['the primary'] : []), ...nodes.map(nameOf)]
-      return {
+      const view = {
         title: `Copies of ${path.split('/').at(-1) ?? ''}`,
         trail: [
           { text: key, path: address.repository(key) },
@@ -21,6 +23,7 @@ export const copiesPages: readonly AdminPage[] = [
         ],
         content: html`<div id="copies">${places.length === 0 ? html`<p>No machine that answered has it.</p>` : html`<ul>${places.map((place) => html`<li>${place}</li>`)}</ul>`}${silent > 0 && html`<p class="note">${count(silent, 'connected node')} did not answer.</p>`}</div>`,
       }
+      return withinPackageOf(context, path, view)
     },
   },
 ]

@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import type { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
 import { type Html, html } from '../../html.js'
-import { row, table } from '../../table.js'
+import { numbers, row, table } from '../../table.js'
 import { count } from '../../units.js'
 export type DownloadStatistics = z.output<typeof statisticsShape>
 
@@ -21,8 +21,8 @@ export function downloadChart(days: DownloadStatistics['days'], length: number, 
   })
   const all = days.reduce((sum, { count: times }) => sum + times, 0)
   return html`<svg class="chart" viewBox="0 0 ${length * BAR} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label="${count(all, 'download')} in ${length} days, at most ${most} on one day">${bars}</svg>
-<details><summary>Figures</summary>${table(
-    ['Day', 'Downloads'],
+<details class="more"><summary>By day</summary>${table(
+    ['Day', numbers('Downloads')],
     days.toReversed().map((one) => row(one.day, one.count)),
     'No downloads.',
   )}</details>`

@@ -1,10 +1,13 @@
-/** Finds the configuration of an image among its files: its manifest names it. */
+/** Finds the configuration of an image among its files, and reads from it which command made each layer. */
 import { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
 import type { versionShape } from '../../../protocol/api/shapes/packages.js'
 import { apiBelow, type RestReader } from '../../rest.js'
 
 const manifest = z.object({ config: z.object({ digest: z.string() }) })
+const configuration = z.object({
+  history: z.array(z.object({ created_by: z.string().default(''), empty_layer: z.boolean().default(false) })),
+})
 
 /** The path of the file; undefined: there is none. */
 export async function configurationOf(
@@ -15,6 +18,24 @@ export async function configurationOf(
   const { text } = (await rest.find(apiBelow`/repositories/${repository}/contents/${path}`, contentsShape)) ?? {}
   const digest = manifest.safeParse(parsed(text ?? '')).data?.config.digest.replace(/^.*:/, '')
   return files.find(({ held, checksums }) => held && checksums.sha256 === digest)?.path
+}
+
+/** One command for each layer, the lowest first. Empty if the configuration does not tell, or if its history does not fit the layers. */
+export async function layerCommands(rest: RestReader, image: z.output<typeof versionShape>): Promise<string[]> {
+  const path = await configurationOf(rest, image)
+  const file = path && (await rest.find(apiBelow`/repositories/${image.repository}/contents/${path}`, contentsShape))
+  const history = configuration.safeParse(parsed((file && file.text) ?? '')).data?.history ?? []
+  const commands = history.filter(({ empty_layer }) => !empty_layer).map(({ created_by }) => asWritten(created_by))
+  return commands.length === image.facts.layers.length ? commands : []
+}
+
+/** Builders record the shell that ran a line of a Dockerfile, and BuildKit adds its name. */
+function asWritten(command: string): string {
+  return command
+    .replace(/^\/bin\/sh -c #\(nop\) */, '')
+    .replace(/^(?:RUN )?\/bin\/sh -c /, 'RUN ')
+    .replace(/ # buildkit$/, '')
+    .replace(/\s+/g, ' ')
 }
 
 function parsed(text: string): unknown {

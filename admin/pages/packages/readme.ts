@@ -1,7 +1,7 @@
 /** Finds the README of a version, in its records or in its archive, and the files of the archive to which it links. */
 import type { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
-import { RegistryError } from '../../../protocol/errors.js'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { ReadmeText } from '../../markdown.js'
 import { apiBelow, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
@@ -17,68 +17,115 @@ const MAX_FOLDERS = 10
 /** A wheel's core metadata, which is stored next to it, too. */
 const BESIDE = /\.whl\.metadata$/
 const WITHIN = /(?:^|\/)(?:[^/]+\.dist-info\/METADATA|PKG-INFO)$/
-const README = /^readme(?:\.(?:md|markdown|mkd|txt|rst))?$/i
-const ARCHIVE = /\.(?:tgz|tar\.gz|crate|gem|nupkg|zip|whl|jar|deb)$/
+const README = /^readme(?:\.(?:md|markdown|mkd|txt|rst|rdoc|adoc))?$/i
+const PLAIN = /\.(?:txt|rst|rdoc|adoc)$/i
+/** Manifests that may name a README anywhere in the archive. */
+const POINTERS = [
+  { manifest: /\.nuspec$/, path: /<readme>\s*([^<]{1,500}?)\s*<\/readme>/ },
+  { manifest: /^Cargo\.toml$/, path: /^readme ?= ?"([^"]{1,500})"/m },
+]
+const ARCHIVE = /\.(?:tgz|tar\.gz|crate|gem|nupkg|zip|whl|jar)$/
+/** The descriptions in these packages are plain text. */
+const SYSTEM_PACKAGE = /\.(?:[ud]?deb|dsc|rpm)$/
+const MAX_ARCHIVES = 3
+/** A Go module has its whole path as folders. */
+const MAX_DEPTH = 12
 const NOWHERE = 'http://archive.invalid'
 
+interface ReadArchive {
+  look: Look
+  pageOf: (entry: string) => string
+}
+
+/** Throws `unavailable` at a node that cannot get the files. */
 export async function readmeOf(
   rest: RestReader,
   { facts, files, repository, refusal }: PackageVersion,
 ): Promise<ReadmeText | undefined> {
-  const textOf = async (path: string, entry: string) =>
-    (await rest.find(apiBelow`/repositories/${repository}/contents/${path}`, contentsShape, { entry }))?.text
-  const beside = refusal ? undefined : files.find(({ path, held }) => held && BESIDE.test(path))
-  if (beside) return descriptionIn((await textOf(beside.path, '')) ?? '')
+  const open = ({ path }: { path: string }): ReadArchive => ({
+    look: (entry) =>
+      rest.find(apiBelow`/repositories/${repository}/contents/${path}`, contentsShape, { entry, limit: '1000' }),
+    pageOf: (entry) => address.contents(repository, path, entry),
+  })
   // What is in a refused version cannot be read.
-  const archive = refusal
-    ? undefined
-    : files.find(({ path, held, size }) => held && ARCHIVE.test(path) && (size ?? 0) <= MAX_ARCHIVE)
-  if (!archive) return facts.readme ? { text: facts.readme, isMarkdown: true } : undefined
-  const look: Look = (entry) =>
-    rest.find(apiBelow`/repositories/${repository}/contents/${archive.path}`, contentsShape, { entry, limit: '1000' })
-  // A README is shown without links if the archive cannot be read.
-  const lookForLinks: Look = (entry) => look(entry).catch(ignoreRefusal)
-  const pageOf = (entry: string) => address.contents(repository, archive.path, entry)
+  const readable = refusal ? [] : files.filter(({ held }) => held)
+  const beside = readable.find(({ path }) => BESIDE.test(path))
+  if (beside) return descriptionIn((await open(beside).look(''))?.text ?? '')
+  const archives = readable.filter(({ path, size }) => ARCHIVE.test(path) && (size ?? 0) <= MAX_ARCHIVE).map(open)
   if (facts.readme) {
-    const pagesFor = async (relative: readonly string[]) =>
-      pagesIn(lookForLinks, (await findReadme(lookForLinks)).top, relative, pageOf)
-    return { text: facts.readme, isMarkdown: true, pagesFor }
+    const isMarkdown = !files.some(({ path }) => SYSTEM_PACKAGE.test(path))
+    return { text: facts.readme, isMarkdown, pagesFor: (relative) => pagesAtTop(archives[0], relative) }
   }
-  const { folder, readme } = await findReadme(look)
-  const text = readme && (await look(readme.path))?.text
+  for (const archive of archives.slice(0, MAX_ARCHIVES)) {
+    const found = await readmeIn(archive)
+    if (found) return found
+  }
+  return undefined
+}
+
+async function readmeIn({ look, pageOf }: ReadArchive): Promise<ReadmeText | undefined> {
+  const { readme } = await findReadme(look)
+  const text = readme && (await look(readme))?.text
   if (!text) return undefined
-  if (WITHIN.test(readme.path)) return descriptionIn(text)
-  const isMarkdown = !/\.(?:txt|rst)$/i.test(readme.name)
-  return { text, isMarkdown, pagesFor: (relative) => pagesIn(lookForLinks, folder, relative, pageOf) }
+  if (WITHIN.test(readme)) return descriptionIn(text)
+  const folder = readme.slice(0, readme.lastIndexOf('/') + 1)
+  return {
+    text,
+    isMarkdown: !PLAIN.test(readme),
+    wholePage: pageOf(readme),
+    pagesFor: (relative) => pagesIn(forgiving(look), folder, relative, pageOf),
+  }
 }
 
-interface FoundReadme {
-  readme?: Contents['items'][number]
-  /** The folder of the README. */
-  folder: string
-  /** The first folder with files of the package. */
-  top: string
+async function pagesAtTop(archive: ReadArchive | undefined, relative: readonly string[]): Promise<Map<string, string>> {
+  if (!archive) return new Map()
+  const look = forgiving(archive.look)
+  return pagesIn(look, (await findReadme(look)).top, relative, archive.pageOf)
 }
 
-/** Most archives have everything in one folder, and a gem has its files in another archive. */
-async function findReadme(look: Look): Promise<FoundReadme> {
+/** A README is shown without links if the archive cannot be read. */
+function forgiving(look: Look): Look {
+  return (entry) => look(entry).catch(ignoreRefusal)
+}
+
+/**
+ * Most archives have everything in one folder, and a gem has its files in another archive. `top`: the first folder with files of the
+ * package.
+ */
+async function findReadme(look: Look): Promise<{ readme: string | undefined; top: string }> {
   let folder = ''
   let top: string | undefined
-  for (let depth = 0; depth < 3; depth++) {
+  for (let depth = 0; depth < MAX_DEPTH; depth++) {
     const items = (await look(folder))?.items ?? []
-    const isFile = ({ kind }: { kind: string }) => kind === 'file'
-    const readme =
-      items.find((one) => isFile(one) && README.test(one.name)) ??
-      items.find((one) => isFile(one) && WITHIN.test(one.path))
+    const files = items.filter(({ kind }) => kind === 'file')
     const folders = items.filter(({ kind }) => kind === 'folder')
-    const data = folders.find(({ name }) => name === 'data/')
-    if (!data && folders.length < items.length) top ??= folder
-    if (readme) return { folder, top: top ?? folder, readme }
-    const inner = folders.length === 1 ? folders[0] : (data ?? folders.find(({ name }) => name.endsWith('.dist-info/')))
+    const isGem = depth === 0 && items.some(({ name }) => /^(?:metadata\b|checksums\.yaml)/.test(name))
+    const data = isGem ? folders.find(({ name }) => name === 'data/') : undefined
+    if (!data && files.length > 0) top ??= folder
+    const readme = (await namedReadme(look, folder, files)) ?? usualReadme(files)
+    if (readme) return { readme, top: top ?? folder }
+    const notes = folders.find(({ name }) => name.endsWith('.dist-info/') || name === 'META-INF/')
+    const inner = data ?? notes ?? (files.length === 0 && folders.length === 1 ? folders[0] : undefined)
     if (!inner) break
     folder = inner.path
   }
-  return { folder, top: top ?? folder }
+  return { readme: undefined, top: top ?? folder }
+}
+
+/** Markdown comes before plain text. */
+function usualReadme(files: Contents['items']): string | undefined {
+  const all = files.filter(({ name }) => README.test(name))
+  return (all.find(({ name }) => !PLAIN.test(name)) ?? all[0] ?? files.find(({ path }) => WITHIN.test(path)))?.path
+}
+
+async function namedReadme(look: Look, folder: string, files: Contents['items']): Promise<string | undefined> {
+  for (const { manifest, path } of POINTERS) {
+    const file = files.find(({ name }) => manifest.test(name))
+    const [, named] = path.exec((file && (await look(file.path))?.text) ?? '') ?? []
+    const entry = named && pathOf(named.replaceAll('\\', '/'))
+    if (entry && (await look(folder + entry))?.text) return folder + entry
+  }
+  return undefined
 }
 
 /** Pages of the files and folders that the archive has. An address that begins with a slash starts at the top folder. */
@@ -102,10 +149,6 @@ async function pagesIn(
     if (item && item.kind !== 'link') found.set(one, pageOf(item.path))
   }
   return found
-}
-
-function ignoreRefusal(error: unknown): undefined {
-  if (!(error instanceof RegistryError)) throw error
 }
 
 /** Below the folder of the README. undefined: the address leads elsewhere. */

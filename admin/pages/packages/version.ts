@@ -1,52 +1,33 @@
-/** One version of a package as REST describes it, and the links and tabs that its pages share. */
+/** One version of a package as REST describes it, and how pages name it and mark its state. */
 import type { z } from 'zod'
-import type { versionRowShape, versionShape } from '../../../protocol/api/shapes/packages.js'
+import type { versionList, versionRowShape, versionShape } from '../../../protocol/api/shapes/packages.js'
 import { type Content, type Html, html } from '../../html.js'
-import { queryOf } from '../../rest.js'
 import { moment } from '../../table.js'
-import { address } from '../address.js'
 
 export type VersionRow = z.output<typeof versionRowShape>
+export type VersionPage = z.output<typeof versionList>
 export type PackageVersion = z.output<typeof versionShape>
 
-export const PACKAGE_TABS = [
-  ['overview', 'Overview'],
-  ['versions', 'Versions'],
-  ['dependencies', 'Dependencies'],
-  ['files', 'Files'],
-] as const
-export type PackageTab = (typeof PACKAGE_TABS)[number][0]
+export function isDigest(version: string): boolean {
+  return /^sha\d+:/.test(version)
+}
 
-/**
- * `asked`: the version in the address of the page, so that the tabs stay at the newest one if none was chosen. `audits`: whether the visitor may
- * read the audit trail.
- */
-export function packageTabs(
-  { repository, package: name }: PackageVersion,
-  current: PackageTab,
-  asked?: string,
-  audits = false,
-): Html {
-  const tabs = PACKAGE_TABS.map(([tab, title]) => {
-    const link = address.package(repository, name, asked, tab === 'overview' ? undefined : tab)
-    return html`<a href="${link}"${tab === current && html` aria-current="page"`}>${title}</a>`
-  })
-  return html`<nav class="tabs" aria-label="${name}">${tabs}<a href="${address.compare(repository, name, asked)}">Compare</a><a href="${address.why(repository, name, asked)}">Access</a>${audits && html`<a href="/admin/audit?${queryOf({ repository, package: name })}">History</a>`}</nav>`
+/** A digest is shown by its beginning. */
+export function shortened(version: string): string {
+  return isDigest(version) ? version.slice(version.indexOf(':') + 1).slice(0, 12) : version
 }
 
 /** The name to show for a version. For an image, this is a tag, or the beginning of its digest. */
 export function nameOf({ version, tags }: Pick<VersionRow, 'version' | 'tags'>): string {
-  return /^sha\d+:/.test(version) ? (tags[0] ?? `${version.slice(0, 19)}…`) : version
+  return isDigest(version) ? (tags[0] ?? shortened(version)) : version
 }
 
-const REFUSED = {
-  blocked: 'blocked',
-  cooldown: 'waiting',
-  reserved: 'reserved',
-  withdrawn: 'withdrawn',
-  held: 'held for review',
-  rejected: 'rejected',
-} as const
+/** Helm charts are recorded under digests, too, but have no layers. */
+export function isImage({ id, facts, parts }: PackageVersion): boolean {
+  return isDigest(id) && facts.layers.length + parts.length > 0
+}
+
+const REFUSED = { blocked: 'blocked', cooldown: 'waiting', reserved: 'reserved', withdrawn: 'withdrawn' } as const
 
 /** Crosses out what nobody can get, and says why. */
 export function unlessRefused(refusal: VersionRow['refusal'], name: Content): Html {
@@ -55,8 +36,33 @@ export function unlessRefused(refusal: VersionRow['refusal'], name: Content): Ht
   return html`<s>${name}</s> <span class="tag bad">${REFUSED[refusal.rule]}${until}</span> <small>${refusal.reason}</small>`
 }
 
-/** Tags, and marks for what clients avoid. */
-export function marks({ version, tags, deprecated, withdrawn }: VersionRow): Html {
-  const others = tags.filter((tag) => tag !== nameOf({ version, tags }))
-  return html`${others.map((tag) => html` <span class="tag good">${tag}</span>`)}${deprecated !== null && html` <span class="tag wait">deprecated</span>`}${withdrawn !== null && html` <span class="tag bad">withdrawn</span>`}`
+export interface VersionState {
+  word: string
+  tone: 'bad' | 'wait'
+  reason: string
+}
+
+/** Why clients do not get a version, or avoid it. undefined: nothing stands against it. */
+export function stateOf({ refusal, withdrawn, deprecated }: VersionRow): VersionState | undefined {
+  if (refusal) return { word: REFUSED[refusal.rule], tone: refusal.until ? 'wait' : 'bad', reason: refusal.reason }
+  if (withdrawn !== null)
+    return { word: 'yanked', tone: 'bad', reason: withdrawn || 'Clients no longer choose this version by themselves.' }
+  if (deprecated !== null)
+    return { word: 'deprecated', tone: 'wait', reason: deprecated || 'Its publisher advises against this version.' }
+  return undefined
+}
+
+/** The name of a version, crossed out if something stands against it, followed by its state and its other tags. */
+export function marked(version: VersionRow, name: Content): Html {
+  const state = stateOf(version)
+  const tags = version.tags.filter((tag) => tag !== nameOf(version))
+  const more = tags.length > MOST_TAGS && html` <span class="tag">+${tags.length - MOST_TAGS}</span>`
+  return html`${state ? html`<s>${name}</s> <span class="tag ${state.tone}">${state.word}</span>` : name}${tags.slice(0, MOST_TAGS).map((tag) => html` <span class="tag good">${tag}</span>`)}${more}`
+}
+
+const MOST_TAGS = 8
+
+/** Publishers choose the length of their texts. */
+export function clipped(text: string, most = 300): string {
+  return text.length > most ? `${text.slice(0, most).replace(/\s+\S{0,30}$/, '')} …` : text
 }

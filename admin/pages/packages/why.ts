@@ -7,7 +7,8 @@ import { api } from '../../rest.js'
 import { moment, properties, type Row, row, table } from '../../table.js'
 import { count, duration } from '../../units.js'
 import { address } from '../address.js'
-import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import type { AdminPage, PageContext } from '../page.js'
+import { withinPackage } from './head.js'
 
 type Member = z.output<typeof memberShape>
 type Explanation = z.output<typeof explanationShape>
@@ -34,7 +35,7 @@ export const whyPages: readonly AdminPage[] = [
       const isOpen = said.allowed || (said.rule !== null && said.rule !== 'access')
       const reader = visitor.principal.user || isOpen ? 'You' : 'Without a log-in, you'
       const verdict = said.allowed ? 'can get it' : said.found ? 'cannot get it' : 'do not find it'
-      return {
+      const view = {
         title: what,
         trail: [
           { text: key, path: address.repository(key) },
@@ -44,8 +45,9 @@ export const whyPages: readonly AdminPage[] = [
 ${newest !== null && html`<p class="notice">The newest version, ${newest.version}, cannot be used: ${newest.reason}.</p>`}
 ${properties(...decided(said))}
 ${await whoCanChange(context, key, said)}
-${said.members.length > 0 && html`<section><h2>${said.members.length === 1 ? 'The repository' : 'Each repository behind it'}</h2>${table(['Repository', 'Answer', 'Until', 'Last checked', 'On this machine'], said.members.map(memberRow), '')}</section>`}`,
+${said.members.some((one) => one.key !== key || one.repo_type !== 'local') && html`<section><h2>${said.members.length === 1 ? 'The repository' : 'Each repository behind it'}</h2>${table(['Repository', 'Answer', 'Until', 'Last checked', 'On this machine'], said.members.map(memberRow), '')}</section>`}`,
       }
+      return withinPackage(context, { name, version, tab: 'access' }, view)
     },
   },
 ]
@@ -88,7 +90,7 @@ async function whoCanChange(
     visitor.principal.user && (await rest.find(api`/repositories/${key}/access`, whoList, { action: 'admin' }))
   const names = known?.items.flatMap(({ username, partly }) => (partly ? [] : [username])).join(', ')
   return html`<section><h2>Who can change that</h2>
-<p>${names ? html`These people administer <code>${key}</code>: ${names}. <a href="${adminPath`/repositories/${key}`}">Settings</a>` : html`The administrators of <code>${key}</code>, and of this registry.`}</p>
+<p>${names ? html`These people administer <code>${key}</code>: ${names}. <a href="${address.repository(key)}/${rule === 'access' ? 'access' : 'rules'}">${rule === 'access' ? 'See who has access' : 'See the rules'}</a>` : html`The administrators of <code>${key}</code>, and of this registry.`}</p>
 ${rule === 'access' && !visitor.principal.user && html`<p>A log-in may be enough.</p>`}</section>`
 }
 
@@ -99,7 +101,7 @@ function memberRow(one: Member): Row {
       ? '—'
       : `${duration(one.age_seconds * 1000)} ago${one.stale ? '; the upstream does not answer' : ''}`
   return row(
-    html`<a href="${address.repository(one.key)}">${one.key}</a> <small>${one.repo_type}</small>`,
+    html`<a href="${address.repository(one.key)}">${one.key}</a> <small>${one.repo_type === 'local' ? 'hosted' : one.repo_type}</small>`,
     one.reason,
     one.until === null ? '—' : moment(one.until),
     age,

@@ -1,17 +1,18 @@
-/** Connects clients to a repository: a tab for each, with lines to copy, and a token that is made right there. */
+/** Connects clients to a repository, on a person's machine or in CI: lines to copy for each client, and a token that is made right there. */
 import type { z } from 'zod'
 import { newTokenShape } from '../../../protocol/api/shapes/new-token.js'
 import { guideShape, memberList, repositoryShape } from '../../../protocol/api/shapes.js'
-import { copyable } from '../../copy.js'
+import { clientTabs } from '../../client-tabs.js'
+import { copyable, copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
-import { api, type RestReader } from '../../rest.js'
+import { api, queryOf, type RestReader } from '../../rest.js'
 import { moment } from '../../table.js'
-import { address } from '../address.js'
-import type { AdminPage, PageContext } from '../page.js'
+import { type AdminPage, adminPath, type PageContext, type PageView } from '../page.js'
 
 type Repository = z.output<typeof repositoryShape>
 type Guide = z.output<typeof guideShape>
-type Client = Guide['clients'][number]
+type GuideStep = Guide['clients'][number]['steps'][number]
+type NewToken = z.output<typeof newTokenShape>
 
 const LIFETIMES: [string, string][] = [
   ['1', '1 day'],
@@ -24,39 +25,31 @@ const RIGHTS: [string, string][] = [
   ['publish', 'Install and publish'],
 ]
 
-const connect: AdminPage = {
-  path: '/browse/{repository}/connect',
-  tab: 'connect',
-  isOpen: true,
-  show: async (context) => {
-    const key = context.params.repository ?? ''
-    const repository = await context.rest.get(api`/repositories/${key}`, repositoryShape)
-    const guide = await context.rest.get(api`/repositories/${key}/guide`, guideShape)
-    const chosen = guide.clients.find(({ client }) => client === context.query.get('client')) ?? guide.clients[0]
-    return {
-      title: `Connect to ${key}`,
-      content: html`${tabs(key, guide.clients, chosen)}
-${tokenSection(repository, chosen, context)}
-${chosen && html`<section class="guide" aria-label="${chosen.client}">${steps(chosen)}</section>`}`,
-    }
-  },
-  handlers: {
-    token: async ({ rest, form, params }) => {
-      const key = params.repository ?? ''
-      const [right, days, client] = ['right', 'days', 'client'].map((name) => form.get(name) ?? '')
-      const scopes = right === 'publish' ? [`read:${key}`, `write:${key}`] : await readScopes(rest, key)
-      const draft = {
-        name: `${key}: ${right === 'publish' ? 'publish' : 'install'}`,
-        scopes,
-        expires_in_days: Number(days),
-      }
-      const token = newTokenShape.parse(await rest.send('POST', api`/auth/tokens`, draft))
-      const guide = await rest.get(api`/repositories/${key}/guide`, guideShape)
-      return { title: 'New token', show: tokenPage(key, token, guide, client ?? '') }
+/** Titles of the steps that hand a client its token. */
+const [LOG_IN, IN_CI] = ['Log in', 'In CI']
+
+export const connectPages: readonly AdminPage[] = [
+  {
+    path: '/browse/{repository}/connect',
+    tab: 'connect',
+    isOpen: true,
+    show: (context) => connectView(context, context.query.get('client')),
+    handlers: {
+      token: async ({ rest, form, params }) => {
+        const key = params.repository ?? ''
+        const publishes = form.get('right') === 'publish'
+        const draft = {
+          name: `${key}: ${publishes ? 'publish' : 'install'}${form.get('where') === 'ci' ? ' in CI' : ''}`,
+          scopes: publishes ? [`read:${key}`, `write:${key}`] : await readScopes(rest, key),
+          expires_in_days: Number(form.get('days')),
+        }
+        const token = newTokenShape.parse(await rest.send('POST', api`/auth/tokens`, draft))
+        return { view: (context) => connectView(context, form.get('client'), token) }
+      },
     },
+    needsFreshLogin: ['token'],
   },
-  needsFreshLogin: ['token'],
-}
+]
 
 /** Reading a virtual repository needs the right to read its members, too. */
 async function readScopes(rest: RestReader, key: string, seen = new Set<string>()): Promise<string[]> {
@@ -68,47 +61,88 @@ async function readScopes(rest: RestReader, key: string, seen = new Set<string>(
   return [`read:${key}`, ...below]
 }
 
-export const connectPages: readonly AdminPage[] = [connect]
-
-function tabs(key: string, clients: readonly Client[], chosen: Client | undefined): Content {
-  const link = ({ client }: Client) =>
-    html`<a href="${address.repository(key)}/connect?${new URLSearchParams({ client }).toString()}"${client === chosen?.client && html` aria-current="page"`}>${client}</a>`
-  return html`<nav class="tabs" aria-label="Clients">${clients.map(link)}</nav>`
-}
-
-function tokenSection({ key, is_public }: Repository, chosen: Client | undefined, context: PageContext): Content {
-  const { forms, visitor, path, hasAccounts, publishes } = context
-  const client = { client: chosen?.client ?? '' }
-  const mayPublish = publishes(key)
-  const why = is_public ? 'Installing needs no token here, publishing does.' : 'Clients log in with a token.'
-  if (!visitor.session)
-    return html`<p class="note">${why}${hasAccounts && html` <a href="/admin/login?${new URLSearchParams({ next: path }).toString()}">Log in</a> to get one.`}</p>`
-  if (is_public && !mayPublish) return html`<p class="note">No token is needed: everybody can read this repository.</p>`
-  return html`<section><h2>Token</h2><p class="note">${why} A new token is put into all lines below.</p>
-${forms.form('token', { button: 'Create token', query: client, hidden: client }, (fields) => [
-  mayPublish
-    ? fields.select('right', 'Rights', RIGHTS, 'publish')
-    : html`<input type="hidden" name="right" value="read">`,
-  fields.select('days', 'Valid for', LIFETIMES, '90'),
-])}</section>`
-}
-
-function steps({ client, steps: all }: Client): Html[] {
-  return all.map(
-    ({ title, code, file }) =>
-      html`<h2>${title}</h2>${file !== null && html`<p class="note">In <code>${file}</code></p>`}${copyable(code, `${title}, ${client}`)}`,
-  )
-}
-
-function tokenPage(key: string, token: z.output<typeof newTokenShape>, guide: Guide, chosen: string): Html {
-  const fill = ({ client, steps: all }: Client): Client => ({
-    client,
-    steps: all.map((step) => ({ ...step, code: step.code.replaceAll(guide.token_placeholder, token.value) })),
+/** `token`: has just been made, and is shown this once. */
+async function connectView(context: PageContext, client: string | null, token?: NewToken): Promise<PageView> {
+  const { rest, params, query, path } = context
+  const key = params.repository ?? ''
+  const repository = await rest.get(api`/repositories/${key}`, repositoryShape)
+  const { clients, token_placeholder: placeholder } = await rest.get(api`/repositories/${key}/guide`, guideShape)
+  const isCi = query.get('where') === 'ci'
+  const place = (where: string | undefined, text: string) =>
+    html`<a href="${path}?${queryOf({ where, client: client ?? undefined })}"${isCi === (where === 'ci') && html` aria-current="true"`}>${text}</a>`
+  const tabs = clients.map((one) => {
+    const steps = isCi ? stepsInCi(one.steps, placeholder) : stepsAtHome(one.steps, placeholder, token?.value)
+    return { client: one.client, content: steps.map((step) => stepOf(step, one.client)) }
   })
-  const first = guide.clients.some(({ client }) => client === chosen) ? chosen : guide.clients[0]?.client
-  return html`<h1>Connect to ${key}</h1>
-<p class="said" role="status">The token is in the lines below. It is shown only now, and valid until ${token.expires_at === null ? 'you revoke it' : moment(token.expires_at)}.</p>
-${copyable(token.value, 'Token')}
-${guide.clients.map(fill).map((one) => html`<details${one.client === first && html` open`}><summary>${one.client}</summary><div class="guide">${steps(one)}</div></details>`)}
-<p class="actions"><a class="way" href="${address.repository(key)}/upload">Upload a file</a> <a class="way" href="/admin/tokens">Your tokens</a></p>`
+  const form = tokenForm(context, repository, { client: client ?? '', where: isCi ? 'ci' : '' })
+  const credential = token ? newToken(token, isCi) : isCi ? waysInCi(context, repository, form) : html`<p>${whyToken(repository)}</p>${form}`
+  return {
+    title: `Connect to ${key}`,
+    content: html`<div class="connect"><section><h2>Where will you use it?</h2><nav class="orders places" aria-label="Where the client runs">${place(undefined, 'On my machine')}${place('ci', 'In CI')}</nav></section>
+<section><h2>${isCi && !token ? 'Choose how the job logs in' : 'Token'}</h2>${credential}</section>
+<section><h2>Set up your client</h2>${clientTabs(tabs, client)}</section></div>`,
+  }
+}
+
+function stepsAtHome(steps: readonly GuideStep[], placeholder: string, token = placeholder): GuideStep[] {
+  const own = steps.filter(({ title }) => title !== IN_CI)
+  return own.map((step) => ({ ...step, code: step.code.replaceAll(placeholder, token) }))
+}
+
+/** The step for CI replaces those that contain the token. Commands that remain take it from the same variable. */
+function stepsInCi(steps: readonly GuideStep[], placeholder: string): GuideStep[] {
+  const ci = steps.find(({ title }) => title === IN_CI)
+  const others = steps
+    .filter((step) => step !== ci && !(ci && step.code.includes(placeholder) && (step.title === LOG_IN || step.file !== null)))
+    .map((step) => ({ ...step, code: step.code.replaceAll(placeholder, '$CAIRN_TOKEN') }))
+    .filter(({ code }) => code !== ci?.code)
+  const isFirst = ({ title }: GuideStep) => title === 'Set up'
+  const logIn = ci ? [{ ...ci, title: 'Use the token' }] : []
+  return [...others.filter(isFirst), ...logIn, ...others.filter((step) => !isFirst(step))]
+}
+
+function stepOf({ title, code, file }: GuideStep, client: string): Html {
+  return html`<h3>${title}</h3>${file !== null && html`<p class="note">In <code>${file}</code></p>`}${copyableLines(code, `${title}, ${client}`)}`
+}
+
+function whyToken({ is_public }: Repository): string {
+  return is_public ? 'Installing needs no token here, publishing does.' : 'Clients log in with a token.'
+}
+
+/** `kept`: what the page shows again afterwards. */
+function tokenForm(context: PageContext, { key, is_public }: Repository, kept: Record<'client' | 'where', string>): Content {
+  const { forms, visitor, path, hasAccounts, publishes } = context
+  const query = Object.fromEntries(new URLSearchParams(queryOf(kept)))
+  if (!visitor.session)
+    return hasAccounts
+      ? html`<p><a href="/admin/login?${queryOf({ next: `${path}?${queryOf(kept)}` })}">Log in</a> to get a token.</p>`
+      : html`<p>Tokens are made at the primary, and work here, too.</p>`
+  if (is_public && !publishes(key)) return html`<p>You may only install from here, so you need no token.</p>`
+  return forms.form('token', { button: 'Create token', query, hidden: kept }, (fields) => [
+    publishes(key)
+      ? fields.select('right', 'Rights', RIGHTS, 'publish')
+      : html`<input type="hidden" name="right" value="read">`,
+    fields.select('days', 'Valid for', LIFETIMES, '90'),
+  ])
+}
+
+/** The best way comes first. Each is linked for those who can set it up; others learn whom to ask. */
+function waysInCi({ administers, manages }: PageContext, repository: Repository, form: Content): Html {
+  const { project } = repository
+  const account =
+    project === undefined
+      ? 'This repository belongs to no project yet.'
+      : manages(project)
+        ? html`<a href="${adminPath`/projects/${project}`}">Create one in ${project}</a>`
+        : `Ask an administrator of the project ${project}.`
+  return html`<p>${whyToken(repository)} The lines below read it from the variable <code>CAIRN_TOKEN</code>.</p><div class="credentials">
+<div class="card"><h3>Trusted CI <span class="tag good">best</span></h3><p>For GitHub Actions, GitLab CI and others whose jobs can prove who they are. No secret is stored: each job gets a token for a few minutes.</p><p>${administers ? html`<a href="/admin/trust-rules">Set up Trusted CI</a>` : 'Ask an administrator of this registry.'}</p></div>
+<div class="card"><h3>A service account</h3><p>For any other CI of a team. Its token belongs to the project, and goes on working when people leave.</p><p>${account}</p></div>
+<div class="card"><h3>Your own token</h3><p>For trying things out. It acts in your name, and ends with your account.</p>${form}</div></div>`
+}
+
+function newToken({ value, expires_at }: NewToken, isCi: boolean): Html {
+  const use = isCi ? html`Store the token in your CI as the secret <code>CAIRN_TOKEN</code>.` : 'The token is in the lines below.'
+  return html`<p class="said" role="status">${use} It is shown only now, and valid until ${expires_at === null ? 'you revoke it' : moment(expires_at)}.</p>
+${copyable(value, 'Token', true)}<p class="note"><a href="/admin/tokens">Your tokens</a></p>`
 }

@@ -20,6 +20,7 @@ const layers = z.array(z.object({ digest: z.string(), size: z.number(), media_ty
 
 export const factsShape = z
   .object({
+    name: text.meta({ description: 'As its author wrote it, if the package is recorded under another spelling' }),
     description: text,
     licence: text,
     keywords: z.array(z.string()),
@@ -139,4 +140,15 @@ export const versionShape = versionRowShape
 
 export const packageList = pageOf(listedPackageShape)
 
-export const versionList = pageOf(versionRowShape)
+export const versionList = pageOf(
+  versionRowShape.extend({
+    details: z
+      .object({
+        published_by: text,
+        downloads: z.number().nullable().meta({ description: 'Null at nodes' }),
+        install: text.meta({ description: 'For the most usual client, once that is connected to the repository' }),
+      })
+      .optional()
+      .meta({ description: 'Only with `details=true`' }),
+  }),
+)

@@ -1,0 +1,146 @@
+/**
+ * What happened to a package, the newest first: the changes to its versions, and the blocks that concern them. It is read from the rows and
+ * the log, so a publish writes nothing for it. A block is told by the versions that it hits, never by its pattern, which may name others.
+ */
+import type pg from 'pg'
+import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
+import { type Candidates, shownPage } from '../../../protocol/catalogue/shown-page.js'
+import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Prover } from '../../../protocol/log/prover.js'
+import type { BlockRule, Change, RepositoryRecord } from '../../../protocol/records.js'
+import type { Repository } from '../../../protocol/repository.js'
+import { blockJudge } from '../../../protocol/rules/block.js'
+import { matches } from '../../../protocol/runtime/glob.js'
+import { BlockChanges } from './block-changes.js'
+import { PackagePast } from './past-rows.js'
+import { type HistoryEntry, type ReadPast, versionEntry } from './version-entries.js'
+
+export interface HistoryQuestion {
+  view: CatalogueView
+  name: string
+  /** Whether the reader may see a file of the repository, or of one of its members. */
+  mayLook: (repository: RepositoryRecord, path: string) => boolean
+  /** Whether the reader is told who changed rules. */
+  namesAdministrators: boolean
+}
+
+/** Something that may become an entry. `place` is twice its log number, and one more for new blocks, since a change may lift others, too. */
+interface HistoryCandidate {
+  place: number
+  tell: () => Promise<HistoryEntry | undefined>
+}
+
+export class PackageHistories {
+  readonly #pool: Pick<pg.Pool, 'query'>
+  readonly #authorOf: Prover['authorOf']
+  readonly #blocks: BlockChanges
+
+  constructor(pool: Pick<pg.Pool, 'query'>, authorOf: Prover['authorOf']) {
+    this.#pool = pool
+    this.#authorOf = authorOf
+    this.#blocks = new BlockChanges(pool)
+  }
+
+  /** `before`: the `next` of the page before. */
+  async page(
+    question: HistoryQuestion,
+    { before = Number.MAX_SAFE_INTEGER, limit }: { before?: number | undefined; limit: number },
+  ): Promise<{ items: HistoryEntry[]; next: string | null }> {
+    const { view, name, mayLook } = question
+    const known = await view.knownPackage(name).catch(ignoreRefusal)
+    const versions = [...(known?.versions ?? []), ...(known?.refused ?? [])]
+    const listed = new Set(versions.map(({ record }) => record.version))
+    const records = recordsBehind(view.repository)
+    const blocks = await Promise.all(records.map((record) => this.#blockCandidates(question, record, versions)))
+    // Remote repositories only record copies of what others did.
+    const pasts = records
+      .filter(({ type }) => type === 'local')
+      .map((record) => ({
+        key: record.key,
+        format: view.format,
+        past: new PackagePast(this.#pool, view.format, record.scope, name),
+        mayLook: (path: string) => view.mayLook(path) && mayLook(record, path),
+        listed,
+      }))
+    const find = async (last: HistoryCandidate | undefined, most: number): Promise<Candidates<HistoryCandidate>> => {
+      const end = last?.place ?? before
+      const changes = await Promise.all(pasts.map((read) => changeCandidates(read, end, most + 1)))
+      const all = [...changes, ...blocks].flat().filter(({ place }) => place < end)
+      return { values: () => all.toSorted((a, b) => b.place - a.place).slice(0, most), isCut: all.length > most }
+    }
+    const { found, last } = await shownPage(limit, find, ({ tell }) => tell())
+    return { items: found, next: last ? String(last.place) : null }
+  }
+
+  async #blockCandidates(
+    { view, name, namesAdministrators }: HistoryQuestion,
+    repository: RepositoryRecord,
+    versions: readonly ShownVersion[],
+  ): Promise<HistoryCandidate[]> {
+    const { key } = repository
+    const candidate = (action: 'blocked' | 'unblocked', number: number, blocks: readonly BlockRule[]) => {
+      const named = blocks.filter((block) => concerns(view.format, block, name))
+      const tell = async (): Promise<HistoryEntry | undefined> => {
+        const hits = named.map((block) => ({ block, hit: versionsHit(view.format, key, block, versions) }))
+        const all = new Set(hits.flatMap(({ hit }) => hit))
+        const author = all.size > 0 && (await this.#authorOf(number))
+        if (!author) return undefined
+        const reasons = hits.flatMap(({ block, hit }) => (hit.length > 0 ? [block.reason] : []))
+        return {
+          action,
+          at: author.at,
+          by: namesAdministrators ? author.by : null,
+          repository: key,
+          versions: [...all].map(({ label, record }) => ({ version: label, id: record.version })),
+          tag: null,
+          reason: action === 'blocked' ? reasons.join('; ') : null,
+        }
+      }
+      return named.length === 0 ? [] : [{ place: 2 * number + Number(action === 'blocked'), tell }]
+    }
+    return (await this.#blocks.of(repository)).flatMap(({ number, added, lifted }) => [
+      ...candidate('blocked', number, added),
+      ...candidate('unblocked', number, lifted),
+    ])
+  }
+}
+
+/** The changes of one request may lie on both sides of a page's end, so this many more are read there. */
+const AROUND = 20
+
+async function changeCandidates(read: ReadPast, end: number, most: number): Promise<HistoryCandidate[]> {
+  const requestOf = ({ at, by }: Change) => `${at} ${by}`
+  const before = Math.ceil(end / 2)
+  const changes = await read.past.changes(before + AROUND, most + 2 * AROUND)
+  const requests = new Map<string, Change[]>()
+  for (const { change } of changes) requests.set(requestOf(change), [...(requests.get(requestOf(change)) ?? []), change])
+  return changes.map((one) => ({
+    place: 2 * one.number,
+    tell: () => versionEntry(read, one, requests.get(requestOf(one.change)) ?? []),
+  }))
+}
+
+/** The repository, and the members that the reader may see. */
+function recordsBehind({ record, members = [] }: Repository): RepositoryRecord[] {
+  const all = [record, ...members.flatMap(recordsBehind)]
+  return [...new Map(all.map((one) => [one.scope, one])).values()]
+}
+
+function concerns(format: Format | undefined, block: BlockRule, name: string): boolean {
+  const spelled = (text: string) => (format?.grammar?.name?.(text) ?? text).toLowerCase()
+  return block.name === undefined || matches(spelled(block.name), spelled(name))
+}
+
+function versionsHit(
+  format: Format | undefined,
+  key: string,
+  block: BlockRule,
+  versions: readonly ShownVersion[],
+): ShownVersion[] {
+  const grammar = format?.grammar ?? {}
+  const judge = blockJudge(key, block, grammar)
+  return versions.filter(
+    ({ record }) => typeof judge({ ...record, version: grammar.version?.(record.meta) ?? record.version }, 0) === 'object',
+  )
+}

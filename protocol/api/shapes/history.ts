@@ -1,0 +1,34 @@
+/** Replies of REST about what happened to a package. */
+import { z } from 'zod'
+import { pageOf } from '../page.js'
+import { time } from '../shapes.js'
+
+export const historyEntryShape = z
+  .object({
+    action: z.enum([
+      'published',
+      'files_added',
+      'files_removed',
+      'tagged',
+      'untagged',
+      'deprecated',
+      'undeprecated',
+      'withdrawn',
+      'reinstated',
+      'blocked',
+      'unblocked',
+      'removed',
+      'restored',
+    ]),
+    at: time,
+    by: z.string().nullable().meta({ description: 'Null for changes of rules if you are not logged in' }),
+    repository: z.string().meta({ description: 'Where it happened; for a virtual repository, this may be a member' }),
+    versions: z
+      .array(z.object({ version: z.string(), id: z.string() }))
+      .meta({ description: 'As people know them, and as they are recorded. A block may concern several' }),
+    tag: z.string().nullable(),
+    reason: z.string().nullable().meta({ description: 'Why the versions were deprecated, withdrawn or blocked' }),
+  })
+  .meta({ id: 'PackageHistoryEntry' })
+
+export const historyList = pageOf(historyEntryShape)
