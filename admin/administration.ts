@@ -115,6 +115,14 @@ export async function submitForm(
       return handleForm(visit, request, { rest, form, file, visitor })
     })
     if ('show' in done) return frame.page({ title: done.title, content: done.show })
+    if ('view' in done)
+      return await renderPage(
+        { ...visit, page: { ...visit.page, show: done.view } },
+        request,
+        visitor,
+        frame,
+        undefined,
+      )
     const location = withNotice(done.redirect, NOTICES[done.notice] ?? done.notice, visitor)
     return empty(303, { location, 'cache-control': 'no-store' })
   } catch (error) {

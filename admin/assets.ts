@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import type { Reply } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
+import { CLIENTS_SCRIPT } from './client-tabs.js'
 import { COPY_SCRIPT } from './copy.js'
 import { type AssetUrls, icon } from './layout.js'
 import { OLD_LINKS_SCRIPT } from './old-links.js'
@@ -24,6 +25,7 @@ const OWN_SCRIPTS = [
   OLD_LINKS_SCRIPT,
   PASSKEY_SCRIPT,
   COPY_SCRIPT,
+  CLIENTS_SCRIPT,
   UPLOAD_SCRIPT,
   TABS_SCRIPT,
   MEMBER_ORDER_SCRIPT,

@@ -2,7 +2,14 @@
  * Colours the code of a README. highlight.js and a language are loaded when the first block in that language is shown. Its grammars are
  * regular expressions, whose time can grow faster than the text, so long blocks and long lines stay plain.
  */
-import type { HLJSApi, LanguageFn } from 'highlight.js'
+import { createRequire } from 'node:module'
+
+/** The part of highlight.js that is used here. Its own types would bring those of browsers into the whole program. */
+interface HighlightLibrary {
+  getLanguage(name: string): unknown
+  registerLanguage(name: string, grammar: unknown): void
+  highlight(code: string, options: { language: string; ignoreIllegals: boolean }): { value: string }
+}
 
 /** The grammars, with the names that authors give them. */
 const LANGUAGES: Record<string, string> = {
@@ -39,25 +46,24 @@ const COLOURS: Record<string, string> = {
   c: 'comment quote',
 }
 
-export type Highlighter = (code: string, language: string) => string
-
-/** Returns HTML, or '' for code that stays plain. One highlighter serves one README, and stops when it has coloured its share. */
-export async function highlighterFor(languages: Iterable<string>): Promise<Highlighter> {
-  const grammars = new Set([...languages].flatMap((name) => keyWith(LANGUAGES, name.toLowerCase()) ?? []))
-  if (grammars.size === 0) return () => ''
-  const hljs: HLJSApi = (await import('highlight.js/lib/core')).default
-  for (const name of grammars) {
-    const grammar: { default: LanguageFn } = await import(`highlight.js/lib/languages/${name}`)
-    if (!hljs.listLanguages().includes(name)) hljs.registerLanguage(name, grammar.default)
-  }
+/** One highlighter serves one README, and stops when it has coloured its share. It returns HTML, or '' for code that stays plain. */
+export function newHighlighter(): (code: string, language: string) => string {
   let left = MOST.readme
   return (code, name) => {
     const language = keyWith(LANGUAGES, name.toLowerCase())
-    const isShort = code.length <= Math.min(MOST.block, left) && code.split('\n').every((one) => one.length <= MOST.line)
+    const isShort =
+      code.length <= Math.min(MOST.block, left) && code.split('\n').every((one) => one.length <= MOST.line)
     if (language === undefined || !isShort) return ''
     left -= code.length
-    return hljs.highlight(code, { language, ignoreIllegals: true }).value
+    return libraryWith(language).highlight(code, { language, ignoreIllegals: true }).value
   }
+}
+
+function libraryWith(language: string): HighlightLibrary {
+  const load = createRequire(import.meta.url)
+  const library: HighlightLibrary = load('highlight.js/lib/core')
+  if (!library.getLanguage(language)) library.registerLanguage(language, load(`highlight.js/lib/languages/${language}`))
+  return library
 }
 
 /** The class of the style sheet for a class of highlight.js; undefined: the text keeps its colour. */

@@ -3,7 +3,7 @@
  * or mailto, and text. The result never contains scripts, styles, forms, ids or htmx attributes, however a browser reads the original.
  * Images are shown as links, because loading them would tell strangers who reads what.
  */
-import { colourOf, highlighterFor } from './highlight.js'
+import { colourOf, newHighlighter } from './highlight.js'
 import { Html, html } from './html.js'
 
 export interface ReadmeText {
@@ -33,7 +33,6 @@ const OMITTED = new Set(
   ),
 )
 
-const FENCE = /(?:```|~~~)[ \t]*([\w+#-]{1,20})/g
 const TASK = /^\[([ xX])\] /
 /** The end of what is written where the text of a list item begins. */
 const ITEM_BEGUN = /<li>\s*(?:<p>)?$/
@@ -54,12 +53,8 @@ function writePlain(text: string): ReadmeWriter {
 }
 
 async function writeMarkdown(text: string, pagesFor: ReadmeText['pagesFor']): Promise<ReadmeWriter> {
-  const [{ default: MarkdownIt }, { Parser }, highlight] = await Promise.all([
-    import('markdown-it'),
-    import('htmlparser2'),
-    highlighterFor([...text.matchAll(FENCE)].map(([, language = '']) => language)),
-  ])
-  const source = new MarkdownIt({ html: true, linkify: true, highlight }).render(text)
+  const [{ default: MarkdownIt }, { Parser }] = await Promise.all([import('markdown-it'), import('htmlparser2')])
+  const source = new MarkdownIt({ html: true, linkify: true, highlight: newHighlighter() }).render(text)
   const relative = new Set<string>()
   const onopentag = (_name: string, { href, src }: Record<string, string>) => {
     for (const one of [href, src]) if (one && !one.startsWith('#') && !URL.canParse(one)) relative.add(one)

@@ -26,6 +26,7 @@ export interface HeadSource {
 export function headed(view: PageView, source: HeadSource): { title: string; head: Html; content: Content } {
   const { create, title, heading = title } = view
   const { path, query, isRefused } = source
+  if (view.head) return { title, head: view.head, content: view.content }
   if (create && 'form' in create && (query.has(CREATE) || isRefused)) {
     const above = [...trailOf(source.page, source.params, view.trail), { text: heading, path }]
     const head = source.page.tab ? tabbed(view, source, source.page.tab, create.text) : pageHeading(create.text, above)

@@ -52,6 +52,8 @@ export interface PageView {
   /** The title of the browser's tab, and the heading unless `heading` is another one. Sections below it begin with `h2`. */
   title: string
   heading?: string
+  /** Takes the place of breadcrumbs and heading, and has the `h1`. */
+  head?: Html
   content: Content
   /** Breadcrumbs, from the top. Default: the registered pages whose paths are above this one. */
   trail?: readonly { text: string; path: string }[]
@@ -123,8 +125,11 @@ export interface FormSubmission {
   file: FormFile | undefined
 }
 
-/** The result of a form: a redirect with a sentence that says what was done, or a page that is shown only once. */
-export type FormResult = { redirect: string; notice: string } | { title: string; show: Content }
+/** The result of a form: a redirect with a sentence that says what was done, or a page that is shown only once. A `view` keeps the head and the tabs of the form's page. */
+export type FormResult =
+  | { redirect: string; notice: string }
+  | { title: string; show: Content }
+  | { view: (context: PageContext) => Promise<PageView> }
 
 /** Builds a path below `/admin`. */
 export function adminPath(parts: TemplateStringsArray, ...values: string[]): string {

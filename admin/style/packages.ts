@@ -3,7 +3,7 @@ export const PACKAGES = `
 /* Pages of repositories, packages and files. */
 .package-head { display: flex; align-items: start; gap: .9rem; margin: .3rem 0 1rem; }
 .package-head > div { min-width: 0; }
-.package-head > .format { flex: none; gap: 0; font-size: 0; }
+.package-head > .format { flex: none; }
 .package-head > .format svg { width: 3.4rem; height: 3.4rem; }
 .package-name { position: relative; display: flex; flex-wrap: wrap; align-items: center; gap: .3rem .8rem; }
 .package-name h1 { margin: 0; }

@@ -1,15 +1,16 @@
 /** What an index line says about a version. The description is that of the newest version, because the registry keeps one for the crate. */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest, Package } from '../../protocol/records.js'
-import { factsOf, fieldsIn, linksOf, objectsIn, readmeOr, textOr, textsIn } from '../text/facts.js'
+import { factsOf, fieldsIn, linksOf, objectsIn, readmeOr, spellingOf, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { idOf } from './name.js'
 
-export function facts({ meta }: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts {
+export function facts({ meta, package: recorded }: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts {
   const line = fieldsIn(meta)
   const { about } = fieldsIn(notes?.meta ?? '')
   const { description, license, homepage, repository, documentation, keywords, readme } = isObject(about) ? about : {}
   return factsOf({
+    name: spellingOf(line.name, recorded),
     description: textOr(description),
     licence: textOr(license),
     keywords: textsIn(keywords),

@@ -1,12 +1,12 @@
 /** What a catalog entry says about a version. */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest, Package } from '../../protocol/records.js'
-import { factsOf, fieldsIn, linksOf, textOr, textsIn } from '../text/facts.js'
+import { factsOf, fieldsIn, linksOf, spellingOf, textOr, textsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { licenceIn, readFields } from './entry.js'
 import { idOf } from './name.js'
 
-export function facts({ meta }: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts {
+export function facts({ meta, package: recorded }: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts {
   const kept = fieldsIn(meta)
   const { tags, dependencyGroups, packageTypes: _, ...entry } = readFields(kept)
   const { deprecation, listed, projectUrl, repository } = entry
@@ -17,6 +17,7 @@ export function facts({ meta }: Manifest, notes: Pick<Package, 'meta'> | undefin
   const authors = textOr(entry.authors)
   const description = textOr(entry.description) ?? textOr(entry.summary)
   return factsOf({
+    name: spellingOf(entry.id, recorded),
     description,
     licence: textOr(licenceIn(kept)),
     keywords: tags,

@@ -1,7 +1,7 @@
 /** What the core metadata of a distribution says. It is read when the first file of a version is published, and kept in the record. */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records.js'
-import { decodeFacts, factsOf, fieldsIn, linksOf, readmeOr, textOr } from '../text/facts.js'
+import { decodeFacts, factsOf, fieldsIn, linksOf, readmeOr, spellingOf, textOr } from '../text/facts.js'
 import type { CoreMetadata } from './metadata.js'
 import { normalName } from './name.js'
 
@@ -21,6 +21,7 @@ export function factsOfMetadata({ fields, description }: CoreMetadata): VersionF
   const url = (...labels: string[]) => labels.map((label) => urls.get(label)).find((one) => one !== undefined)
   const author = first('author-email') ?? first('author') ?? first('maintainer-email') ?? first('maintainer')
   return factsOf({
+    name: spellingOf(first('name'), normalName(first('name') ?? '')),
     description: first('summary'),
     licence:
       first('license-expression') ?? shortLicence(first('license')) ?? classified(fields.get('classifier') ?? []),

@@ -28,6 +28,11 @@ export function textOr(value: unknown, most = MAX_TEXT): string | undefined {
   return text === '' ? undefined : text
 }
 
+/** `VersionFacts.name`: the written name, unless it is the recorded one. */
+export function spellingOf(written: unknown, recorded: string): string | undefined {
+  return written === recorded ? undefined : textOr(written, 1024)
+}
+
 export function readmeOr(value: unknown): string | undefined {
   return textOr(value, MAX_README)
 }
@@ -123,6 +128,7 @@ const KINDS: ReadonlySet<unknown> = new Set<VersionDependencyKind>([
 export function decodeFacts(entry: JsonObject): VersionFacts {
   const about = isObject(entry.about) ? entry.about : {}
   return factsOf({
+    name: textOr(about.name),
     description: textOr(about.description),
     licence: textOr(about.licence),
     keywords: textsIn(about.keywords),

@@ -28,6 +28,7 @@ import { meshEndpoints } from './mesh.js'
 import { nameEndpoint } from './names.js'
 import { nodeEndpoints } from './nodes.js'
 import { overviewEndpoint } from './overview.js'
+import { packageHistoryEndpoint } from './package-history.js'
 import { projectEndpoints } from './projects.js'
 import { providerEndpoints } from './providers.js'
 import { recoveryEndpoints } from './recovery.js'
@@ -55,6 +56,7 @@ const PRIMARY_ENDPOINTS = [
   signingKeyEndpoints,
   artifactEndpoints,
   removedEndpoint,
+  packageHistoryEndpoint,
   uploadEndpoints,
   grantEndpoints,
   groupEndpoints,

@@ -21,9 +21,18 @@ export function packageHistoryEndpoint(options: PackageHistoryOptions): ApiEndpo
     name: 'packages.history',
     method: 'GET',
     path: `${API}/repositories/{key}/package/history`,
-    summary: 'Lists who published, tagged, deprecated, blocked, removed or restored versions of a package, the newest first',
+    summary:
+      'Lists who published, tagged, deprecated, blocked, removed or restored versions of a package, the newest first',
     access: { repository: 'see' },
-    query: z.strictObject({ package: z.string().min(1).max(1024).regex(/^[^\0]*$/), after: afterNumber, limit }),
+    query: z.strictObject({
+      package: z
+        .string()
+        .min(1)
+        .max(1024)
+        .regex(/^[^\0]*$/),
+      after: afterNumber,
+      limit,
+    }),
     reply: historyList,
     handle: async ({ repository, principal, query }) => {
       const view = CatalogueView.ofHeld(options, repository, principal)

@@ -8,6 +8,7 @@ import { API } from '../../protocol/api/reads.js'
 import { removedList } from '../../protocol/api/shapes.js'
 import { shownPage } from '../../protocol/catalogue/shown-page.js'
 import type { Format } from '../../protocol/format.js'
+import { PackagePast } from '../packages/history/past-rows.js'
 import { type RemovedVersion, removedVersions } from '../packages/repositories/removed-versions.js'
 
 export interface RemovedOptions {
@@ -29,28 +30,48 @@ export function removedEndpoint({ pool, gate, formats, restoreDays, nowMs }: Rem
     summary: 'Versions that were removed and can be restored, the newest removal first',
     access: { repository: 'see' },
     query: z.strictObject({
+      package: z
+        .string()
+        .min(1)
+        .max(1024)
+        .regex(/^[^\0]*$/)
+        .optional()
+        .meta({ description: 'Only versions of this package' }),
       after: afterNumber,
       limit,
     }),
     reply: removedList,
     handle: async ({ repository, principal, query }) => {
+      const format = formats.find(({ name }) => name === repository.format)
+      const wanted = query.package && (format?.grammar?.name?.(query.package) ?? query.package)
       const start = query.after === undefined ? undefined : Number(query.after)
       const since = nowMs() - restoreDays * DAY_MS
       const find = async (last: RemovedVersion | undefined, most: number) => {
-        const all = await removedVersions(pool, repository.scope, { before: last?.number ?? start, limit: most })
+        const all = await removedVersions(pool, repository.scope, {
+          before: last?.number ?? start,
+          name: wanted,
+          limit: most,
+        })
         const inTime = all.filter(({ removedAt }) => Date.parse(removedAt) > since)
         return { values: () => inTime, isCut: inTime.length > 0 && inTime.length === all.length }
       }
-      const format = formats.find(({ name }) => name === repository.format)
       // Parts of packages, such as layers and unfinished uploads, are recorded under names that nobody knows.
       const isPackage = (name: string) =>
         !/[#/]$|#uploads$/.test(name) && (format?.parts?.packageOf(name) ?? name) === name
       const show = async (one: RemovedVersion) =>
         isPackage(one.package) && gate.mayLook(principal, repository, one.path) ? one : undefined
       const { found, last } = await shownPage(query.limit, find, show)
+      const pasts = new Map(
+        found.map((one) => [one.package, new PackagePast(pool, format, repository.scope, one.package)]),
+      )
+      const labels = await Promise.all(found.map((one) => pasts.get(one.package)?.labelOf(one)))
       return {
-        items: found.map((one) => ({
-          ...{ package: one.package, version: one.version, path: one.path, removed_at: one.removedAt },
+        items: found.map((one, i) => ({
+          package: one.package,
+          version: one.version,
+          label: labels[i] ?? one.version,
+          path: one.path,
+          removed_at: one.removedAt,
           restorable_until: new Date(Date.parse(one.removedAt) + restoreDays * DAY_MS).toISOString(),
         })),
         next: last ? String(last.number) : null,

@@ -110,10 +110,10 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
       access: { repository: 'see' },
       query: z.strictObject({
         package: name,
-        tagged: z
-          .enum(['true', 'false'])
-          .optional()
-          .meta({ description: 'Only versions with tags, beginning with the one that people mean by default; or only those without' }),
+        tagged: z.enum(['true', 'false']).optional().meta({
+          description:
+            'Only versions with tags, beginning with the one that people mean by default; or only those without',
+        }),
         details: z.enum(['true', 'false']).default('false').meta({ description: 'Adds publishers and downloads' }),
         after,
         limit,

@@ -94,6 +94,9 @@ const removedShape = z
   .object({
     package: z.string(),
     version: z.string(),
+    label: z
+      .string()
+      .meta({ description: 'The version as people knew it. For an image, this is a tag if it ever had one' }),
     path: z.string().meta({ description: 'A file of the version; restoring it restores all of them' }),
     removed_at: time,
     restorable_until: time,

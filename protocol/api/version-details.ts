@@ -25,7 +25,8 @@ export async function versionDetails(
   for (const version of versions) {
     const { record, label, refusal } = version
     const files = pathsOf(version)
-    const [guide] = view.format?.clients?.({ ...target, package: { name: record.package, version: label, files } }) ?? []
+    const [guide] =
+      view.format?.clients?.({ ...target, package: { name: record.package, version: label, files } }) ?? []
     details.push({
       published_by: (await authorOf?.(record.first))?.by ?? null,
       // One installation may fetch several files of a version, so the most wanted file counts.

@@ -5,6 +5,8 @@
 
 /** Fields that the entry does not have are absent. All texts are those of the publisher and may contain anything. */
 export interface VersionFacts {
+  /** The name as its author wrote it, if the package is recorded under another spelling. */
+  name?: string
   description?: string
   /** The package's own words, usually an SPDX expression. */
   licence?: string

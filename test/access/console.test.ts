@@ -129,7 +129,10 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/browse/{repository}/connect': { shows: 'sees a repository', does: { token: 'authenticated' } },
   '/browse/{repository}/removed': { shows: 'sees a repository', does: { restore: 'writes a path' } },
   '/browse/{repository}/upload': { shows: 'sees a repository', does: { upload: 'publishes in a repository' } },
-  '/browse/{repository}/package/{name*}': { shows: 'sees a repository', does: { remove: 'deletes a path' } },
+  '/browse/{repository}/package/{name*}': {
+    shows: 'sees a repository',
+    does: { remove: 'deletes a path', restore: 'writes a path' },
+  },
   '/browse/{repository}/why/{name*}': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/files': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/files/{path*}': { shows: 'sees a repository', does: { remove: 'deletes a path' } },

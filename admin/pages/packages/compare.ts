@@ -42,7 +42,11 @@ export const comparePages: readonly AdminPage[] = [
         from === undefined || to === undefined
           ? html`<p class="empty">There is no earlier version to compare it with.</p>`
           : html`${older.length > 1 && html`<p class="notice">More than two versions were ticked, so the first and the last are compared.</p>`}${chooser(versions, from, to)}${await differences(context, from, to).catch(refusedVersion)}`
-      return withinPackage(context, { name, version: to, tab: 'compare' }, { title: 'Compare versions', trail, content })
+      return withinPackage(
+        context,
+        { name, version: to, tab: 'compare' },
+        { title: 'Compare versions', trail, content },
+      )
     },
   },
 ]

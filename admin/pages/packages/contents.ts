@@ -30,7 +30,11 @@ export const contentsPages: readonly AdminPage[] = [
         limit: PER_PAGE,
       })
       const inside = trailWithin(key, path, entry)
-      const trail = [{ text: key, path: address.repository(key) }, { text: path, path: address.files(key, path) }, ...inside]
+      const trail = [
+        { text: key, path: address.repository(key) },
+        { text: path, path: address.files(key, path) },
+        ...inside,
+      ]
       const view = { title: titleOf(path, entry), trail, content: contentOf(context, key, found) }
       return withinPackageOf(context, path, view, { above: inside })
     },

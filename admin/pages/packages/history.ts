@@ -41,7 +41,8 @@ export async function historyOf(context: PageContext, name: string): Promise<Htm
     : await publishesAtNode(context, wanted)
   if (page.items.length === 0) return undefined
   const items = joined(page.items).map(
-    (one) => html`<li class="${SENTENCES[one.action][0]}"><p>${sentenceOf(one, key, name)}</p> ${ago(one.at, nowMs)}</li>\n`,
+    (one) =>
+      html`<li class="${SENTENCES[one.action][0]}"><p>${sentenceOf(one, key, name)}</p> ${ago(one.at, nowMs)}</li>\n`,
   )
   return html`${!hasAccounts && html`<p class="note">This node knows who published the versions that exist. The primary knows the whole history.</p>`}
 <ol class="history">${items}</ol>${pager(path, { tab: 'history', version: query.get('version') ?? undefined }, page, after)}`
@@ -56,7 +57,9 @@ async function publishesAtNode(
   const page = await rest.find(api`/repositories/${repository}/package/versions`, versionList, query)
   const items = (page?.items ?? []).flatMap(({ version, id, published_at: at, details }): Happening[] => {
     const by = details?.published_by ?? 'Somebody'
-    return at === null ? [] : [{ action: 'published', at, by, repository, versions: [{ version, id }], tag: null, reason: null }]
+    return at === null
+      ? []
+      : [{ action: 'published', at, by, repository, versions: [{ version, id }], tag: null, reason: null }]
   })
   return { items: items.sort((a, b) => b.at.localeCompare(a.at)), next: page?.next ?? null }
 }

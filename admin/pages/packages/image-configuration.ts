@@ -23,8 +23,9 @@ export async function configurationOf(
 /** One command for each layer, the lowest first. Empty if the configuration does not tell, or if its history does not fit the layers. */
 export async function layerCommands(rest: RestReader, image: z.output<typeof versionShape>): Promise<string[]> {
   const path = await configurationOf(rest, image)
-  const file = path && (await rest.find(apiBelow`/repositories/${image.repository}/contents/${path}`, contentsShape))
-  const history = configuration.safeParse(parsed((file && file.text) ?? '')).data?.history ?? []
+  if (path === undefined) return []
+  const file = await rest.find(apiBelow`/repositories/${image.repository}/contents/${path}`, contentsShape)
+  const history = configuration.safeParse(parsed(file?.text ?? '')).data?.history ?? []
   const commands = history.filter(({ empty_layer }) => !empty_layer).map(({ created_by }) => asWritten(created_by))
   return commands.length === image.facts.layers.length ? commands : []
 }

@@ -49,7 +49,8 @@ async function readme({ rest }: PageContext, version: PackageVersion): Promise<H
   const description = version.facts.description ?? ''
   try {
     const found =
-      (await readmeOf(rest, version)) ?? (clipped(description) !== description && { text: description, isMarkdown: false })
+      (await readmeOf(rest, version)) ??
+      (clipped(description) !== description && { text: description, isMarkdown: false })
     if (!found) return html`<p class="empty">No README was found in this version.</p>`
     return html`<article class="readme${!found.isMarkdown && ' plain'}" aria-label="README" hx-ignore>${await renderMarkdown(found)}</article>`
   } catch (error) {
@@ -60,7 +61,10 @@ async function readme({ rest }: PageContext, version: PackageVersion): Promise<H
 
 function installs({ installs: commands, installs_from: source, repository }: PackageVersion): Content {
   if (commands.length === 0) return undefined
-  const clients = commands.map(({ client, text }) => ({ client, content: copyableLines(text, `Install with ${client}`) }))
+  const clients = commands.map(({ client, text }) => ({
+    client,
+    content: copyableLines(text, `Install with ${client}`),
+  }))
   const needsToken = commands.some(({ text }) => text.includes(TOKEN))
   return html`<section class="install" aria-label="Install">${clientTabs(clients)}
 <p class="note">${source !== repository && html`From <a href="${address.repository(source)}">${source}</a>, which has this package and looks for its dependencies, too. `}<a href="${address.repository(source)}/connect">${needsToken ? 'Get a token and connect a client' : 'Connect a client for good'}</a></p></section>`

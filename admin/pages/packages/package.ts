@@ -34,7 +34,10 @@ export const packagePages: readonly AdminPage[] = [
       const { failed } = open
       if (!failed || tab === 'versions' || tab === 'history')
         return packageView(context, open, tab, await TABS[tab](context, open))
-      return { ...packageView(context, open, tab, refusal(context, failed.error, asked)), status: statusOf(failed.error) }
+      return {
+        ...packageView(context, open, tab, refusal(context, failed.error, asked)),
+        status: statusOf(failed.error),
+      }
     },
     handlers: removalHandlers,
   },

@@ -41,7 +41,10 @@ export function removalQuestion(
   const tags = picked.flatMap((one) => one.tags.filter((tag) => tag !== nameOf(one)))
   const paths = picked.map(({ path }) => path !== null && html`<input type="hidden" name="of" value="${path}">`)
   const them = picked.length === 1 ? 'it' : 'them'
-  const options = { button: `Remove ${picked.length === 1 ? versions || name : `${picked.length} versions`}`, hidden: { versions } }
+  const options = {
+    button: `Remove ${picked.length === 1 ? versions || name : `${picked.length} versions`}`,
+    hidden: { versions },
+  }
   return html`<section class="question"><h2>Remove ${name} ${versions} from ${repository}?</h2>
 <p>Nobody can install ${them} any more${tags.length > 0 && `, not even as ${tags.join(' or ')}`}. You can restore ${them} here for some days.</p>
 ${forms.form('remove', { ...options, query: { tab: 'versions' } }, () => paths)}<p><a href="${back}">Keep ${them}</a></p></section>`

@@ -14,7 +14,7 @@ export function isDigest(version: string): boolean {
 
 /** A digest is shown by its beginning. */
 export function shortened(version: string): string {
-  return isDigest(version) ? version.slice(version.indexOf(':') + 1).slice(0, 12) : version
+  return isDigest(version) ? `${version.slice(0, 19)}…` : version
 }
 
 /** The name to show for a version. For an image, this is a tag, or the beginning of its digest. */
@@ -27,7 +27,14 @@ export function isImage({ id, facts, parts }: PackageVersion): boolean {
   return isDigest(id) && facts.layers.length + parts.length > 0
 }
 
-const REFUSED = { blocked: 'blocked', cooldown: 'waiting', reserved: 'reserved', withdrawn: 'withdrawn' } as const
+const REFUSED = {
+  blocked: 'blocked',
+  cooldown: 'waiting',
+  reserved: 'reserved',
+  withdrawn: 'withdrawn',
+  held: 'held for review',
+  rejected: 'rejected',
+} as const
 
 /** Crosses out what nobody can get, and says why. */
 export function unlessRefused(refusal: VersionRow['refusal'], name: Content): Html {
@@ -44,7 +51,12 @@ export interface VersionState {
 
 /** Why clients do not get a version, or avoid it. undefined: nothing stands against it. */
 export function stateOf({ refusal, withdrawn, deprecated }: VersionRow): VersionState | undefined {
-  if (refusal) return { word: REFUSED[refusal.rule], tone: refusal.until ? 'wait' : 'bad', reason: refusal.reason }
+  if (refusal)
+    return {
+      word: REFUSED[refusal.rule],
+      tone: refusal.until || refusal.rule === 'held' ? 'wait' : 'bad',
+      reason: refusal.reason,
+    }
   if (withdrawn !== null)
     return { word: 'yanked', tone: 'bad', reason: withdrawn || 'Clients no longer choose this version by themselves.' }
   if (deprecated !== null)

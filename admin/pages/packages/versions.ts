@@ -58,7 +58,12 @@ export async function newestTags(context: PageContext, shown: PackageVersion): P
   return html`<section><h2>Tags</h2>${versionTable(shown, page, columns)}${page.next !== null && html`<p><a href="${all}">All tags</a></p>`}</section>`
 }
 
-function listOf({ rest }: PageContext, shown: PackageVersion, part: RestQuery, isUntagged: boolean): Promise<VersionPage> {
+function listOf(
+  { rest }: PageContext,
+  shown: PackageVersion,
+  part: RestQuery,
+  isUntagged: boolean,
+): Promise<VersionPage> {
   const tagged = isImage(shown) ? String(!isUntagged) : undefined
   const query = { ...part, package: shown.package, details: 'true', tagged }
   return rest.get(api`/repositories/${shown.repository}/package/versions`, versionList, query)
@@ -108,13 +113,19 @@ const PULL: VersionColumn = {
   cell: (one) => (one.details?.install ? copyableLines(one.details.install, `Pull ${nameOf(one)}`) : '—'),
 }
 
-function actionsOf({ removes, configures, path }: PageContext, shown: PackageVersion, one: ListedVersion, here: RestQuery): Html {
+function actionsOf(
+  { removes, configures, path }: PageContext,
+  shown: PackageVersion,
+  one: ListedVersion,
+  here: RestQuery,
+): Html {
   const { repository, package: name } = shown
   const rules = `${address.repository(repository)}/rules`
   // Rules name an image by its digest, since its tags move.
   const block = `${rules}?${queryOf({ new: 'yes', name, versions: isImage(shown) ? one.id : one.version })}`
   const remove = `${path}?${queryOf({ ...here, remove: 'yes' })}&${new URLSearchParams({ pick: one.id })}`
-  const link = (text: string, to: string) => html`<a href="${to}" aria-label="${text} ${nameOf(one) || name}">${text}</a>`
+  const link = (text: string, to: string) =>
+    html`<a href="${to}" aria-label="${text} ${nameOf(one) || name}">${text}</a>`
   const rule = one.refusal?.rule === 'blocked' ? link('Unblock', rules) : link('Block', block)
   return html`<span class="row-actions">${configures(repository) && rule} ${removes(repository) && one.path !== null && link('Remove', remove)}</span>`
 }

@@ -75,7 +75,11 @@ async function connectView(context: PageContext, client: string | null, token?: 
     return { client: one.client, content: steps.map((step) => stepOf(step, one.client)) }
   })
   const form = tokenForm(context, repository, { client: client ?? '', where: isCi ? 'ci' : '' })
-  const credential = token ? newToken(token, isCi) : isCi ? waysInCi(context, repository, form) : html`<p>${whyToken(repository)}</p>${form}`
+  const credential = token
+    ? newToken(token, isCi)
+    : isCi
+      ? waysInCi(context, repository, form)
+      : html`<p>${whyToken(repository)}</p>${form}`
   return {
     title: `Connect to ${key}`,
     content: html`<div class="connect"><section><h2>Where will you use it?</h2><nav class="orders places" aria-label="Where the client runs">${place(undefined, 'On my machine')}${place('ci', 'In CI')}</nav></section>
@@ -93,7 +97,10 @@ function stepsAtHome(steps: readonly GuideStep[], placeholder: string, token = p
 function stepsInCi(steps: readonly GuideStep[], placeholder: string): GuideStep[] {
   const ci = steps.find(({ title }) => title === IN_CI)
   const others = steps
-    .filter((step) => step !== ci && !(ci && step.code.includes(placeholder) && (step.title === LOG_IN || step.file !== null)))
+    .filter(
+      (step) =>
+        step !== ci && !(ci && step.code.includes(placeholder) && (step.title === LOG_IN || step.file !== null)),
+    )
     .map((step) => ({ ...step, code: step.code.replaceAll(placeholder, '$CAIRN_TOKEN') }))
     .filter(({ code }) => code !== ci?.code)
   const isFirst = ({ title }: GuideStep) => title === 'Set up'
@@ -110,7 +117,11 @@ function whyToken({ is_public }: Repository): string {
 }
 
 /** `kept`: what the page shows again afterwards. */
-function tokenForm(context: PageContext, { key, is_public }: Repository, kept: Record<'client' | 'where', string>): Content {
+function tokenForm(
+  context: PageContext,
+  { key, is_public }: Repository,
+  kept: Record<'client' | 'where', string>,
+): Content {
   const { forms, visitor, path, hasAccounts, publishes } = context
   const query = Object.fromEntries(new URLSearchParams(queryOf(kept)))
   if (!visitor.session)
@@ -142,7 +153,9 @@ function waysInCi({ administers, manages }: PageContext, repository: Repository,
 }
 
 function newToken({ value, expires_at }: NewToken, isCi: boolean): Html {
-  const use = isCi ? html`Store the token in your CI as the secret <code>CAIRN_TOKEN</code>.` : 'The token is in the lines below.'
+  const use = isCi
+    ? html`Store the token in your CI as the secret <code>CAIRN_TOKEN</code>.`
+    : 'The token is in the lines below.'
   return html`<p class="said" role="status">${use} It is shown only now, and valid until ${expires_at === null ? 'you revoke it' : moment(expires_at)}.</p>
 ${copyable(value, 'Token', true)}<p class="note"><a href="/admin/tokens">Your tokens</a></p>`
 }

@@ -114,7 +114,8 @@ async function changeCandidates(read: ReadPast, end: number, most: number): Prom
   const before = Math.ceil(end / 2)
   const changes = await read.past.changes(before + AROUND, most + 2 * AROUND)
   const requests = new Map<string, Change[]>()
-  for (const { change } of changes) requests.set(requestOf(change), [...(requests.get(requestOf(change)) ?? []), change])
+  for (const { change } of changes)
+    requests.set(requestOf(change), [...(requests.get(requestOf(change)) ?? []), change])
   return changes.map((one) => ({
     place: 2 * one.number,
     tell: () => versionEntry(read, one, requests.get(requestOf(one.change)) ?? []),
@@ -141,6 +142,7 @@ function versionsHit(
   const grammar = format?.grammar ?? {}
   const judge = blockJudge(key, block, grammar)
   return versions.filter(
-    ({ record }) => typeof judge({ ...record, version: grammar.version?.(record.meta) ?? record.version }, 0) === 'object',
+    ({ record }) =>
+      typeof judge({ ...record, version: grammar.version?.(record.meta) ?? record.version }, 0) === 'object',
   )
 }

@@ -33,7 +33,8 @@ export async function versionEntry(
   const id = await versionOf(past, change, number)
   const record = id === undefined ? undefined : await past.version(id, number)
   if (!record || !isVersion(format, record)) return undefined
-  if (record.files.length > 0 ? !record.files.some(({ path }) => mayLook(path)) : !mayLook(record.package)) return undefined
+  if (record.files.length > 0 ? !record.files.some(({ path }) => mayLook(path)) : !mayLook(record.package))
+    return undefined
   const deed = await deedOf(read, { number, change }, request, record)
   const version = await past.labelOf(record)
   // A manifest that never had a tag is usually a part of an image.

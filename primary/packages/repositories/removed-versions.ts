@@ -5,6 +5,8 @@ import type { Tables } from '../../../protocol/metadata/rows.js'
 export interface RemovedVersion {
   package: string
   version: string
+  /** The version's entry. */
+  meta: string
   /** The first file. Restoring it restores the version. */
   path: string
   /** ISO 8601. */
@@ -13,24 +15,27 @@ export interface RemovedVersion {
   number: number
 }
 
-/** `before`: the log number of the last removal on the page before. */
+/** `before`: the log number of the last removal on the page before. `name`: only versions of this package. */
 export async function removedVersions(
   pool: Pick<pg.Pool, 'query'>,
   scope: string,
-  { before = Number.MAX_SAFE_INTEGER, limit }: { before?: number | undefined; limit: number },
+  {
+    before = Number.MAX_SAFE_INTEGER,
+    name,
+    limit,
+  }: { before?: number | undefined; name?: string | undefined; limit: number },
 ): Promise<RemovedVersion[]> {
   const { rows } = await pool.query<{ since: string; value: string }>({
-    name: 'removed_versions',
     // The conditions are those of the index record_removed.
     text: `select since, value from record
-           where kind = 'version' and until is null and value like '%"removedAt":%' and scope = $1 and since < $2
+           where kind = 'version' and until is null and value like '%"removedAt":%' and scope = $1 and since < $2 and ($4::text is null or name = $4)
            order by since desc limit $3`,
-    values: [scope, before, limit],
+    values: [scope, before, limit, name ?? null],
   })
   return rows.flatMap(({ since, value }): RemovedVersion[] => {
-    const { package: name, version, files, removedAt } = JSON.parse(value) as Tables['version']
+    const { package: own, version, meta, files, removedAt } = JSON.parse(value) as Tables['version']
     const path = files[0]?.path
     if (path === undefined || removedAt === undefined) return []
-    return [{ package: name, version, path, removedAt, number: Number(since) }]
+    return [{ package: own, version, meta, path, removedAt, number: Number(since) }]
   })
 }
