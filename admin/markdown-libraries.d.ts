@@ -1,7 +1,7 @@
 /** The parts of markdown-it and htmlparser2 that are used here. markdown-it has no types of its own. */
 declare module 'markdown-it' {
   export default class MarkdownIt {
-    constructor(options: { html: boolean; linkify: boolean; highlight: (code: string, language: string) => string })
+    constructor(options: { html: boolean; linkify: boolean; highlight?: (code: string, language: string) => string })
     render(text: string): string
   }
 }
