@@ -6,18 +6,25 @@ import { browserName } from './browser-name.js'
 import { confirm, confirmationForm } from './confirmation.js'
 import type { ConfirmationWays, LoginStep, NewFactor, PasskeyCard, SessionCard, Visitor } from './console-accounts.js'
 import { type Content, type Html, html } from './html.js'
-import { csrfField } from './layout.js'
+import { csrfField, type NavigationLink, pageHeading, tabs } from './layout.js'
 import { authenticatorKey, codeField, problemAlert } from './login.js'
+import { navigationOf } from './navigation.js'
+import { noticeIn } from './notice.js'
 import { passkeys } from './passkeys.js'
 import { api, restClient } from './rest.js'
 import type { ConsoleSiteSource } from './site.js'
-import { duration } from './units.js'
+import { ago, type Row, row, table } from './table.js'
 
+export const ACCOUNT_TITLE = 'Password and log-in'
 const PATH = '/admin/account'
 const CHANGED = 'said=password'
 
 export interface AccountView {
   visitor: Visitor
+  /** The visitor's own pages. */
+  links: readonly NavigationLink[]
+  /** What the last form has done. */
+  notice: Content
   sessions: SessionCard[]
   hasPassword: boolean
   /** The visitor has just changed the password. */
@@ -37,7 +44,7 @@ interface RefusedChange {
 }
 
 export async function accountView(
-  { console, nowMs }: Pick<ConsoleSiteSource, 'console' | 'nowMs'>,
+  { console, gate, nowMs }: Pick<ConsoleSiteSource, 'console' | 'gate' | 'nowMs'>,
   { query }: HttpRequest,
   visitor: Visitor,
   failed?: RefusedChange,
@@ -49,6 +56,8 @@ export async function accountView(
   )
   return {
     ...{ visitor, failed, nowMs: nowMs(), hasNewPassword: query === CHANGED },
+    links: navigationOf({ gate }, visitor).find(({ isOwn }) => isOwn)?.links ?? [],
+    notice: noticeIn(new URLSearchParams(query), visitor),
     sessions: await console.sessions(name),
     hasPassword: await console.hasPassword(name),
     hasSecondFactor: await console.hasSecondFactor(name),
@@ -82,12 +91,12 @@ export async function changeAccount(
 
 export function accountPage(view: AccountView): Content {
   const own = !usesProvider(view)
-  return html`<h1>Account</h1>
-${view.hasNewPassword && html`<p class="said" role="status">Your password was changed, and your other sessions were ended.</p>`}
-${view.hasPassword && passwordSection(view)}${own && secondFactor(view)}${own && passkeys(view.visitor, view.known, view.nowMs, confirmationOf(view))}
-<section><h2>Sessions</h2>
-<div class="scroll"><table><thead><tr>${['Browser', 'Address', 'Method', 'Logged in', 'Last used', ''].map((title) => html`<th scope="col">${title}</th>`)}</tr></thead>
-<tbody>${view.sessions.map((session) => row(view, session))}</tbody></table></div></section>`
+  const sessions = view.sessions.map((session) => sessionRow(view, session))
+  return html`${tabs('Your account', view.links, PATH)}${pageHeading(ACCOUNT_TITLE, [])}
+${view.hasNewPassword && html`<p class="said" role="status">Your password was changed, and your other sessions were ended.</p>`}${view.notice}
+${view.hasPassword ? passwordSection(view) : html`<p>Your password is kept by your identity provider. Change it there.</p>`}
+${own && secondFactor(view)}${own && passkeys(view.visitor, view.known, view.nowMs, confirmationOf(view))}
+<section><h2>Sessions</h2>${table(['Browser', 'Address', 'Method', 'Logged in', 'Last used', ''], sessions, '')}</section>`
 }
 
 /** Shows a new authenticator key and the form that confirms it with its first code. */
@@ -107,8 +116,8 @@ function passwordSection({ visitor, failed }: AccountView): Html {
     html`<div class="field"><label for="${name}">${label}</label><input id="${name}" name="${name}" type="password" autocomplete="${use}" required maxlength="1024"></div>`
   return html`<section><h2>Password</h2>${failed && !failed.form.has('confirm') && problemAlert(failed.problem)}
 <form method="post" action="/admin/account" class="fields">${csrfField(visitor)}${field('current_password', 'Current password', 'current-password')}
-${field('password', 'New password', 'new-password')}${field('repeated', 'New password again', 'new-password')}<button>Change password</button></form>
-<p class="note">Ends all your other sessions. API tokens stay valid.</p></section>`
+${field('password', 'New password', 'new-password')}${field('repeated', 'New password again', 'new-password')}
+<p class="note">Ends your other sessions. Tokens stay valid.</p><button>Change password</button></form></section>`
 }
 
 /** Passkeys can be changed only after a recent log-in. */
@@ -121,20 +130,20 @@ function confirmationOf({ visitor, ways, isFresh, failed }: AccountView): Html |
 
 function secondFactor({ visitor, hasSecondFactor }: AccountView): Html {
   const form = hasSecondFactor
-    ? html`<p>On: logging in takes a code, and programs need an API token.</p>
-<form method="post" action="/admin/account/second-factor/remove">${csrfField(visitor)}${codeField()}<button>Turn off</button></form>`
+    ? html`<p><span class="state online">On.</span> Logging in takes a code, and programs need a token.</p>
+<details><summary>Turn the second factor off</summary><form method="post" action="/admin/account/second-factor/remove" class="fields">${csrfField(visitor)}
+<div class="field"><label for="code">Code</label><input id="code" name="code" autocomplete="one-time-code" autocapitalize="none" required maxlength="64"></div><button>Turn off</button></form></details>`
     : html`<form method="post" action="/admin/account/second-factor">${csrfField(visitor)}<button>Set up an authenticator</button></form>`
   return html`<section><h2>Second factor</h2>${form}</section>`
 }
 
-function row({ visitor, nowMs }: AccountView, { id, agent, remote, method, createdAt, seenAt }: SessionCard): Html {
-  const own = visitor.session?.id === id
-  return html`<tr>
-<th scope="row"><span title="${agent}">${browserName(agent)}</span>${own && html` <small>this session</small>`}</th>
-<td>${remote}</td>
-<td>${method}</td>
-<td>${duration(nowMs - Date.parse(createdAt))} ago</td>
-<td>${duration(nowMs - Date.parse(seenAt))} ago</td>
-<td><form method="post" action="/admin/account/sessions/end">${csrfField(visitor)}<input type="hidden" name="id" value="${id}"><button>End</button></form></td>
-</tr>`
+function sessionRow({ visitor, nowMs }: AccountView, { id, agent, remote, method, createdAt, seenAt }: SessionCard): Row {
+  return row(
+    html`<span title="${agent}">${browserName(agent)}</span>${visitor.session?.id === id && html` <span class="tag">this session</span>`}`,
+    remote,
+    method,
+    ago(createdAt, nowMs),
+    ago(seenAt, nowMs),
+    html`<form method="post" action="/admin/account/sessions/end">${csrfField(visitor)}<input type="hidden" name="id" value="${id}"><button>End</button></form>`,
+  )
 }

@@ -5,7 +5,7 @@
 import type { PasskeyCard, Visitor } from './console-accounts.js'
 import { type Content, type Html, html } from './html.js'
 import { csrfField } from './layout.js'
-import { duration } from './units.js'
+import { ago, type Row, row, table } from './table.js'
 
 export const PASSKEY_SCRIPT = `
 const able = globalThis.PublicKeyCredential?.parseRequestOptionsFromJSON !== undefined && !/^[0-9.]+$|^[[]/.test(location.hostname)
@@ -43,20 +43,24 @@ export function passkeys(
   nowMs: number,
   confirmation: Html | undefined,
 ): Content {
-  const list = known.map((passkey) => row(visitor, passkey, nowMs, confirmation === undefined))
+  const list = known.map((passkey) => passkeyRow(visitor, passkey, nowMs, confirmation === undefined))
   return html`<section><h2>Passkeys</h2>
-${known.length > 0 && html`<p>Logging in with a password also requires a code or a passkey, and programs need an API token.</p><div class="scroll"><table><tbody>${list}</tbody></table></div>`}
+${known.length > 0 && html`<p>Logging in with a password also requires a code or a passkey, and programs need a token.</p>${table(['Passkey', 'Created', 'Last used', ''], list, '')}`}
 ${
   confirmation ??
-  html`<form method="post" action="/admin/account/passkeys" data-passkey="new" data-options="/admin/account/passkeys/options" hidden>
+  html`<form method="post" action="/admin/account/passkeys" data-passkey="new" data-options="/admin/account/passkeys/options" class="fields" hidden>
 ${csrfField(visitor)}<input type="hidden" name="response">
-<label>Name <input name="name" maxlength="60" value="passkey"></label><button>Add a passkey</button> <output></output></form>`
+<div class="field"><label for="passkey">Name</label><input id="passkey" name="name" maxlength="60" value="passkey"></div><button>Add a passkey</button> <output></output></form>`
 }
-<p>Passkeys need a browser that supports them, and a console opened over https with a host name.</p></section>`
+<p class="note">Passkeys need a browser that supports them, and a console opened over https with a host name.</p></section>`
 }
 
-function row(visitor: Visitor, { id, name, createdAt, usedAt }: PasskeyCard, nowMs: number, isFresh: boolean): Html {
-  const ago = (at: string | undefined) => (at === undefined ? 'never' : `${duration(nowMs - Date.parse(at))} ago`)
-  return html`<tr><th scope="row">${name}</th><td>created ${ago(createdAt)}</td><td>used ${ago(usedAt)}</td>
-<td>${isFresh && html`<form method="post" action="/admin/account/passkeys/remove">${csrfField(visitor)}<input type="hidden" name="id" value="${id}"><button>Remove</button></form>`}</td></tr>`
+function passkeyRow(visitor: Visitor, { id, name, createdAt, usedAt }: PasskeyCard, nowMs: number, isFresh: boolean): Row {
+  return row(
+    name,
+    ago(createdAt, nowMs),
+    usedAt === undefined ? 'never' : ago(usedAt, nowMs),
+    isFresh &&
+      html`<form method="post" action="/admin/account/passkeys/remove">${csrfField(visitor)}<input type="hidden" name="id" value="${id}"><button>Remove</button></form>`,
+  )
 }

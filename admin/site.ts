@@ -12,7 +12,7 @@ import { empty, json, type Reply } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
 import type { Metadata } from '../protocol/ports.js'
-import { accountPage, accountView, changeAccount, newFactorPage } from './account.js'
+import { ACCOUNT_TITLE, accountPage, accountView, changeAccount, newFactorPage } from './account.js'
 import {
   isTransfer,
   liveView,
@@ -30,6 +30,7 @@ import { type AssetUrls, isBrowser, pageReply, renderDocument } from './layout.j
 import { EVENTS, LiveUpdates } from './live-updates.js'
 import { codeForm, loginForm, problemAlert, recoveryCodes } from './login.js'
 import { navigationOf } from './navigation.js'
+import { withNotice } from './notice.js'
 import { oldLink } from './old-links.js'
 import { operationsNow } from './pages/operations/overview.js'
 import { restReader } from './rest.js'
@@ -202,7 +203,7 @@ class Pages {
   async account(request: HttpRequest, visitor: Visitor): Promise<Reply> {
     if (!visitor.session) return toLogin(request)
     return this.#page(request, visitor, {
-      title: 'Account',
+      title: ACCOUNT_TITLE,
       content: accountPage(await accountView(this.#source, request, visitor)),
     })
   }
@@ -216,7 +217,7 @@ class Pages {
     } catch (error) {
       const { problem, status, headers } = refused(error)
       const view = await accountView(this.#source, request, visitor, { form, problem })
-      return this.#page(request, visitor, { title: 'Account', content: accountPage(view), status, headers })
+      return this.#page(request, visitor, { title: ACCOUNT_TITLE, content: accountPage(view), status, headers })
     }
   }
 
@@ -237,7 +238,7 @@ class Pages {
   async removeFactor(request: HttpRequest, visitor: Visitor): Promise<Reply> {
     return this.#changed(request, visitor, async (form) => {
       await this.#source.console.removeSecondFactor(request, visitor, form.get('code') ?? '')
-      return toAccount()
+      return toAccount('Turned the second factor off.', visitor)
     })
   }
 
@@ -265,7 +266,7 @@ class Pages {
       const codes = await this.#source.console.addPasskey(request, visitor, response, name)
       return codes
         ? this.#page(request, visitor, { title: 'Recovery codes', content: recoveryCodes(codes, ACCOUNT) })
-        : toAccount()
+        : toAccount('Added the passkey.', visitor)
     })
   }
 
@@ -273,7 +274,7 @@ class Pages {
     return this.#changed(request, visitor, async (form) => {
       if (!(await this.#source.console.removePasskey(request, visitor, form.get('id') ?? '')))
         throw new RegistryError('missing', 'You have no such passkey')
-      return toAccount()
+      return toAccount('Removed the passkey.', visitor)
     })
   }
 
@@ -281,7 +282,7 @@ class Pages {
     return this.#changed(request, visitor, async (form) => {
       if (!(await this.#source.console.endSession(request, visitor, form.get('id') ?? '')))
         throw new RegistryError('missing', 'You have no such session')
-      return toAccount()
+      return toAccount('Ended the session.', visitor)
     })
   }
 
@@ -350,6 +351,6 @@ function toLogin({ path, query }: HttpRequest): Reply {
   return empty(303, { location: `${LOGIN}?${new URLSearchParams({ next })}`, 'cache-control': 'no-store' })
 }
 
-function toAccount(): Reply {
-  return empty(303, { location: ACCOUNT, 'cache-control': 'no-store' })
+function toAccount(notice: string, visitor: Visitor): Reply {
+  return empty(303, { location: withNotice(ACCOUNT, notice, visitor), 'cache-control': 'no-store' })
 }

@@ -1,9 +1,9 @@
 /** Grants: who may do what in which repositories. Only system administrators can change them. */
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { namesOne } from '../../protocol/access/path.js'
+import { intersectPrefixes, literalPrefix, namesOne } from '../../protocol/access/path.js'
 import { BUILT_IN_ROLES } from '../../protocol/access/roles.js'
-import { grantSource, isEverybody, isForEverybody } from '../../protocol/access/rule.js'
+import { grantSource, isEverybody, isForEverybody, type RuleSource } from '../../protocol/access/rule.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { pageFrom, pageQuery } from '../../protocol/api/page.js'
 import { API } from '../../protocol/api/reads.js'
@@ -78,13 +78,23 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
       reply: grantList,
       handle: async ({ query }) => {
         const all = metadata.accessAll('grant').filter((grant) => isWanted(grant, query))
-        const { items, next } = pageFrom(
-          all.sort((a, b) => (a.id < b.id ? -1 : 1)),
-          (grant) => grant.id,
-          query,
-        )
-        const groups = groupNames(metadata)
-        return { items: items.map((grant) => grantJson(grant, metadata, groups)), next }
+        return grantPage(all, metadata, query)
+      },
+    }),
+    endpoint({
+      name: 'grants.of_repository',
+      method: 'GET',
+      path: `${API}/repositories/{key}/grants`,
+      summary: 'Lists the grants that apply to a repository, by its key or by a pattern',
+      access: { repository: 'audit' },
+      query: pageQuery.extend({
+        path: path.optional().meta({ description: 'Only grants that can cover this path, or something below it' }),
+      }),
+      reply: grantList,
+      handle: async ({ repository, query }) => {
+        const applies = (grant: GrantRecord) =>
+          matches(grant.repository, repository.key) && mayCover(grantSource(grant, metadata), query.path ?? '')
+        return grantPage(metadata.accessAll('grant').filter(applies), metadata, query)
       },
     }),
     endpoint({
@@ -175,6 +185,21 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
       },
     }),
   ]
+}
+
+function grantPage(grants: GrantRecord[], metadata: Metadata, query: z.output<typeof pageQuery>): z.input<typeof grantList> {
+  const { items, next } = pageFrom(
+    grants.sort((a, b) => (a.id < b.id ? -1 : 1)),
+    (grant) => grant.id,
+    query,
+  )
+  const groups = groupNames(metadata)
+  return { items: items.map((grant) => grantJson(grant, metadata, groups)), next }
+}
+
+function mayCover({ path: covered, exact }: RuleSource, asked: string): boolean {
+  const folder = literalPrefix(namesOne(asked) ? `${asked}/` : asked)
+  return intersectPrefixes(literalPrefix(exact ? `${covered}/` : covered), folder) !== undefined
 }
 
 function existing(metadata: Metadata, id: string): GrantRecord {

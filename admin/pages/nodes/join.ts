@@ -2,6 +2,7 @@
 import { joinTokenShape, nodeList } from '../../../protocol/api/shapes/nodes.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyable } from '../../copy.js'
+import { anywayBox, demandExisting } from '../../existing-names.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -25,28 +26,33 @@ ${
   administers
     ? html`<section>${forms.form('create', { button: 'Create command' }, (fields) => [
         fields.text('name', 'Name', { hint: 'Such as office-berlin' }),
-        fields.text('repositories', 'Allowed repositories', {
-          value: '*',
-          required: true,
-          hint: 'Keys or patterns, separated by spaces. * allows all',
-        }),
         fields.text('site', 'Site', {
           hint: `Nodes of one site fetch from each other first. ${hint(sites, 'Optional')}`,
         }),
-        fields.text('region', 'Region', { hint: `Only for fleets of hundreds of nodes. ${hint(regions, 'Optional')}` }),
-        fields.select('kind', 'Kind', [
-          ['lasting', 'one lasting node'],
-          ['ephemeral', 'many short-lived nodes, for CI'],
+        fields.radios('kind', 'Kind', [
+          ['lasting', 'One lasting node'],
+          ['ephemeral', 'Many short-lived nodes, for CI'],
         ]),
+        fields.more('More: only some repositories, region', [
+          fields.choose('repositories', 'Allowed repositories', 'repository', {
+            value: '*',
+            several: true,
+            hint: 'Keys or patterns, separated by spaces. * allows all',
+          }),
+          fields.text('region', 'Region', { hint: `Only for fleets of hundreds of nodes. ${hint(regions, 'Optional')}` }),
+        ]),
+        forms.wasRefused('create') && anywayBox(fields),
       ])}</section>`
     : html`<p class="empty">Only an administrator can join nodes.</p>`
 }`,
       }
     },
     handlers: {
-      create: async ({ rest, form }) => {
+      create: async (submission) => {
+        const { rest, form } = submission
         const isLasting = form.get('kind') !== 'ephemeral'
         const draft = { name: filledValue(form, 'name'), repositories: listOf(form, 'repositories') }
+        await demandExisting(submission, 'repository', draft.repositories)
         const made = joinTokenShape.parse(
           await rest.send('POST', api`/edge-nodes`, { ...draft, ...(isLasting ? {} : { ephemeral: {} }) }),
         )
@@ -59,7 +65,7 @@ ${
         return {
           title: 'Join a node',
           show: html`<h1>Join a node</h1>
-<p>Run this command on the machine of the node. ${until} ${moment(made.expires_at)} UTC. It is shown only once.</p>
+<p>Run this command on the machine of the node. ${until} ${moment(made.expires_at)}. It is shown only once.</p>
 ${copyable(line, 'Command that joins the node', true)}
 <p class="note">Without <code>--host</code>, only programs on the node's own machine reach it. From its second start on, the node needs no token.</p>
 ${isLasting && waiting(made.id)}

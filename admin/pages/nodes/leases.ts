@@ -4,10 +4,12 @@
 import type { z } from 'zod'
 import { leaseList, type leaseShape } from '../../../protocol/api/shapes/leases.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { FieldBuilder } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, pager, row, table } from '../../table.js'
+import { count } from '../../units.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
 
 type Lease = z.output<typeof leaseShape>
@@ -30,12 +32,18 @@ const list: AdminPage = {
         administers && one.status !== 'closed' && actions(one, context),
       ),
     )
+    const empty = 'There are no leases. With a lease, one node can publish certain packages while it is cut off.'
     return {
       title: 'Leases',
-      content: html`<p class="note">A lease gives one node the exclusive right to publish packages with certain names, even while it is cut off from the primary.</p>
-${table(['Package names', 'Repository', 'Node', 'Status', 'Expires', ''], rows, 'There are no leases.')}${pager(path, {}, leases, after)}
-${administers && html`<section><h2>New lease</h2>${forms.form('create', { button: 'Create lease' }, (fields) => [fields.text('repository', 'Repository', { required: true }), fields.text('node', 'Node', { required: true, hint: 'Name or ID' }), fields.text('names', 'Package names', { required: true, hint: 'Patterns such as @acme/*, separated by spaces; * matches all' }), fields.text('days', 'Days', { type: 'number', value: '30' }), fields.text('copies', 'Copies', { type: 'number', value: '0', hint: 'Number of peers that must store a package before the client’s upload is confirmed' })])}</section>`}`,
+      ...(administers && { create: { text: 'New lease', form: forms.form('create', { button: 'Create lease' }, leaseFields) } }),
+      content: [table(['Package names', 'Repository', 'Node', 'Status', 'Expires', ''], rows, empty), pager(path, {}, leases, after)],
     }
+  },
+  effects: {
+    create: (typed) => {
+      const [node, names, repository, days] = ['node', 'names', 'repository', 'days'].map((name) => filledValue(typed, name))
+      return `For ${days ?? 30} days, only ${node ?? 'this node'} may publish ${names ?? 'these packages'} in ${repository ?? 'the repository'}, even while it is cut off from the primary.`
+    },
   },
   handlers: {
     create: async ({ rest, form }) => {
@@ -47,29 +55,51 @@ ${administers && html`<section><h2>New lease</h2>${forms.form('create', { button
         days: daysOf(form),
         copies: Number(filledValue(form, 'copies') ?? 0),
       })
-      return { redirect: adminPath`/leases`, notice: 'made' }
+      return { redirect: adminPath`/leases`, notice: `Gave ${node} a lease in ${repository}.` }
     },
     renew: async ({ rest, form, of }) => {
       await rest.send('POST', api`/leases/${of}/renew`, { days: daysOf(form) })
-      return { redirect: adminPath`/leases`, notice: 'saved' }
+      return { redirect: adminPath`/leases`, notice: `Renewed the lease for ${count(daysOf(form), 'day')}.` }
     },
     end: async ({ rest, of }) => {
       await rest.send('POST', api`/leases/${of}/end`)
-      return { redirect: adminPath`/leases`, notice: 'done' }
+      return { redirect: adminPath`/leases`, notice: 'Ended the lease. Its names stay reserved until the node has reported.' }
     },
     recover: async ({ rest, of }) => {
       await rest.send('POST', api`/leases/${of}/recover`)
-      return { redirect: adminPath`/leases`, notice: 'done' }
+      return { redirect: adminPath`/leases`, notice: 'Asked the peers for what the node had published.' }
     },
     void: async ({ rest, form, of }) => {
       const body = { names: filledValue(form, 'names') ?? '*', reason: form.get('reason') ?? '' }
       await rest.send('POST', api`/leases/${of}/void`, body)
-      return { redirect: adminPath`/leases`, notice: 'done' }
+      return { redirect: adminPath`/leases`, notice: `Discarded what was waiting at the node: ${body.names}.` }
     },
   },
 }
 
 export const leasePages: readonly AdminPage[] = [list]
+
+function leaseFields(fields: FieldBuilder): Content {
+  return [
+    fields.choose('node', 'Node', 'node', { required: true }),
+    fields.choose('repository', 'Repository', 'repository', { required: true }),
+    fields.choose('names', 'Package names', 'package', {
+      required: true,
+      several: true,
+      within: 'repository',
+      hint: 'Patterns such as @acme/*, separated by spaces; * matches all',
+    }),
+    fields.text('days', 'Days', { type: 'number', value: '30' }),
+    fields.more(
+      'More: copies',
+      fields.text('copies', 'Copies', {
+        type: 'number',
+        value: '0',
+        hint: 'Peers that must store a package before its upload is confirmed',
+      }),
+    ),
+  ]
+}
 
 function daysOf(form: URLSearchParams): number {
   const typed = filledValue(form, 'days') ?? '30'

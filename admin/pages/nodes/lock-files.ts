@@ -1,14 +1,14 @@
 /** How much of a lock file the primary and the nodes could serve without the network, and a button that makes them fetch the rest. */
 import type { z } from 'zod'
-import { type placeShape, surveyShape } from '../../../protocol/api/shapes/lock-surveys.js'
+import { type placeShape, surveyList, surveyShape } from '../../../protocol/api/shapes/lock-surveys.js'
 import { mapShape } from '../../../protocol/api/shapes/mesh.js'
 import { buttonOf, filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { type LivePart, live, moment, row, table } from '../../table.js'
+import { ago, type LivePart, live, moment, numbers, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
+import { address } from '../address.js'
 import { type AdminPage, adminPath, type LiveContext } from '../page.js'
-import { nodeTabs } from './mesh.js'
 
 type Place = z.output<typeof placeShape>
 type Survey = z.output<typeof surveyShape>
@@ -16,33 +16,45 @@ const SHOWN = 50
 
 const asking: AdminPage = {
   path: '/admin/nodes/lock-files',
-  show: async ({ rest, query, forms }) => {
+  link: { text: 'Lock files', for: 'auditor' },
+  show: async ({ rest, query, forms, nowMs }) => {
+    const { items } = await rest.get(api`/lock-surveys`, surveyList)
     const { places } = await rest.get(api`/mesh/map`, mapShape)
     const where: [string, string][] = [['', 'everywhere'], ['primary', 'primary'], ...places.map(nameOf)]
-    return {
-      title: 'Lock files',
-      content: html`${nodeTabs('lock-files')}
-<p>Paste a lock file to see which nodes hold everything in it, and could install it without a connection to the primary or the internet.</p>
-<section>${forms.form('ask', { button: 'Check' }, (fields) => [
-        fields.text('repository', 'Repository', {
-          value: query.get('repository') ?? '',
-          required: true,
-          hint: 'The one from which the packages are installed',
-        }),
-        fields.select('place', 'Where', where, query.get('place') ?? ''),
+    const form = forms.form('create', { button: 'Check' }, (fields) => [
+      fields.choose('repository', 'Repository', 'repository', {
+        value: query.get('repository') ?? '',
+        required: true,
+        hint: 'The one from which the packages are installed',
+      }),
+      fields.area('lock', 'Lock file', { rows: 10, required: true, hint: 'Paste its content' }),
+      fields.select('place', 'Where', where, query.get('place') ?? ''),
+      fields.more('More: platform, kind of file', [
         fields.text('platform', 'Platform', { hint: 'Such as linux/amd64. Empty: all' }),
         fields.text('file', 'File name', { hint: 'Only if the kind of file is not recognised' }),
-        fields.area('lock', 'Lock file', { rows: 14, required: true }),
-      ])}</section>`,
+      ]),
+    ])
+    const rows = items.map((one) =>
+      row(
+        html`<a href="${adminPath`/nodes/lock-files/${one.id}`}">${count(one.versions, 'version')} of ${one.repository}</a>`,
+        `${one.places.filter((place) => isReady(place, one.versions)).length} of ${count(one.places.length, 'machine')}`,
+        ago(one.started_at, nowMs),
+      ),
+    )
+    return {
+      title: 'Lock files',
+      create: { text: 'Check a lock file', form },
+      content: html`<p class="note">See which nodes could install everything in a lock file without the primary or the internet.</p>
+${table(['Lock file', 'Ready', 'Checked'], rows, 'No lock file has been checked lately.')}`,
     }
   },
   handlers: {
-    ask: async ({ rest, form }) => {
+    create: async ({ rest, form }) => {
       const path = api`/repositories/${filledValue(form, 'repository') ?? ''}/lock-surveys`
       const names = ['place', 'platform', 'file']
       const query = Object.fromEntries(names.map((name) => [name, filledValue(form, name)] as const))
       const { id } = surveyShape.parse(await rest.send('POST', path, form.get('lock') ?? '', query))
-      return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'started' }
+      return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'Asked what is held of this lock file.' }
     },
   },
   maxFormBytes: 64 * 1024 * 1024,
@@ -54,10 +66,6 @@ const result: AdminPage = {
     const known = await surveyOf(context)
     return {
       title: known.is_fetching ? 'Fetching a lock file' : 'Readiness for a lock file',
-      trail: [
-        { text: 'Nodes', path: adminPath`/nodes` },
-        { text: 'Lock files', path: adminPath`/nodes/lock-files` },
-      ],
       content: html`${live(context.path, surveyPart(known, context))}${context.administers && context.forms.buttonTarget('fetch')}`,
     }
   },
@@ -66,7 +74,7 @@ const result: AdminPage = {
     fetch: async ({ rest, params, of }) => {
       const body = of === '' ? {} : { place: of }
       const { id } = surveyShape.parse(await rest.send('POST', api`/lock-surveys/${params.name ?? ''}/fetch`, body))
-      return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'started' }
+      return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'Began to fetch what is missing.' }
     },
   },
 }
@@ -80,7 +88,7 @@ function surveyPart(known: Survey, context: LiveContext): LivePart {
   return {
     isChanging: known.places.some(({ state }) => state === 'asked' || state === 'working'),
     content: [
-      html`<p>${count(known.versions, 'version')} of <a href="${adminPath`/repositories/${known.repository}`}">${known.repository}</a>, asked at ${moment(known.started_at)} UTC.</p>`,
+      html`<p>${count(known.versions, 'version')} of <a href="${address.repository(known.repository)}">${known.repository}</a>, asked at ${moment(known.started_at)}.</p>`,
       known.elsewhere.length > 0 &&
         html`<p class="notice">Not from a registry, so that no node can hold them: ${known.elsewhere.slice(0, SHOWN).join(', ')}</p>`,
       context.administers &&
@@ -90,6 +98,10 @@ function surveyPart(known: Survey, context: LiveContext): LivePart {
       lacking.map((one) => missingAt(one)),
     ],
   }
+}
+
+function isReady({ state, held }: Place, versions: number): boolean {
+  return state === 'complete' && held === versions
 }
 
 function nameOf({ place: name }: { place: string }): [string, string] {
@@ -107,10 +119,9 @@ const STATES: Record<string, [look: string, words: string]> = {
 
 function placeTable({ versions, places, is_fetching }: Survey, { administers }: LiveContext): Content {
   const rows = places.map((one) => {
-    const isReady = one.state === 'complete' && one.held === versions
     const [look, words] =
       one.state === 'complete'
-        ? isReady
+        ? isReady(one, versions)
           ? ['online', 'ready']
           : ['offline', 'incomplete']
         : (STATES[one.state] ?? ['', one.state])
@@ -118,15 +129,15 @@ function placeTable({ versions, places, is_fetching }: Survey, { administers }: 
     return row(
       html`${one.id === 'primary' ? 'Primary' : html`<a href="${adminPath`/nodes/${one.id}`}">${one.name}</a>`}${one.site !== null && html` <small>${one.site}</small>`}`,
       html`<span class="state ${look}">${is_fetching && one.state === 'working' ? 'fetching' : words}</span>${one.problem !== null && html` <small>${one.problem}</small>`}`,
-      html`<meter min="0" max="${versions}" value="${one.held}" aria-label="Held"></meter> ${one.held} of ${versions} (${share} %)`,
+      html`<meter min="0" max="${versions}" value="${one.held}" aria-label="Held"></meter> ${one.held} of ${versions} (${share}\u00a0%)`,
       one.fetched_bytes === 0 ? '—' : bytes(one.fetched_bytes),
       administers &&
         one.state === 'complete' &&
-        !isReady &&
+        !isReady(one, versions) &&
         buttonOf('fetch', { button: 'Fetch now', of: one.id, label: `Fetch now: ${one.name}` }),
     )
   })
-  return table(['Place', 'Status', 'Holds', 'Fetched', ''], rows, 'No machine was asked.')
+  return table(['Place', 'Status', 'Holds', numbers('Fetched'), ''], rows, 'No machine was asked.')
 }
 
 function missingAt({ name, missing }: Place): Content {

@@ -1,9 +1,10 @@
 /** The fleet as a whole: its map, where files are stored, and what would be lost with a place. */
 import { lonelyFileList, mapShape, whereaboutsShape } from '../../../protocol/api/shapes/mesh.js'
-import { type Content, html } from '../../html.js'
+import { html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
-import { pager, row, table } from '../../table.js'
+import { numbers, pager, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
+import { address } from '../address.js'
 import { type AdminPage, adminPath } from '../page.js'
 import { drawMap, hasDrawnLinks, inRegion, type MeshPlace, mapped } from './mesh-map.js'
 
@@ -11,6 +12,7 @@ const PER_PAGE = 100
 
 const map: AdminPage = {
   path: '/admin/nodes/map',
+  link: { text: 'Map', for: 'auditor' },
   show: async ({ rest, query, path, forms }) => {
     const whole = await rest.get(api`/mesh/map`, mapShape)
     const regions = [...new Set(whole.places.map(({ region }) => region ?? ''))].toSorted()
@@ -21,12 +23,11 @@ const map: AdminPage = {
     const hidden = known.places.length - mapped(known).length
     return {
       title: 'Map of the mesh',
-      content: html`${nodeTabs('map')}
-${regions.length > 1 && forms.searchForm('Show', query, (fields) => fields.select('region', 'Region', [['all', 'all'], ...regions.map((one): [string, string] => [one, one || 'without a region'])], 'all'))}
+      content: html`${regions.length > 1 && forms.searchForm('Show', query, (fields) => fields.select('region', 'Region', [['all', 'all'], ...regions.map((one): [string, string] => [one, one || 'without a region'])], 'all'))}
 ${known.places.length === 0 ? html`<p class="empty">No node has joined. <a href="${adminPath`/nodes/join`}">Join the first one</a></p>` : drawMap(known)}
 ${hidden > 0 && html`<p class="note">The map shows the ${mapped(known).length} places with the most nodes. The table has all of them.</p>`}
 <p class="note">Dashed lines lead to the primary. ${hasDrawnLinks(known) ? 'Other lines are connections between nodes.' : 'There are too many connections between nodes to draw; choose a region to see its own.'} The bar in each box is the cache.</p>
-${table(['Place', 'Region', 'Nodes', 'Behind', 'Cache', 'From primary', 'From peers', 'To peers'], rows, 'There are no places.')}
+${table(['Place', 'Region', 'Nodes', 'Behind', ...['Cache', 'From primary', 'From peers', 'To peers'].map(numbers)], rows, 'There are no places.')}
 ${known.places.length > start + PER_PAGE && html`<p><a href="${path}?${queryOf({ region, from: String(start + PER_PAGE) })}">Next</a></p>`}`,
     }
   },
@@ -34,6 +35,7 @@ ${known.places.length > start + PER_PAGE && html`<p><a href="${path}?${queryOf({
 
 const copies: AdminPage = {
   path: '/admin/nodes/copies',
+  link: { text: 'Copies', for: 'auditor' },
   show: async ({ rest }) => {
     const found = await rest.get(api`/mesh`, whereaboutsShape)
     const places = found.places.map((one) =>
@@ -48,7 +50,7 @@ const copies: AdminPage = {
     )
     const repositories = found.repositories.map((one) =>
       row(
-        html`<a href="${adminPath`/repositories/${one.key}`}">${one.key}</a>`,
+        html`<a href="${address.repository(one.key)}">${one.key}</a>`,
         amountOf(one),
         one.copies,
         amountOf(one.single),
@@ -57,11 +59,10 @@ const copies: AdminPage = {
     )
     return {
       title: 'Copies',
-      content: html`${nodeTabs('copies')}
-${found.silent > 0 && html`<p class="notice">${count(found.silent, 'node')} did not answer, so there may be more copies than listed here.</p>`}
+      content: html`${found.silent > 0 && html`<p class="notice">${count(found.silent, 'node')} did not answer, so there may be more copies than listed here.</p>`}
 ${found.share < 1 && html`<p class="note">The registry is large: ${(found.share * 100).toPrecision(2)} % of its files were looked at, and the figures are estimates.</p>`}
-<section><h2>What would be lost with a place</h2>${table(['Place', 'Nodes', 'Holds', 'Only there'], places, '')}</section>
-<section><h2>Copies of each repository</h2>${table(['Repository', 'Files', 'Copies on average', 'With one copy', 'Without a copy'], repositories, 'There are no files.')}
+<section><h2>What would be lost with a place</h2>${table(['Place', ...['Nodes', 'Holds', 'Only there'].map(numbers)], places, '')}</section>
+<section><h2>Copies of each repository</h2>${table(['Repository', ...['Files', 'Copies on average', 'With one copy', 'Without a copy'].map(numbers)], repositories, 'There are no files.')}
 <p class="note">A remote repository fetches files without a copy from its upstream again.</p></section>`,
     }
   },
@@ -75,7 +76,7 @@ const onlyThere: AdminPage = {
     const rows = found.items.map((one) =>
       row(
         html`<code>${one.path}</code>`,
-        html`<a href="${adminPath`/repositories/${one.repository}`}">${one.repository}</a>`,
+        html`<a href="${address.repository(one.repository)}">${one.repository}</a>`,
         bytes(one.bytes),
       ),
     )
@@ -83,23 +84,12 @@ const onlyThere: AdminPage = {
       title: `Only at ${place}`,
       content: html`<p class="note">No other place that answered has these files. They would be lost with ${place}.</p>
 ${found.silent > 0 && html`<p class="notice">${count(found.silent, 'node')} did not answer, and may have copies.</p>`}
-${table(['File', 'Repository', 'Size'], rows, 'Every file has another copy.')}${pager(path, {}, found, after)}`,
+${table(['File', 'Repository', numbers('Size')], rows, 'Every file has another copy.')}${pager(path, {}, found, after)}`,
     }
   },
 }
 
 export const meshPages: readonly AdminPage[] = [map, copies, onlyThere]
-
-const TABS: [name: string, text: string, path: string][] = [
-  ['nodes', 'Nodes', adminPath`/nodes`],
-  ['map', 'Map', adminPath`/nodes/map`],
-  ['copies', 'Copies', adminPath`/nodes/copies`],
-  ['lock-files', 'Lock files', adminPath`/nodes/lock-files`],
-]
-
-export function nodeTabs(current: string): Content {
-  return html`<nav class="tabs" aria-label="Fleet">${TABS.map(([name, text, path]) => html`<a href="${path}"${name === current && html` aria-current="page"`}>${text}</a>`)}</nav>`
-}
 
 function placeRow(place: MeshPlace): ReturnType<typeof row> {
   const { nodes, online, lag } = place

@@ -1,21 +1,27 @@
-/** Edge nodes: their status, the repositories that they may hold, their sync policies, and join tokens for new nodes. */
+/** Edge nodes: which of them is behind, and for each one its status, the repositories that it may hold and its sync policies. */
 import type { z } from 'zod'
 import { nodeList, nodeShape } from '../../../protocol/api/shapes/nodes.js'
+import { anywayBox, demandExisting } from '../../existing-names.js'
+import type { FieldChoice } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
-import { api, type RestClient } from '../../rest.js'
-import { type LivePart, listing, live, moment, pager, properties, row, table } from '../../table.js'
-import { bytes, count, duration } from '../../units.js'
+import { api } from '../../rest.js'
+import { ago, type LivePart, listing, live, numbers, pager, properties, row, table } from '../../table.js'
+import { bytes, count } from '../../units.js'
 import { type AdminPage, adminPath, type LiveContext, type PageContext } from '../page.js'
-import { nodeTabs } from './mesh.js'
+import { policyForm, policyIn, policyList, policySentence, setPolicy } from './sync-policies.js'
 
 type Node = z.output<typeof nodeShape>
-type Policy = Node['sync_policies'][number]
-const MODES = [
-  ['on_demand', 'on demand'],
-  ['scheduled', 'scheduled (in a time window)'],
-  ['eager', 'immediately'],
-] as const
+
+const STATUSES: readonly FieldChoice[] = [
+  ['', 'all'],
+  'online',
+  'offline',
+  ['pending', 'not joined yet'],
+  ['key', 'join keys'],
+  ['revoked', 'removed'],
+]
+const NAMED = 10
 
 const list: AdminPage = {
   path: '/admin/nodes',
@@ -24,23 +30,33 @@ const list: AdminPage = {
     const after = query.get('after')
     const wanted = { name: filledValue(query, 'name'), status: filledValue(query, 'status') }
     const nodes = await rest.get(api`/edge-nodes`, nodeList, { ...wanted, after: after ?? undefined })
-    const rows = nodes.items.map((one) =>
+    const isWhole = nodes.next === null && after === null && !wanted.name && !wanted.status
+    const all = isWhole ? nodes : await rest.get(api`/edge-nodes`, nodeList, { limit: '1000' })
+    const rows = nodes.items.toSorted(byTrouble).map((one) =>
       row(
-        html`<a href="${adminPath`/nodes/${one.id}`}">${one.name || one.id}</a>${one.version !== null && html` <small>${one.version}</small>`}`,
+        html`${linkTo(one)}${one.version !== null && html` <small>${one.version}</small>`}`,
         state(one),
-        placeOf(one),
         lagOf(one),
         heardOf(one, nowMs),
+        placeOf(one),
         cache(one),
-        one.repositories.join(', '),
+        repositoriesOf(one),
       ),
     )
+    const columns = ['Node', 'Status', 'Behind', 'Last heard', 'Place', numbers('Cache'), 'Repositories']
+    const empty = isWhole ? 'No node has joined. A node keeps packages close to their users.' : 'There is no such node.'
     return {
       title: 'Nodes',
-      content: html`${nodeTabs('nodes')}
-${administers && html`<div class="actions"><a class="way main" href="${adminPath`/nodes/join`}">Join a node</a></div>`}
-${forms.filterForm('Filter', query, (fields) => [fields.text('name', 'Name, site or region'), fields.select('status', 'Status', [['', 'all'], 'online', 'offline', ['pending', 'not joined yet'], ['key', 'join keys'], ['revoked', 'removed']])])}
-${listing(table(['Node', 'Status', 'Place', 'Behind', 'Last heartbeat', 'Cache', 'Allowed repositories'], rows, 'There is no such node.'), pager(path, wanted, nodes, after))}`,
+      ...(administers && { create: { text: 'Join a node', path: adminPath`/nodes/join` } }),
+      content: [
+        summary(all),
+        (!isWhole || all.items.length > NAMED) &&
+          forms.filterForm('Filter', query, (fields) => [
+            fields.text('name', 'Name, site or region'),
+            fields.select('status', 'Status', STATUSES),
+          ]),
+        listing(table(columns, rows, empty), pager(path, wanted, nodes, after)),
+      ],
     }
   },
 }
@@ -51,42 +67,71 @@ const one: AdminPage = {
     const known = await nodeOf(context)
     return {
       title: `Node ${known.name || known.id}`,
+      ...(context.administers && { create: { text: 'New sync policy', form: policyForm(context) } }),
       content: html`${live(context.path, nodePart(known, context))}
-<section><h2>Sync policies</h2>${policyTable(known, context)}${context.administers && newPolicy(context)}</section>
+<section><h2>Sync policies</h2>${policyList(known.sync_policies, context)}</section>
 ${context.administers && changes(known, context)}`,
     }
   },
   live: async (context) => nodePart(await nodeOf(context), context),
+  effects: { create: (typed) => policySentence(policyIn(typed)) },
   handlers: {
-    edit: async ({ rest, params, form }) => {
-      const body = { name: filledValue(form, 'name'), repositories: listOf(form, 'repositories') }
-      await rest.send('PATCH', api`/edge-nodes/${params.name ?? ''}`, body)
-      return { redirect: adminPath`/nodes/${params.name ?? ''}`, notice: 'saved' }
+    edit: async (submission) => {
+      const { rest, form } = submission
+      const id = submission.params.name ?? ''
+      const repositories = listOf(form, 'repositories')
+      const before = await rest.get(api`/edge-nodes/${id}`, nodeShape)
+      await demandExisting(submission, 'repository', repositories.filter((key) => !before.repositories.includes(key)))
+      const name = filledValue(form, 'name')
+      await rest.send('PATCH', api`/edge-nodes/${id}`, { name, repositories })
+      return { redirect: adminPath`/nodes/${id}`, notice: `Saved the node ${name ?? id}.` }
     },
-    policy: async ({ rest, params, form }) => {
-      const made = policyOf(form)
-      await policies(rest, params.name ?? '', (before) => [
-        ...before.filter(({ repository }) => repository !== made.repository),
-        made,
-      ])
-      return { redirect: adminPath`/nodes/${params.name ?? ''}`, notice: 'saved' }
+    create: async (submission) => {
+      const [id, policy] = [submission.params.name ?? '', policyIn(submission.form)]
+      await demandExisting(submission, 'repository', [policy.repository])
+      await setPolicy(submission.rest, id, policy.repository, policy)
+      return { redirect: adminPath`/nodes/${id}`, notice: `Saved the policy for ${policy.repository}.` }
     },
-    drop: async ({ rest, params, of }) => {
-      await policies(rest, params.name ?? '', (before) => before.filter(({ repository }) => repository !== of))
-      return { redirect: adminPath`/nodes/${params.name ?? ''}`, notice: 'removed' }
+    drop: async ({ rest, params: { name = '' }, of }) => {
+      await setPolicy(rest, name, of)
+      return { redirect: adminPath`/nodes/${name}`, notice: `Removed the policy for ${of}.` }
     },
-    sync: async ({ rest, params }) => {
-      await rest.send('POST', api`/edge-nodes/${params.name ?? ''}/sync`)
-      return { redirect: adminPath`/nodes/${params.name ?? ''}`, notice: 'done' }
+    sync: async ({ rest, params: { name = '' } }) => {
+      await rest.send('POST', api`/edge-nodes/${name}/sync`)
+      return { redirect: adminPath`/nodes/${name}`, notice: 'Asked the node to fetch what its policies name.' }
     },
-    remove: async ({ rest, params }) => {
-      await rest.send('DELETE', api`/edge-nodes/${params.name ?? ''}`)
-      return { redirect: adminPath`/nodes`, notice: 'removed' }
+    remove: async ({ rest, params: { name = '' }, form }) => {
+      await rest.send('DELETE', api`/edge-nodes/${name}`)
+      return { redirect: adminPath`/nodes`, notice: `Removed the node ${filledValue(form, 'name') ?? name}.` }
     },
   },
 }
 
 export const nodePages: readonly AdminPage[] = [list, one]
+
+/** Names the nodes that are offline, behind or alarmed, whatever the filter of the list says. */
+function summary({ items, next }: z.output<typeof nodeList>): Content {
+  const joined = items.filter(({ status }) => status === 'online' || status === 'offline')
+  const troubled = joined.filter((node) => troubleOf(node) !== '').toSorted(byTrouble)
+  if (joined.length === 0) return undefined
+  const all = joined.length === 1 ? 'The node is' : `All ${count(joined.length, 'node')} are`
+  if (troubled.length === 0)
+    return html`<p><span class="state online">${next === null ? all : 'The first 1,000 nodes are'} online and up to date.</span></p>`
+  const lines = troubled.slice(0, NAMED).map((node) => html`<li>${linkTo(node)} ${troubleOf(node)}</li>`)
+  return html`<ul class="notice troubles">${lines}${troubled.length > NAMED && html`<li>and ${troubled.length - NAMED} more</li>`}</ul>`
+}
+
+/** Empty for a node that needs no attention. */
+function troubleOf({ status, lag, alarm }: Node): string {
+  if (status !== 'online' && status !== 'offline') return ''
+  const states = [status === 'offline' && 'offline', lag && `${count(lag, 'change')} behind`].filter(Boolean)
+  return [states.length > 0 && `is ${states.join(' and ')}`, alarm && `reports: ${alarm}`].filter(Boolean).join(', and ')
+}
+
+function byTrouble(a: Node, b: Node): number {
+  const rank = (node: Node) => (troubleOf(node) === '' ? -1 : (node.lag ?? 0))
+  return rank(b) - rank(a)
+}
 
 function nodeOf({ rest, params }: LiveContext): Promise<Node> {
   return rest.get(api`/edge-nodes/${params.name ?? ''}`, nodeShape)
@@ -99,42 +144,28 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
       known.alarm !== null && html`<p class="problem" role="alert">${known.alarm}</p>`,
       properties(
         ['Status', state(known)],
-        ['Place', placeOf(known)],
         ['Behind', lagOf(known)],
-        ['Last heartbeat', heardOf(known, nowMs)],
+        ['Last heard', heardOf(known, nowMs)],
+        ['Place', placeOf(known)],
         ['Cache', cache(known)],
+        ['Repositories', repositoriesOf(known)],
         ['Peers', known.peers ?? '—'],
         ['Version', known.version ?? '—'],
         ['URL', known.url ?? '—'],
-        ['Created', moment(known.created_at)],
+        ['Created', ago(known.created_at, nowMs)],
       ),
     ],
   }
 }
 
-/** Without seconds, because an open page would be updated all the time. */
-function heardOf({ last_heartbeat: at }: Node, nowMs: number): string {
+/** Without the exact time of a recent heartbeat, because an open page would be updated all the time. */
+function heardOf({ last_heartbeat: at }: Node, nowMs: number): Content {
   if (at === null) return 'never'
-  const ago = nowMs - Date.parse(at)
-  return ago < 60_000 ? 'just now' : `${duration(ago)} ago`
+  return nowMs - Date.parse(at) < 60_000 ? 'just now' : ago(at, nowMs)
 }
 
-/** REST replaces all policies of a node at once. */
-async function policies(rest: RestClient, id: string, change: (before: Policy[]) => Policy[]): Promise<void> {
-  const { sync_policies } = await rest.get(api`/edge-nodes/${id}`, nodeShape)
-  await rest.send('PATCH', api`/edge-nodes/${id}`, { sync_policies: change(sync_policies) })
-}
-
-function policyOf(form: URLSearchParams): Policy {
-  const window = filledValue(form, 'window')
-  return {
-    repository: filledValue(form, 'repository') ?? '',
-    mode: form.get('mode') ?? '',
-    include: listOf(form, 'include'),
-    exclude: listOf(form, 'exclude'),
-    ...(form.has('pin') ? { pin: true } : {}),
-    ...(window === undefined ? {} : { window }),
-  }
+function linkTo({ id, name }: Node): Content {
+  return html`<a href="${adminPath`/nodes/${id}`}">${name || id}</a>`
 }
 
 function state({ status, replaced_by: successor }: Node): Content {
@@ -147,58 +178,30 @@ function placeOf({ site, region, is_hub }: Node): Content {
   return words.join(', ') || '—'
 }
 
-function lagOf({ lag }: Node): string {
-  return lag === null ? '—' : lag === 0 ? 'up to date' : count(lag, 'change')
+function lagOf({ lag }: Node): Content {
+  return lag === null ? '—' : lag === 0 ? 'up to date' : html`<span class="tag wait">${count(lag, 'change')}</span>`
 }
 
 function cache({ cache_used_bytes: used, cache_limit_bytes: limit }: Node): string {
   return used === null || limit === null ? '—' : `${bytes(used)} of ${bytes(limit)}`
 }
 
-function policyTable({ sync_policies }: Node, { forms, administers }: PageContext): Content {
-  const rows = sync_policies.map((one) =>
-    row(
-      html`<code>${one.repository}</code>`,
-      MODES.find(([mode]) => mode === one.mode)?.[1] ?? one.mode,
-      one.window ?? '—',
-      one.include.join(', ') || 'all',
-      one.exclude.join(', ') || 'none',
-      one.pin ? 'yes' : 'no',
-      administers &&
-        forms.form('drop', { button: 'Remove', of: one.repository, label: `Remove policy for ${one.repository}` }),
-    ),
-  )
-  return table(
-    ['Repositories', 'When', 'Window (UTC)', 'Include', 'Exclude', 'Pinned', ''],
-    rows,
-    'No policies: files are fetched on demand.',
-  )
+function repositoriesOf({ repositories }: Node): string {
+  return repositories.includes('*') ? 'all' : repositories.join(', ')
 }
 
-function newPolicy({ forms }: PageContext): Content {
-  return forms.form('policy', { button: 'Save policy' }, (fields) => [
-    fields.text('repository', 'Repository', {
-      required: true,
-      hint: 'Key or pattern. Replaces an existing policy for the same value',
-    }),
-    fields.select(
-      'mode',
-      'When',
-      MODES.map(([mode, text]): [string, string] => [mode, text]),
-      'eager',
-    ),
-    fields.text('window', 'Window', { hint: 'HH:MM-HH:MM in UTC, for scheduled policies' }),
-    fields.text('include', 'Include', { hint: 'Path globs. Empty: all paths' }),
-    fields.text('exclude', 'Exclude', { hint: 'Path globs' }),
-    fields.check('pin', 'Pin in the cache'),
-  ])
-}
-
-function changes(known: Node, { forms }: PageContext): Content {
-  return html`<section><h2>Edit</h2>${forms.form('edit', { button: 'Save' }, (fields) => [
-    fields.text('name', 'Name', { value: known.name }),
-    fields.text('repositories', 'Allowed repositories', { value: known.repositories.join(' '), required: true }),
-  ])}
-<div class="actions">${forms.form('sync', { button: 'Sync now' })}</div>
-${forms.form('remove', { button: 'Remove node', danger: 'Remove this node and revoke its certificate and join token' })}</section>`
+function changes({ name, repositories }: Node, { forms }: PageContext): Content {
+  return html`<section><h2>Settings</h2><div class="actions">${forms.form('sync', { button: 'Sync now' })}</div>${[
+    forms.form('edit', { button: 'Save', closed: 'Edit name and repositories' }, (fields) => [
+      fields.text('name', 'Name', { value: name }),
+      fields.choose('repositories', 'Allowed repositories', 'repository', {
+        value: repositories.join(' '),
+        required: true,
+        several: true,
+        hint: 'Keys or patterns, separated by spaces. * allows all',
+      }),
+      forms.wasRefused('edit') && anywayBox(fields),
+    ]),
+    forms.form('remove', { button: 'Remove node', hidden: { name }, danger: 'Remove this node and revoke its certificate' }),
+  ]}</section>`
 }

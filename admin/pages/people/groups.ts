@@ -1,16 +1,21 @@
-/** Groups and their members. */
+/** Groups, their members and their rights. */
+import { grantList } from '../../../protocol/api/shapes/grants.js'
 import { groupDetailShape, groupList } from '../../../protocol/api/shapes/groups.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { filledValue, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { moment, pager, row, table } from '../../table.js'
+import { ago, numbers, pager, row, table } from '../../table.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { grantCreation, grantEffects, grantHandlers } from './grant-form.js'
+import { grantSentences } from './grant-list.js'
 
 const MEMBERS_SHOWN = 100
 
 const list: AdminPage = {
   path: '/admin/groups',
   link: { text: 'Groups', for: 'auditor' },
-  show: async ({ rest, query, path, forms, administers }) => {
+  show: async ({ rest, query, path, forms, administers, nowMs }) => {
     const after = query.get('after')
     const groups = await rest.get(api`/groups`, groupList, { after: after ?? undefined })
     const rows = groups.items.map(({ name, description, members, created_at }) =>
@@ -18,21 +23,25 @@ const list: AdminPage = {
         html`<a href="${adminPath`/groups/${name}`}">${name}</a>`,
         description || '—',
         members,
-        created_at === null ? 'by an identity provider' : moment(created_at),
+        created_at === null ? 'with its first member' : ago(created_at, nowMs),
       ),
     )
+    const form = forms.form('create', { button: 'Create group' }, (fields) => [
+      fields.text('name', 'Name', { required: true }),
+      fields.text('description', 'Description'),
+    ])
+    const empty = 'There are no groups. A group gives a whole team the same rights.'
     return {
       title: 'Groups',
-      content: html`${table(['Group', 'Description', 'Members', 'Created'], rows, 'There are no groups.')}
-${pager(path, {}, groups, after)}
-${administers && html`<section><h2>New group</h2>${forms.form('create', { button: 'Create group' }, (fields) => [fields.text('name', 'Name', { required: true }), fields.text('description', 'Description')])}</section>`}`,
+      ...(administers && { create: { text: 'New group', form } }),
+      content: [table(['Group', 'Description', numbers('Members'), 'Created'], rows, empty), pager(path, {}, groups, after)],
     }
   },
   handlers: {
     create: async ({ rest, form }) => {
-      const name = form.get('name') ?? ''
+      const name = filledValue(form, 'name') ?? ''
       await rest.send('POST', api`/groups`, { name, description: form.get('description') ?? '' })
-      return { redirect: adminPath`/groups/${name}`, notice: 'made' }
+      return { redirect: adminPath`/groups/${name}`, notice: `Created the group ${name}.` }
     },
   },
 }
@@ -40,38 +49,47 @@ ${administers && html`<section><h2>New group</h2>${forms.form('create', { button
 const one: AdminPage = {
   path: '/admin/groups/{name}',
   show: async (context) => {
-    const { rest, params, forms, administers, audits } = context
+    const { rest, params, forms, administers } = context
     const { name, description, members } = await rest.get(api`/groups/${params.name ?? ''}`, groupDetailShape)
+    const grants = await rest.get(api`/grants`, grantList, { group: name, limit: '1000' })
+    const adding = forms.form('add', { button: 'Add to group', closed: 'Add members' }, (fields) =>
+      fields.choose('username', 'Users', 'user', { required: true, several: true, hint: 'Separated by spaces' }),
+    )
+    const changes = [
+      forms.form('describe', { button: 'Save', closed: 'Edit the description' }, (fields) =>
+        fields.text('description', 'Description', { value: description }),
+      ),
+      forms.form('remove', { button: `Remove ${name}`, danger: 'Remove this group and its rights' }),
+    ]
     return {
       title: `Group ${name}`,
-      content: html`<p>${description}</p>
-${audits && html`<p><a href="${adminPath`/grants?group=${name}`}">Grants</a></p>`}
-<section><h2>Members</h2>${memberTable(name, members, context)}
-${administers && forms.form('add', { button: 'Add member' }, (fields) => fields.text('username', 'User name', { required: true }))}</section>
-${
-  administers &&
-  html`<section><h2>Edit</h2>${forms.form('describe', { button: 'Save' }, (fields) => fields.text('description', 'Description', { value: description }))}
-${forms.form('remove', { button: `Remove ${name}`, danger: 'Remove this group and its grants; its members keep their accounts' })}</section>`
-}`,
+      ...grantCreation(context, { who: `group ${name}` }),
+      content: html`${description && html`<p>${description}</p>`}
+<section><h2>Rights</h2>${grantSentences(grants.items, context, 'This group has not been given access.')}</section>
+<section><h2>Members</h2>${memberTable(name, members, context)}${administers && adding}</section>
+${administers && html`<section><h2>Settings</h2>${changes}</section>`}`,
     }
   },
+  effects: grantEffects,
   handlers: {
-    add: async ({ rest, params, form }) => {
-      const name = params.name ?? ''
-      await rest.send('PUT', api`/groups/${name}/members/${form.get('username')?.trim() ?? ''}`)
-      return { redirect: adminPath`/groups/${name}`, notice: 'saved' }
+    ...grantHandlers(({ name = '' }) => adminPath`/groups/${name}`),
+    add: async ({ rest, params: { name = '' }, form }) => {
+      const users = listOf(form, 'username')
+      if (users.length === 0) throw new RegistryError('invalid', 'A name is missing')
+      for (const user of users) await rest.send('PUT', api`/groups/${name}/members/${user}`)
+      return { redirect: adminPath`/groups/${name}`, notice: `Added ${users.join(', ')} to the group ${name}.` }
     },
-    leave: async ({ rest, params, of }) => {
-      await rest.send('DELETE', api`/groups/${params.name ?? ''}/members/${of}`)
-      return { redirect: adminPath`/groups/${params.name ?? ''}`, notice: 'removed' }
+    leave: async ({ rest, params: { name = '' }, of }) => {
+      await rest.send('DELETE', api`/groups/${name}/members/${of}`)
+      return { redirect: adminPath`/groups/${name}`, notice: `Removed ${of} from the group ${name}.` }
     },
-    describe: async ({ rest, params, form }) => {
-      await rest.send('PATCH', api`/groups/${params.name ?? ''}`, { description: form.get('description') ?? '' })
-      return { redirect: adminPath`/groups/${params.name ?? ''}`, notice: 'saved' }
+    describe: async ({ rest, params: { name = '' }, form }) => {
+      await rest.send('PATCH', api`/groups/${name}`, { description: form.get('description') ?? '' })
+      return { redirect: adminPath`/groups/${name}`, notice: `Saved the description of ${name}.` }
     },
-    remove: async ({ rest, params }) => {
-      await rest.send('DELETE', api`/groups/${params.name ?? ''}`)
-      return { redirect: adminPath`/groups`, notice: 'removed' }
+    remove: async ({ rest, params: { name = '' } }) => {
+      await rest.send('DELETE', api`/groups/${name}`)
+      return { redirect: adminPath`/groups`, notice: `Removed the group ${name}. Its members keep their accounts.` }
     },
   },
 }

@@ -1,91 +1,68 @@
-/** Explains rights in both directions: what a user may do and which grants allow it, and who may perform an action and why. */
-
+/** What a user may do, in a few lines: one for each right, with all the repositories in which it holds. */
 import type { z } from 'zod'
-import { type sourceShape, whatList, whoList } from '../../../protocol/api/shapes/access.js'
-import { actions } from '../../../protocol/api/shapes.js'
+import { type sourceShape, whatList } from '../../../protocol/api/shapes/access.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { pager, row, table } from '../../table.js'
-import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { address } from '../address.js'
+import type { AdminPage, PageContext } from '../page.js'
+import { peopleWithAccess } from './repository-access.js'
+import { originOf, permissionOf, placeOf, verbsOf } from './right-words.js'
 
-type Source = z.output<typeof sourceShape>
+type RightSource = z.output<typeof sourceShape>
+
+const NAMED = 40
 
 const page: AdminPage = {
   path: '/admin/rights',
-  link: { text: 'Rights', for: 'user' },
+  link: { text: 'Your rights', for: 'user' },
   show: async (context) => {
-    const isWho = context.query.get('action') !== null && filledValue(context.query, 'repository') !== undefined
+    const { query, visitor } = context
+    const [repository, action] = [filledValue(query, 'repository'), filledValue(query, 'action')]
+    // Earlier releases answered this question here. A repository's tab Access does now.
+    if (repository !== undefined && action !== undefined)
+      return { title: `Who may ${verbsOf([action])} in ${repository}`, content: await peopleWithAccess(context, repository) }
+    const user = filledValue(query, 'user') ?? visitor.principal.name
     return {
-      title: 'Rights',
-      content: html`<section><h2>Who has access, and why</h2>
-${context.forms.searchForm('Show users', isWho ? context.query : new URLSearchParams(), (fields) => [
-  fields.text('repository', 'Repository', { required: true }),
-  fields.select('action', 'Action', actions.options),
-  fields.text('path', 'Path', { hint: 'Empty: the whole repository' }),
-])}${isWho && (await usersWithAccess(context))}</section>
-<section><h2>What a user may do, and why</h2>${await rightsOfUser(context, isWho)}</section>`,
+      title: user === visitor.principal.name ? 'Your rights' : `Rights of ${user}`,
+      content: (await rightsOf(user, context)) ?? html`<p class="empty">No rights yet. An administrator can give access.</p>`,
     }
   },
 }
 
 export const rightPages: readonly AdminPage[] = [page]
 
-async function usersWithAccess({ rest, query, path, audits }: PageContext): Promise<Content> {
-  const [repository = '', action] = [filledValue(query, 'repository'), query.get('action') ?? '']
-  const [below, after] = [filledValue(query, 'path'), query.get('after')]
-  const may = await rest.get(api`/repositories/${repository}/access`, whoList, {
-    action,
-    path: below,
-    after: after ?? undefined,
-  })
-  const rows = may.items.map(({ username, partly, reason, sources }) =>
-    row(
-      username === 'anonymous'
-        ? 'everyone'
-        : audits
-          ? html`<a href="${adminPath`/users/${username}`}">${username}</a>`
-          : username,
-      partly ? html`<strong>On some paths only</strong>` : reason,
-      reasons(sources),
-    ),
-  )
-  return html`<p>Users with <strong>${action}</strong> access to <code>${repository}</code>${below !== undefined && html`, path <code>${below}</code>`}:</p>
-${table(['User', 'Decided by', 'Grants'], rows, 'Nobody has this access.')}${pager(path, { repository, action, path: below }, may, after)}`
-}
-
-async function rightsOfUser(
-  { rest, query, path, forms, visitor, audits }: PageContext,
-  isWho: boolean,
+/** Returns undefined if there is nothing to say. `listed`: IDs of grants that the page shows elsewhere. */
+export async function rightsOf(
+  user: string,
+  { rest, query, visitor }: PageContext,
+  listed: readonly string[] = [],
 ): Promise<Content> {
-  const name = visitor.principal.name
-  const search = isWho ? new URLSearchParams() : new URLSearchParams(query)
-  const user = filledValue(search, 'user') ?? name
-  search.set('user', user)
-  const [repository, below, after] = [
-    filledValue(search, 'repository'),
-    filledValue(search, 'path'),
-    search.get('after'),
-  ]
-  const may = await rest.get(api`/users/${user}/access`, whatList, {
-    repository,
-    path: below,
-    after: after ?? undefined,
-  })
-  const rows = may.items.map((one) =>
-    row(
-      html`<code>${one.repository}</code>`,
-      one.actions.join(', ') || 'nothing',
-      one.partly.length === 0 ? '—' : one.partly.join(', '),
-      reasons(one.sources),
-    ),
+  const [repository, path] = [filledValue(query, 'repository'), filledValue(query, 'path')]
+  const may = await rest.get(api`/users/${user}/access`, whatList, { repository, path, limit: '1000' })
+  const who = user === visitor.principal.name ? 'You' : user
+  if (may.is_disabled) return html`<p>${who} may do nothing while the account is suspended.</p>`
+  if (may.is_admin) return html`<p>${who} may do everything in all repositories, as an administrator.</p>`
+  const rights = new Map<string, { source: RightSource; keys: Set<string> }>()
+  for (const { repository: key, sources } of may.items)
+    for (const source of sources.filter(({ grant }) => grant === null || !listed.includes(grant))) {
+      const same = JSON.stringify([source.effect, source.actions, source.path, source.is_exact, originOf(source)])
+      const right = rights.get(same) ?? { source, keys: new Set() }
+      rights.set(same, right)
+      right.keys.add(key)
+    }
+  if (rights.size === 0) return undefined
+  const lines = [...rights.values()].map(
+    ({ source, keys }) =>
+      html`<li><p>${who} ${permissionOf(source.effect, source.actions)} ${placeOf(linksTo([...keys]), source.path, source.is_exact)}. <small>${originOf(source)}</small></p></li>`,
   )
-  const columns = ['Repository', below === undefined ? 'On all paths' : 'On this path', 'On some paths', 'Grants']
-  return html`${audits && forms.searchForm('Show rights', search, (fields) => [fields.text('user', 'User', { required: true, hint: '"anonymous" stands for everyone' }), fields.text('repository', 'Repository', { hint: 'Empty: all' }), fields.text('path', 'Path')])}
-<p><strong>${user === name ? 'You' : user}</strong>${may.is_disabled ? ' has no rights: the account is suspended.' : may.is_admin ? ', an administrator:' : ':'}</p>
-${table(columns, rows, 'No grants apply. Public repositories can still be read.')}${pager(path, { user, repository, path: below }, may, after)}`
+  const onPath = may.items.map(
+    (one) => html`<p>At <code>${path}</code> of ${one.repository}: ${verbsOf(one.actions) || 'nothing'}.</p>`,
+  )
+  return html`<ul class="sentences">${lines}</ul>${path !== undefined && onPath}${may.next !== null && html`<p class="note">Only the first 1,000 repositories were looked at.</p>`}`
 }
 
-function reasons(sources: readonly Source[]): Content {
-  return html`<ul class="reasons">${sources.map(({ effect, reason }) => html`<li class="${effect === 'deny' ? 'deny' : 'allow'}">${reason}</li>`)}</ul>`
+function linksTo(keys: readonly string[]): Content {
+  const links = keys.slice(0, NAMED).map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)
+  return [links, keys.length > NAMED && ` and ${keys.length - NAMED} more`]
 }

@@ -1,48 +1,53 @@
 /** Roles: named sets of actions. Built-in roles cannot be changed. */
-
-import { roleList } from '../../../protocol/api/shapes/groups.js'
-import { actions } from '../../../protocol/api/shapes.js'
-import { html } from '../../html.js'
+import type { z } from 'zod'
+import { roleList, type roleShape } from '../../../protocol/api/shapes/groups.js'
+import type { FieldBuilder } from '../../fields.js'
+import { filledValue } from '../../form.js'
+import { type Content, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { row, table } from '../../table.js'
-import { type AdminPage, adminPath } from '../page.js'
+import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { ACTION_CHOICES, verbsOf } from './right-words.js'
+
+type Role = z.output<typeof roleShape>
 
 const list: AdminPage = {
   path: '/admin/roles',
   link: { text: 'Roles', for: 'auditor' },
-  show: async ({ rest, forms, administers }) => {
+  show: async (context) => {
+    const { rest, forms, administers } = context
     const { items } = await rest.get(api`/roles`, roleList)
     const rows = items.map((role) =>
       row(
         role.name,
+        verbsOf(role.actions),
         role.description || '—',
-        role.actions.join(', '),
-        administers &&
-          !role.is_built_in &&
-          html`<details${forms.wasRefused('change', role.name) && html` open`}><summary>Edit</summary>${forms.form('change', { button: 'Save', of: role.name }, (fields) => [fields.text('description', 'Description', { value: role.description }), fields.checks('action', 'Actions', actions.options, role.actions)])}
-${forms.form('remove', { button: 'Remove', of: role.name, label: `Remove role ${role.name}` })}</details>`,
+        role.is_built_in ? html`<span class="tag">built in</span>` : administers && roleForms(role, context),
       ),
     )
+    const form = forms.form('create', { button: 'Create role' }, (fields) => [
+      fields.text('name', 'Name', { required: true }),
+      roleFields(fields),
+    ])
     return {
       title: 'Roles',
-      content: html`${table(['Role', 'Description', 'Actions', ''], rows, 'There are no roles.')}
-${administers && html`<section><h2>New role</h2>${forms.form('create', { button: 'Create role' }, (fields) => [fields.text('name', 'Name', { required: true }), fields.text('description', 'Description'), fields.checks('action', 'Actions', actions.options)])}</section>`}`,
+      ...(administers && { create: { text: 'New role', form } }),
+      content: table(['Role', 'May', 'Description', ''], rows, 'There are no roles.'),
     }
   },
   handlers: {
     create: async ({ rest, form }) => {
-      const draft = { name: form.get('name') ?? '', description: form.get('description') ?? '' }
-      await rest.send('POST', api`/roles`, { ...draft, actions: form.getAll('action') })
-      return { redirect: adminPath`/roles`, notice: 'made' }
+      const name = filledValue(form, 'name') ?? ''
+      await rest.send('POST', api`/roles`, { name, ...draftOf(form) })
+      return { redirect: adminPath`/roles`, notice: `Created the role ${name}.` }
     },
     change: async ({ rest, form, of }) => {
-      const body = { description: form.get('description') ?? '', actions: form.getAll('action') }
-      await rest.send('PATCH', api`/roles/${of}`, body)
-      return { redirect: adminPath`/roles`, notice: 'saved' }
+      await rest.send('PATCH', api`/roles/${of}`, draftOf(form))
+      return { redirect: adminPath`/roles`, notice: `Changed the role ${of} for everybody who has it.` }
     },
     remove: async ({ rest, of }) => {
       await rest.send('DELETE', api`/roles/${of}`)
-      return { redirect: adminPath`/roles`, notice: 'removed' }
+      return { redirect: adminPath`/roles`, notice: `Removed the role ${of}.` }
     },
   },
 }
@@ -52,4 +57,23 @@ export const rolePages: readonly AdminPage[] = [list]
 /** Names of all roles, for selection lists. */
 export async function roleNames(rest: RestReader): Promise<string[]> {
   return (await rest.get(api`/roles`, roleList)).items.map(({ name }) => name)
+}
+
+function roleForms(role: Role, { forms }: PageContext): Content {
+  const of = role.name
+  return html`<div class="actions">${[
+    forms.form('change', { button: 'Save', of, closed: 'Edit' }, (fields) => roleFields(fields, role)),
+    forms.form('remove', { button: 'Remove', of, label: `Remove role ${of}` }),
+  ]}</div>`
+}
+
+function roleFields(fields: FieldBuilder, saved?: Role): Content {
+  return [
+    fields.text('description', 'Description', { value: saved?.description }),
+    fields.checks('action', 'May', ACTION_CHOICES, saved?.actions),
+  ]
+}
+
+function draftOf(form: URLSearchParams): object {
+  return { description: form.get('description') ?? '', actions: form.getAll('action') }
 }

@@ -4,12 +4,16 @@ import { newTokenShape } from '../../../protocol/api/shapes/new-token.js'
 import { tokenList, type tokenShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { copyable } from '../../copy.js'
+import { anywayBox, demandExisting } from '../../existing-names.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { moment, pager, row, table } from '../../table.js'
+import { ago, moment, pager, row, table } from '../../table.js'
+import { count } from '../../units.js'
 import { type AdminPage, adminPath, type FormResult, type PageContext } from '../page.js'
+import { credentialGuide } from './credential-guide.js'
+import { scopeFields, scopesIn, scopeWords } from './scopes.js'
 
 type Token = z.output<typeof tokenShape>
 
@@ -22,21 +26,34 @@ const own: AdminPage = {
     const { rest, query, path, forms } = context
     const after = query.get('after')
     const tokens = await rest.get(api`/auth/tokens`, tokenList, { after: after ?? undefined })
+    const form = forms.form('create', { button: 'Create token' }, (fields) => [
+      tokenFields(fields),
+      forms.wasRefused('create') && anywayBox(fields),
+    ])
     return {
       title: 'Your tokens',
-      content: html`<p class="note">Programs log in with a token instead of your password. A token never has more rights than you.</p>
-${tokenTable(tokens.items, { ...context, administers: true }, true)}${pager(path, {}, tokens, after)}
-<section><h2>New token</h2>${forms.form('create', { button: 'Create token' }, tokenFields)}</section>`,
+      create: { text: 'New token', form },
+      content: [
+        tokenTable(tokens.items, { ...context, administers: true }, true),
+        pager(path, {}, tokens, after),
+        credentialGuide(context),
+      ],
     }
   },
+  effects: { create: tokenEffect },
   handlers: {
-    create: async ({ rest, form }) =>
-      newTokenPage(await rest.send('POST', api`/auth/tokens`, tokenDraft(form)), adminPath`/tokens`),
+    create: async (submission) => {
+      const { rest, form } = submission
+      await demandExisting(submission, 'repository', listOf(form, 'repositories'))
+      return newTokenPage(await rest.send('POST', api`/auth/tokens`, tokenDraft(form)), adminPath`/tokens`)
+    },
     rotate: async ({ rest, form, of }) =>
       newTokenPage(await rest.send('POST', api`/auth/tokens/${of}/rotate`, rotation(form)), adminPath`/tokens`),
-    revoke: async ({ rest, chosen }) => {
+    revoke: async ({ rest, form, chosen }) => {
       await chosen((id) => rest.send('DELETE', api`/auth/tokens/${id}`))
-      return { redirect: adminPath`/tokens`, notice: 'removed' }
+      const what = filledValue(form, 'name')
+      const notice = `Revoked ${what === undefined ? count(form.getAll('of').length, 'token') : `the token ${what}`}.`
+      return { redirect: adminPath`/tokens`, notice }
     },
   },
   needsFreshLogin: ['create', 'rotate'],
@@ -47,12 +64,14 @@ export const tokenPages: readonly AdminPage[] = [own]
 export function tokenFields(fields: FieldBuilder): Content {
   return [
     fields.text('name', 'Name', { required: true, hint: 'What the token is for' }),
-    fields.text('scopes', 'Scopes', {
-      value: '*',
-      hint: 'Such as read:team-* or write:app/docs/, separated by spaces; * includes all rights of the owner',
-    }),
-    fields.text('days', 'Expires after (days)', { type: 'number', hint: 'Empty: system default' }),
+    fields.text('days', 'Expires after (days)', { type: 'number', hint: 'Empty: the usual time of this registry' }),
+    scopeFields(fields),
   ]
+}
+
+export function tokenEffect(typed: URLSearchParams): Content {
+  const scopes = scopesIn(typed)
+  return `The token may ${scopeWords(scopes)}${scopes.includes('*') ? '' : ', as far as its owner may'}.`
 }
 
 export function tokenDraft(form: URLSearchParams): object {
@@ -60,7 +79,7 @@ export function tokenDraft(form: URLSearchParams): object {
   if (days !== undefined && !/^\d{1,6}$/.test(days)) throw new RegistryError('invalid', 'Days must be a whole number')
   return {
     name: form.get('name') ?? '',
-    scopes: listOf(form, 'scopes'),
+    scopes: scopesIn(form),
     ...(days === undefined ? {} : { expires_in_days: Number(days) }),
   }
 }
@@ -97,22 +116,22 @@ ${forms.form('rotate', { button: 'Replace the value', of }, (fields) => fields.s
 /** A table with a `revoke` form for each token, and with `rotates` also a `rotate` form. */
 export function tokenTable(
   items: readonly Token[],
-  { forms, administers }: Pick<PageContext, 'forms' | 'administers'>,
+  { forms, administers, nowMs }: Pick<PageContext, 'forms' | 'administers'> & { nowMs?: number },
   rotates = false,
 ): Content {
   const chosen = administers && items.length > 1 ? forms.selection('revoke', 'Revoke') : undefined
-  const rows = items.map(({ id, name, scopes, created_at, expires_at, replaced_by, last_used_at, last_used_from }) =>
+  const when = (iso: string) => (nowMs === undefined ? moment(iso) : ago(iso, nowMs))
+  const rows = items.map(({ id, name, scopes, expires_at, replaced_by, last_used_at, last_used_from }) =>
     row(
-      html`${chosen?.box(id, name)} ${name} <small>${id}</small>`,
-      scopes.join(' '),
-      moment(created_at),
+      html`${chosen?.box(id, name)}${name} <small>${id}</small>`,
+      scopeWords(scopes),
       expires_at === null
         ? 'never'
         : html`${replaced_by !== undefined && 'replaced; old value valid until '}${moment(expires_at)}`,
-      last_used_at === undefined ? 'never' : html`${moment(last_used_at)} <small>${last_used_from}</small>`,
+      last_used_at === undefined ? 'never' : html`${when(last_used_at)} <small>${last_used_from}</small>`,
       administers &&
-        html`<div class="actions">${rotates && replaced_by === undefined && rotateForm(id, name, forms)}${forms.form('revoke', { button: 'Revoke', of: id, label: `Revoke ${name}` })}</div>`,
+        html`<div class="actions">${rotates && replaced_by === undefined && rotateForm(id, name, forms)}${forms.form('revoke', { button: 'Revoke', of: id, hidden: { name }, label: `Revoke ${name}` })}</div>`,
     ),
   )
-  return html`${table(['Token', 'Scopes', 'Created', 'Expires', 'Last used', ''], rows, 'There are no tokens.')}${chosen?.form}`
+  return html`${table(['Token', 'May', 'Expires', 'Last used', ''], rows, 'There are no tokens.')}${chosen?.form}`
 }

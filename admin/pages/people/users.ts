@@ -1,5 +1,6 @@
 /** Users: their accounts, groups, tokens and passkeys, and the ways to suspend or remove them. */
 import type { z } from 'zod'
+import { grantList } from '../../../protocol/api/shapes/grants.js'
 import { passkeyList } from '../../../protocol/api/shapes/passkeys.js'
 import { tokenList, userList, userShape } from '../../../protocol/api/shapes.js'
 import type { FieldBuilder } from '../../fields.js'
@@ -9,6 +10,9 @@ import { api } from '../../rest.js'
 import { ago, listing, pager, properties, row, table } from '../../table.js'
 import { count } from '../../units.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
+import { grantCreation, grantEffects, grantHandlers } from './grant-form.js'
+import { grantSentences } from './grant-list.js'
+import { rightsOf } from './rights.js'
 import { tokenTable } from './tokens.js'
 
 type User = z.output<typeof userShape>
@@ -59,14 +63,18 @@ const one: AdminPage = {
     const passkeys = await rest.find(api`/users/${user.username}/passkeys`, passkeyList)
     return {
       title: user.username,
+      ...grantCreation(context, { who: `user ${user.username}` }),
       content: html`${userProperties(user, context)}
+<section><h2>Rights</h2>${await userRights(user, context)}</section>
 <section><h2>Groups</h2>${groupTable(user, context)}</section>
 ${tokens && html`<section><h2>Tokens</h2>${tokenTable(tokens.items, context)}${pager(path, {}, tokens, after)}</section>`}
 ${passkeys && passkeys.items.length > 0 && html`<section><h2>Passkeys</h2>${passkeyTable(passkeys.items, context)}</section>`}
 ${administers && html`<section><h2>Account</h2>${accountForms(user, context)}</section>`}`,
     }
   },
+  effects: grantEffects,
   handlers: {
+    ...grantHandlers(({ name = '' }) => adminPath`/users/${name}`),
     edit: userChange(async ({ rest, form }, name) => {
       await rest.send('PATCH', api`/users/${name}`, { email: form.get('email') ?? '', is_admin: form.has('admin') })
       return `Saved the account of ${name}.`
@@ -166,6 +174,14 @@ function kindOf({ is_admin, project }: User): string {
 
 function state({ is_disabled }: User): Content {
   return html`<span class="state ${is_disabled ? 'offline' : 'online'}">${is_disabled ? 'suspended' : 'active'}</span>`
+}
+
+/** The user's own grants, which can be removed here, and then the rights that come from elsewhere. */
+async function userRights({ username }: User, context: PageContext): Promise<Content> {
+  const query = { user: username, limit: '1000' }
+  const own = context.audits ? (await context.rest.get(api`/grants`, grantList, query)).items : []
+  const others = await rightsOf(username, context, own.map(({ id }) => id))
+  return [(own.length > 0 || !others) && grantSentences(own, context, `${username} has no rights yet.`), others]
 }
 
 function groupTable({ username, groups }: User, { forms, administers, audits }: PageContext): Content {

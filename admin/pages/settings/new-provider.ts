@@ -4,7 +4,8 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { copyable } from '../../copy.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
-import { type Html, html } from '../../html.js'
+import { type Content, type Html, html } from '../../html.js'
+import { secretField, sendWithSecret } from '../../kept-secrets.js'
 import { api } from '../../rest.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
 import { LISTS, type ProviderField, type ProviderRecipe, RECIPES } from './provider-recipes.js'
@@ -29,20 +30,23 @@ const wizard: AdminPage = {
     return { title: recipe.title, trail, content: setup(recipe, taken, context) }
   },
   handlers: {
-    create: async ({ rest, form }) => {
+    create: async (submission) => {
+      const { rest, form } = submission
       const recipe = RECIPES.find(({ id }) => id === form.get('provider'))
       if (!recipe) throw new RegistryError('invalid', 'Choose a provider')
-      const key = form.get('key')?.trim() ?? ''
-      const given = recipe.fields.flatMap(({ name }): [string, unknown][] => {
-        // Passwords are not trimmed, since they may begin with a space.
-        const value = name.endsWith('password') ? form.get(name) || undefined : filledValue(form, name)
-        return value === undefined ? [] : [[name, LISTS.includes(name) ? listIn(value) : value]]
+      const [key, title] = [filledValue(form, 'key') ?? '', filledValue(form, 'title')]
+      const field = recipe.fields.find(({ type }) => type === 'password')?.name ?? ''
+      await sendWithSecret(submission, { form: `new ${recipe.id}`, field }, (secret) => {
+        const given = recipe.fields.flatMap(({ name }): [string, unknown][] => {
+          const typed = name === field ? secret : form.get(name)
+          // Passwords are not trimmed, since they may begin with a space.
+          const value = name.endsWith('password') ? typed : typed?.trim()
+          return value ? [[name, LISTS.includes(name) ? listIn(value) : value]] : []
+        })
+        const settings = { ...recipe.settings, ...Object.fromEntries(given) }
+        return rest.send('POST', api`/identity-providers`, { key, kind: recipe.kind, title, settings })
       })
-      const settings = { ...recipe.settings, ...Object.fromEntries(given) }
-      await rest.send('POST', api`/identity-providers`, {
-        ...{ key, kind: recipe.kind, title: filledValue(form, 'title'), settings },
-      })
-      return { redirect: adminPath`/identity-providers/${key}`, notice: 'made' }
+      return { redirect: adminPath`/identity-providers/${key}`, notice: `Tested and added ${title ?? key}.` }
     },
   },
 }
@@ -57,13 +61,13 @@ function listIn(text: string): string[] {
     .filter((one) => one !== '')
 }
 
-function chooseProvider(): Html {
+export function chooseProvider(): Html {
   const card = ({ id, title, kind }: ProviderRecipe) =>
-    html`<li><a href="${NEW_PROVIDER}?${new URLSearchParams({ provider: id }).toString()}"><strong>${title}</strong><span>${WORDS[kind]}</span></a></li>`
+    html`<li><a href="${NEW_PROVIDER}?${new URLSearchParams({ provider: id }).toString()}"><strong>${title}</strong><span>${PROTOCOLS[kind]}</span></a></li>`
   return html`<p>Where do your people have their accounts?</p><ul class="choices">${RECIPES.map(card)}</ul>`
 }
 
-const WORDS: Record<ProviderRecipe['kind'], string> = {
+export const PROTOCOLS: Record<ProviderRecipe['kind'], string> = {
   oidc: 'OpenID Connect',
   oauth2: 'OAuth 2',
   saml: 'SAML 2',
@@ -86,16 +90,17 @@ const ADDRESSES: Record<ProviderRecipe['kind'], readonly [label: string, path: s
   ldap: [],
 }
 
-function setup(recipe: ProviderRecipe, taken: readonly string[], { forms, site }: PageContext): Html {
+function setup(recipe: ProviderRecipe, taken: readonly string[], context: PageContext): Html {
+  const { forms, site } = context
   const { id, title, kind, steps, fields } = recipe
   const key = taken.includes(id) ? `${id}-2` : id
   const addresses = ADDRESSES[kind].map(([label, path]) => {
     const address = `${site}/admin/login${path.replace('KEY', key)}`
     return html`<h3>${label}</h3>${copyable(address, label)}`
   })
-  return html`<section><h2>At the provider</h2><ol>${steps.map((step) => html`<li>${step}</li>`)}</ol>
+  return html`<div class="recipe"><section><h2>1. At the provider</h2><ol>${steps.map((step) => html`<li>${step}</li>`)}</ol>
 ${addresses}</section>
-<section><h2>Here</h2>${forms.form(
+<section><h2>2. Here</h2>${forms.form(
     'create',
     { button: 'Test and add', query: { provider: id }, hidden: { provider: id } },
     (builder) => [
@@ -105,17 +110,20 @@ ${addresses}</section>
         hint: 'Part of the addresses above: change it there, too',
       }),
       builder.text('title', 'Name on the log-in page', { value: title }),
-      fields.map((field) => fieldOf(builder, field)),
+      fields.map((field) => fieldOf(builder, field, id, context)),
     ],
   )}
-<p class="note">The provider is added only if it answers. All other settings can be changed afterwards.</p></section>`
+<p class="note">The provider is added only if it answers. All other settings can be changed afterwards.</p></section></div>`
 }
 
 function fieldOf(
   builder: FieldBuilder,
   { name, label, hint = '', value = '', type, optional, isLong }: ProviderField,
-): Html {
-  const said = [optional && 'Optional', hint].filter((one) => one).join('. ')
-  if (isLong) return builder.area(name, label, { hint: said })
-  return builder.text(name, label, { value, hint: said, required: !optional, ...(type ? { type } : {}) })
+  recipe: string,
+  context: PageContext,
+): Content {
+  const options = { value, hint: [optional && 'Optional', hint].filter(Boolean).join('. '), required: !optional }
+  if (type === 'password')
+    return secretField(builder, context, { name: 'create', form: `new ${recipe}`, field: name, label }, options)
+  return isLong ? builder.area(name, label, options) : builder.text(name, label, options)
 }

@@ -1,5 +1,5 @@
 /**
- * Identity providers: their state, a connection test, and the accounts linked to them. `publish/new-provider.ts` adds them.
+ * Identity providers: their state, a connection test, and the accounts linked to them. `new-provider.ts` adds them.
  */
 import type { z } from 'zod'
 import {
@@ -13,10 +13,11 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { copyable } from '../../copy.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
+import { secretField, sendWithSecret } from '../../kept-secrets.js'
 import { api } from '../../rest.js'
-import { moment, properties, row, table } from '../../table.js'
+import { ago, properties, row, table } from '../../table.js'
 import { type AdminPage, adminPath, type FormResult, type PageContext } from '../page.js'
-import { NEW_PROVIDER } from './new-provider.js'
+import { chooseProvider, NEW_PROVIDER, PROTOCOLS } from './new-provider.js'
 
 type Provider = z.output<typeof providerShape>
 const IDENTITIES_SHOWN = 200
@@ -33,13 +34,16 @@ const list: AdminPage = {
   show: async ({ rest, administers }) => {
     const { items } = await rest.get(api`/identity-providers`, providerList)
     const rows = items.map((one) =>
-      row(html`<a href="${adminPath`/identity-providers/${one.key}`}">${one.title}</a>`, one.key, one.kind, state(one)),
+      row(html`<a href="${adminPath`/identity-providers/${one.key}`}">${one.title}</a>`, protocolOf(one), state(one)),
     )
     return {
-      title: 'Identity providers',
-      content: html`${table(['Provider', 'Key', 'Kind', 'Status'], rows, 'There are no identity providers. Users log in with passwords.')}
-<p class="note">Passwords are checked with the providers in this order.</p>
-${administers && html`<p class="actions"><a class="way main" href="${NEW_PROVIDER}">New identity provider</a></p>`}`,
+      title: 'Single sign-on',
+      ...(administers && { create: { text: 'New identity provider', path: NEW_PROVIDER } }),
+      content: [
+        table(['Provider', 'Protocol', 'Status'], rows, 'There are no identity providers. Users log in with passwords.'),
+        items.length > 1 && html`<p class="note">Passwords are checked with the providers in this order.</p>`,
+        items.length === 0 && administers && chooseProvider(),
+      ],
     }
   },
 }
@@ -53,11 +57,11 @@ const one: AdminPage = {
     const rows = identities.items
       .slice(0, IDENTITIES_SHOWN)
       .map(({ subject, username, last_at }) =>
-        row(html`<a href="${adminPath`/users/${username}`}">${username}</a>`, subject, moment(last_at)),
+        row(html`<a href="${adminPath`/users/${username}`}">${username}</a>`, subject, ago(last_at, context.nowMs)),
       )
     return {
       title: known.title,
-      content: html`${properties(['Key', known.key], ['Kind', known.kind], ['Status', state(known)])}
+      content: html`${properties(['Key', known.key], ['Protocol', protocolOf(known)], ['Status', state(known)])}
 ${context.administers ? actions(known, context) : html`<details><summary>Settings, without secrets</summary><pre tabindex="0">${JSON.stringify(known.settings, null, 2)}</pre></details>`}
 <section><h2>Linked accounts</h2>${table(['User', 'Subject', 'Last seen'], rows, 'None yet.')}
 ${identities.items.length > rows.length && html`<p class="note">and ${identities.items.length - rows.length} more</p>`}</section>`,
@@ -77,24 +81,27 @@ ${identities.items.length > rows.length && html`<p class="note">and ${identities
       const made = await rest.send('POST', api`/identity-providers/${key}/sync`, { force: form.has('force') })
       return syncResult(key, providerSyncShape.parse(made))
     },
-    edit: async ({ rest, params, form }) => {
-      const path = adminPath`/identity-providers/${params.name ?? ''}`
-      const secrets = Object.values(SECRETS).flatMap((name) => (form.get(name) ? [[name, form.get(name)]] : []))
-      const settings = { ...parsed(form.get('settings') ?? ''), ...Object.fromEntries(secrets) }
-      await rest.send('PATCH', api`/identity-providers/${params.name ?? ''}`, { title: form.get('title'), settings })
-      return { redirect: path, notice: 'done' }
+    edit: async (submission) => {
+      const { rest, form } = submission
+      const key = submission.params.name ?? ''
+      const field = Object.values(SECRETS).find((name) => form.has(name)) ?? ''
+      await sendWithSecret(submission, { form: `edit ${key}`, field }, (secret) => {
+        const settings = { ...parsed(form.get('settings') ?? ''), ...(secret !== undefined && { [field]: secret }) }
+        return rest.send('PATCH', api`/identity-providers/${key}`, { title: form.get('title'), settings })
+      })
+      return { redirect: adminPath`/identity-providers/${key}`, notice: `Tested and saved the settings of ${key}.` }
     },
-    enable: async ({ rest, params }) => {
-      await rest.send('PATCH', api`/identity-providers/${params.name ?? ''}`, { enabled: true })
-      return { redirect: adminPath`/identity-providers/${params.name ?? ''}`, notice: 'done' }
+    enable: async ({ rest, params: { name = '' } }) => {
+      await rest.send('PATCH', api`/identity-providers/${name}`, { enabled: true })
+      return { redirect: adminPath`/identity-providers/${name}`, notice: `Turned ${name} on.` }
     },
-    disable: async ({ rest, params }) => {
-      await rest.send('PATCH', api`/identity-providers/${params.name ?? ''}`, { enabled: false })
-      return { redirect: adminPath`/identity-providers/${params.name ?? ''}`, notice: 'done' }
+    disable: async ({ rest, params: { name = '' } }) => {
+      await rest.send('PATCH', api`/identity-providers/${name}`, { enabled: false })
+      return { redirect: adminPath`/identity-providers/${name}`, notice: `Turned ${name} off.` }
     },
-    remove: async ({ rest, params }) => {
-      await rest.send('DELETE', api`/identity-providers/${params.name ?? ''}`)
-      return { redirect: adminPath`/identity-providers`, notice: 'removed' }
+    remove: async ({ rest, params: { name = '' } }) => {
+      await rest.send('DELETE', api`/identity-providers/${name}`)
+      return { redirect: adminPath`/identity-providers`, notice: `Removed ${name}. Its accounts stay.` }
     },
   },
 }
@@ -105,25 +112,35 @@ function state({ enabled }: Provider): Content {
   return html`<span class="state ${enabled ? 'online' : 'offline'}">${enabled ? 'on' : 'off'}</span>`
 }
 
-function actions(known: Provider, { forms, site }: PageContext): Content {
-  const checksPasswords = known.kind === 'ldap'
-  const secret = SECRETS[known.kind]
-  return html`<section><h2>Test</h2>${forms.form('test', { button: 'Test' }, (fields) => [
-    checksPasswords && [
+function protocolOf({ kind }: Provider): string {
+  return Object.entries(PROTOCOLS).find(([name]) => name === kind)?.[1] ?? kind.toUpperCase()
+}
+
+function actions(known: Provider, context: PageContext): Content {
+  const { forms, site } = context
+  const { key, kind, enabled } = known
+  const isDirectory = kind === 'ldap'
+  const field = SECRETS[kind]
+  return html`<section><div class="actions">${!isDirectory && forms.form('test', { button: 'Test' })}${enabled ? forms.form('disable', { button: 'Turn off' }) : forms.form('enable', { button: 'Turn on' })}</div>
+${enabled && hasLoginPage(known) && html`<p>To try a log-in, open this address in a private window:</p>${copyable(`${site}/admin/login/${key}`, 'Address that starts a log-in')}`}
+${[
+  isDirectory && [
+    forms.form('test', { button: 'Test', closed: 'Test the connection or a log-in' }, (fields) => [
       fields.text('username', 'User name at the provider', { hint: 'Empty: test only the connection' }),
       fields.text('password', 'Password at the provider', { type: 'password' }),
-    ],
-  ])}
-${known.enabled && hasLoginPage(known) && html`<p>Then log in with this address in a private window:</p>${copyable(`${site}/admin/login/${known.key}`, 'Address that starts a log-in')}`}</section>
-<section><h2>Settings</h2>${forms.form('edit', { button: 'Test and save' }, (fields) => [
+    ]),
+    forms.form('sync', { button: 'Sync accounts', closed: 'Sync accounts now' }, (fields) =>
+      fields.check('force', 'Sync even if many accounts would be suspended'),
+    ),
+  ],
+  forms.form('edit', { button: 'Test and save', closed: field ? 'Edit settings, or rotate the secret' : 'Edit settings' }, (fields) => [
     fields.text('title', 'Name on the log-in page', { value: known.title, required: true }),
-    secret !== undefined &&
-      fields.text(secret, 'New secret', { type: 'password', hint: 'Empty: the present one stays' }),
+    field !== undefined &&
+      secretField(fields, context, { name: 'edit', form: `edit ${key}`, field, label: 'New secret' }, { hint: 'Empty: the present one stays' }),
     fields.area('settings', 'Settings, without secrets', { value: JSON.stringify(known.settings, null, 2), rows: 16 }),
-  ])}</section>
-<section><h2>Accounts</h2>${checksPasswords && forms.form('sync', { button: 'Sync accounts' }, (fields) => fields.check('force', 'Sync even if many accounts would be suspended'))}
-<div class="actions">${known.enabled ? forms.form('disable', { button: 'Turn off' }) : forms.form('enable', { button: 'Turn on' })}</div>
-${forms.form('remove', { button: `Remove ${known.key}`, danger: 'Remove this provider; its accounts stay, but lose the groups that it assigned' })}</section>`
+  ]),
+  forms.form('remove', { button: `Remove ${key}`, danger: 'Remove this provider; its accounts stay, but lose the groups that it assigned' }),
+]}</section>`
 }
 
 function hasLoginPage({ kind }: Provider): boolean {

@@ -1,0 +1,43 @@
+/** Grants as sentences. */
+import type { z } from 'zod'
+import { writtenPath } from '../../../protocol/access/path.js'
+import type { grantShape } from '../../../protocol/api/shapes/grants.js'
+import { type Content, html } from '../../html.js'
+import { adminPath, type PageContext } from '../page.js'
+import { permissionOf, placeOf, repositoriesOf, verbsOf } from './right-words.js'
+
+type Grant = z.output<typeof grantShape>
+
+/** Administrators can remove each grant, with the form `withdraw` of `grantHandlers`. */
+export function grantSentences(grants: readonly Grant[], context: PageContext, empty: string): Content {
+  if (grants.length === 0) return html`<p class="empty">${empty}</p>`
+  const order = (grant: Grant) => `${holderOf(grant)}\0${grant.repository}\0${grant.path}`
+  const sorted = grants.toSorted((a, b) => (order(a) < order(b) ? -1 : 1))
+  return html`<ul class="sentences">${sorted.map((grant) => grantItem(grant, context))}</ul>`
+}
+
+/** The sentence as plain text. */
+export function grantNotice(grant: Grant): string {
+  const { effect, actions, repository, path, is_exact } = grant
+  const permission = effect === 'deny' ? `may not ${verbsOf(actions, 'or')}` : `may ${verbsOf(actions)}`
+  const where = `${path && `${writtenPath(path, is_exact)} of `}${repository === '*' ? 'all repositories' : repository}`
+  return `${holderOf(grant)} ${permission} in ${where}.`
+}
+
+function grantItem(grant: Grant, { forms, administers, audits }: PageContext): Content {
+  const { id, effect, actions, repository, path, is_exact, warnings } = grant
+  const page = audits ? pageOf(grant) : undefined
+  const holder = page === undefined ? holderOf(grant) : html`<a href="${page}">${holderOf(grant)}</a>`
+  return html`<li><p><strong>${holder}</strong> ${permissionOf(effect, actions)} ${placeOf(repositoriesOf(repository), path, is_exact)}.${warnings.map((text) => html` <span class="tag wait">${text}</span>`)}</p>
+${administers && forms.form('withdraw', { button: 'Remove', of: id, label: `Remove: ${grantNotice(grant)}` })}</li>`
+}
+
+function holderOf({ user, group, token, effect }: Grant): string {
+  if (user === 'anonymous') return effect === 'deny' ? 'Visitors without a log-in' : 'Everybody'
+  return user ?? (group === null ? `The token ${token}` : `The group ${group}`)
+}
+
+function pageOf({ user, group }: Grant): string | undefined {
+  if (group !== null) return adminPath`/groups/${group}`
+  return user === null || user === 'anonymous' ? undefined : adminPath`/users/${user}`
+}
