@@ -137,7 +137,10 @@ function secondFactor({ visitor, hasSecondFactor }: AccountView): Html {
   return html`<section><h2>Second factor</h2>${form}</section>`
 }
 
-function sessionRow({ visitor, nowMs }: AccountView, { id, agent, remote, method, createdAt, seenAt }: SessionCard): Row {
+function sessionRow(
+  { visitor, nowMs }: AccountView,
+  { id, agent, remote, method, createdAt, seenAt }: SessionCard,
+): Row {
   return row(
     html`<span title="${agent}">${browserName(agent)}</span>${visitor.session?.id === id && html` <span class="tag">this session</span>`}`,
     remote,

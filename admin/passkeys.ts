@@ -55,7 +55,12 @@ ${csrfField(visitor)}<input type="hidden" name="response">
 <p class="note">Passkeys need a browser that supports them, and a console opened over https with a host name.</p></section>`
 }
 
-function passkeyRow(visitor: Visitor, { id, name, createdAt, usedAt }: PasskeyCard, nowMs: number, isFresh: boolean): Row {
+function passkeyRow(
+  visitor: Visitor,
+  { id, name, createdAt, usedAt }: PasskeyCard,
+  nowMs: number,
+  isFresh: boolean,
+): Row {
   return row(
     name,
     ago(createdAt, nowMs),

@@ -14,7 +14,16 @@ import { api, queryOf, type RestReader } from './rest.js'
 export const SUGGESTIONS = '/admin/suggestions'
 
 /** What has names that people type. */
-export type NameKind = 'user' | 'group' | 'role' | 'repository' | 'project' | 'node' | 'package' | 'folder'
+export type NameKind =
+  | 'user'
+  | 'group'
+  | 'user or group'
+  | 'role'
+  | 'repository'
+  | 'project'
+  | 'node'
+  | 'package'
+  | 'folder'
 
 export interface SuggestionOptions {
   /** The repository that a package or folder is in. */
@@ -66,6 +75,14 @@ async function namesOf(rest: RestReader, kind: string, part: string, repository:
     case 'node': {
       const { items } = await rest.get(api`/edge-nodes`, nodeList, { limit: '1000' })
       return matching(items.map(({ id, name, status }) => ({ name: name || id, title: status })))
+    }
+    case 'user or group': {
+      const [users, groups] = [await namesOf(rest, 'user', part, ''), await namesOf(rest, 'group', part, '')]
+      return [
+        ...groups.map(({ name }) => ({ name, title: 'group' })),
+        ...users.map(({ name, title }) => ({ name, title: title || 'user' })),
+        ...matching([{ name: 'everybody', title: 'even without a log-in' }]),
+      ]
     }
     case 'package': {
       const query = { name: part, limit: String(SHOWN) }

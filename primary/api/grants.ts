@@ -187,7 +187,11 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
   ]
 }
 
-function grantPage(grants: GrantRecord[], metadata: Metadata, query: z.output<typeof pageQuery>): z.input<typeof grantList> {
+function grantPage(
+  grants: GrantRecord[],
+  metadata: Metadata,
+  query: z.output<typeof pageQuery>,
+): z.input<typeof grantList> {
   const { items, next } = pageFrom(
     grants.sort((a, b) => (a.id < b.id ? -1 : 1)),
     (grant) => grant.id,

@@ -4,7 +4,7 @@ import type { Gate } from '../../protocol/access/gate.js'
 import { accessRefused } from '../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API } from '../../protocol/api/reads.js'
-import { surveyShape } from '../../protocol/api/shapes/lock-surveys.js'
+import { surveyList, surveyShape } from '../../protocol/api/shapes/lock-surveys.js'
 import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
@@ -80,6 +80,15 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
         const places = await placesOf(parts, repository.key, query.place)
         return begin({ question, elsewhere, unchecked, places })
       },
+    }),
+    endpoint({
+      name: 'lock_surveys.list',
+      method: 'GET',
+      path: `${API}/lock-surveys`,
+      summary: 'Lists the last 20 surveys since the primary started, without the names of what is missing',
+      access: 'auditor',
+      reply: surveyList,
+      handle: async () => ({ items: lockSurveys.list().map((survey) => surveyJson(survey, nowMs(), 0)) }),
     }),
     endpoint({
       name: 'lock_surveys.get',
@@ -164,7 +173,7 @@ async function surveyHere(parts: LockSurveyParts, { question, reports }: LockSur
   }
 }
 
-function surveyJson(survey: LockSurvey, nowMs: number): z.input<typeof surveyShape> {
+function surveyJson(survey: LockSurvey, nowMs: number, named = MAX_NAMED): z.input<typeof surveyShape> {
   const { id, question, startedAtMs, elsewhere, unchecked, places, reports } = survey
   const isLate = nowMs - startedAtMs > SILENT_MS
   return {
@@ -185,7 +194,7 @@ function surveyJson(survey: LockSurvey, nowMs: number): z.input<typeof surveySha
         done: report ? report.done + unchecked.length : 0,
         held: report?.held ?? 0,
         fetched_bytes: report?.fetchedBytes ?? 0,
-        missing: report ? [...unchecked, ...report.missing].slice(0, MAX_NAMED) : [],
+        missing: report ? [...unchecked, ...report.missing].slice(0, named) : [],
         problem: report?.problem ?? null,
       }
     }),

@@ -51,6 +51,11 @@ export class LockSurveys {
     return survey
   }
 
+  /** The newest comes first. */
+  list(): LockSurvey[] {
+    return [...this.#kept.values()].reverse()
+  }
+
   /** Throws `missing`. */
   get(id: string): LockSurvey {
     const survey = this.#kept.get(id)

@@ -57,18 +57,23 @@ describe('administration in a browser', missing(CHROMIUM), () => {
     await page.getByLabel('User name', { exact: true }).fill(username)
     await page.getByLabel('Password', { exact: true }).fill(password)
     await press(page, 'Log in')
-    await page.getByText(`Logged in as ${username}`).waitFor()
+    await page.getByRole('link', { name: `Your account, ${username}` }).waitFor()
     return { page, wrong }
   }
   const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
-  const go = async (page: Page, name: string) => {
+  const follow = (page: Page, name: string) => page.getByRole('main').getByRole('link', { name, exact: true }).click()
+  const enter = async (page: Page, area: string) => {
     // On a narrow screen the navigation is behind a button.
     const menu = page.getByRole('button', { name: 'Menu', exact: true })
     if (await menu.isVisible()) await menu.click()
-    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name, exact: true }).click()
+    await page.getByRole('navigation', { name: 'Areas' }).getByRole('link', { name: area, exact: true }).first().click()
+    // A pointer that rests on the area would keep its list of pages open, above the page.
+    await page.mouse.move(0, 0)
   }
-  const section = (page: Page, title: string) =>
-    page.locator('section').filter({ has: page.getByRole('heading', { name: title, exact: true }) })
+  const openAccount = async (page: Page) => {
+    await page.getByRole('link', { name: /^Your account/ }).click()
+    await page.mouse.move(0, 0)
+  }
   const told = (page: Page, words: string) => page.getByRole('status').getByText(words).waitFor()
 
   for (const javaScriptEnabled of [true, false])
@@ -82,63 +87,55 @@ describe('administration in a browser', missing(CHROMIUM), () => {
       ]
       const { page, wrong } = await opened('admin', ADMIN_PASSWORD, { javaScriptEnabled })
 
-      await go(page, 'Groups')
-      await section(page, 'New group').getByLabel('Name', { exact: true }).fill(group)
+      await enter(page, 'People and access')
+      await follow(page, 'Groups')
+      await follow(page, 'New group')
+      await page.getByLabel('Name', { exact: true }).fill(group)
       await press(page, 'Create group')
-      await told(page, 'Created.')
-      await page.getByLabel('User name', { exact: true }).fill('nobody-here')
-      await press(page, 'Add member')
+      await told(page, `Created the group ${group}.`)
+      await page.getByText('Add members').click()
+      await page.getByLabel('Users', { exact: true }).fill('nobody-here')
+      await press(page, 'Add to group')
       await page.getByRole('alert').getByText('There is no user nobody-here').waitFor()
-      assert.equal(await page.getByLabel('User name', { exact: true }).inputValue(), 'nobody-here')
-      await page.getByLabel('User name', { exact: true }).fill('ann')
-      await press(page, 'Add member')
+      assert.equal(await page.getByLabel('Users', { exact: true }).inputValue(), 'nobody-here')
+      await page.getByLabel('Users', { exact: true }).fill('ann')
+      await press(page, 'Add to group')
       await page.getByRole('rowheader', { name: 'ann' }).waitFor()
 
-      await go(page, 'Projects')
-      await page.getByLabel('Key', { exact: true }).fill(project)
-      await press(page, 'Create project')
-      await told(page, 'Created.')
-      for (const [key, of] of [
-        [own, project],
-        [other, ''],
-      ] as const) {
-        await go(page, 'Repositories')
-        await page.getByRole('link', { name: 'New repository' }).click()
-        await page.getByRole('link', { name: 'generic' }).click()
-        await page.getByRole('link', { name: 'Your own packages' }).click()
-        await page.getByLabel('Name', { exact: true }).fill(key)
-        await page.getByLabel('Project', { exact: true }).fill(of)
-        await press(page, 'Create')
-        await told(page, 'Created.')
+      await fleet.api('POST', '/api/v1/projects', { key: project })
+      await fleet.api('POST', '/api/v1/repositories', { key: own, format: 'generic', project })
+      await fleet.api('POST', '/api/v1/repositories', { key: other, format: 'generic' })
+
+      await page.goto('/')
+      await enter(page, 'People and access')
+      await follow(page, 'Give access')
+      await page.getByLabel('Who', { exact: true }).fill(`${group}x`)
+      await page.getByLabel('Repository', { exact: true }).fill(`${project}-*`)
+      await press(page, 'Save')
+      await page.getByRole('alert').getByText(`There is no user or group ${group}x`).waitFor()
+      assert.equal(await page.getByLabel('Repository', { exact: true }).inputValue(), `${project}-*`)
+      await page.getByLabel('Who', { exact: true }).fill(group)
+      if (javaScriptEnabled) {
+        await page.getByText(`${group} may read and publish in repositories like ${project}-*.`).waitFor()
+        await page.locator(`datalist option[value="${group}"]`).waitFor({ state: 'attached' })
       }
+      await press(page, 'Save')
+      await told(page, `The group ${group} may read and publish in ${project}-*.`)
 
-      await go(page, 'Grants')
-      const form = section(page, 'New grant')
-      await form.getByLabel('Subject', { exact: true }).selectOption('group')
-      await form.getByLabel('Name', { exact: true }).fill(group)
-      await form.getByLabel('Repository', { exact: true }).fill(`${project}-*`)
-      await press(page, 'Create grant')
-      await page.getByRole('alert').getByText('A grant needs either actions or a role').waitFor()
-      assert.equal(await form.getByLabel('Repository', { exact: true }).inputValue(), `${project}-*`)
-      await form.getByLabel('Role', { exact: true }).selectOption('developer')
-      await press(page, 'Create grant')
-      await told(page, 'Created.')
-
-      await go(page, 'Rights')
-      const question = section(page, 'Who has access, and why')
-      await question.getByLabel('Repository', { exact: true }).fill(own)
-      await question.getByLabel('Action', { exact: true }).selectOption('write')
-      await press(page, 'Show users')
-      await page.getByRole('row', { name: /^ann .*group builders/ }).waitFor()
+      await page.goto(`/browse/${own}`)
+      await follow(page, 'Access')
+      await page.getByRole('row', { name: /^ann read and publish through the group builders/ }).waitFor()
       assert.deepEqual(wrong, [])
 
       const ann = await opened('ann', PASSWORD, { javaScriptEnabled, width: 390 })
-      assert.equal(await ann.page.getByRole('link', { name: 'Users', exact: true }).count(), 0)
-      await go(ann.page, 'Rights')
-      await ann.page.getByRole('row', { name: new RegExp(`^${own} read, write`) }).waitFor()
-      await go(ann.page, 'Tokens')
+      assert.equal(await ann.page.locator('a[href="/admin/grants"], a[href="/admin/users"]').count(), 0)
+      await openAccount(ann.page)
+      await follow(ann.page, 'Your rights')
+      await ann.page.getByText(`You may read and publish in ${own}.`).waitFor()
+      await follow(ann.page, 'Tokens')
+      await follow(ann.page, 'New token')
       await ann.page.getByLabel('Name', { exact: true }).fill('for a program')
-      await ann.page.getByLabel('Scopes', { exact: true }).fill(`write:${own} read:${own}`)
+      await ann.page.getByLabel('Only in these repositories').fill(own)
       await press(ann.page, 'Create token')
       const value = (await ann.page.locator('.once').textContent()) ?? ''
       keepSecrets({ token: value })
@@ -154,7 +151,7 @@ describe('administration in a browser', missing(CHROMIUM), () => {
       assert.equal(await asks('GET', '/api/v1/users'), 403)
       await ann.page.getByRole('link', { name: 'I have copied it' }).click()
       await ann.page.getByRole('button', { name: 'Revoke for a program' }).first().click()
-      await told(ann.page, 'Removed.')
+      await told(ann.page, 'Revoked the token for a program.')
       assert.equal(await asks('GET', `/repository/${own}/hello.txt`), 401)
       assert.deepEqual(ann.wrong, [])
       await page.context().close()
@@ -180,18 +177,26 @@ describe('administration in a browser', missing(CHROMIUM), () => {
 
   it('fits a phone, has a label for each field, and can be used with the keyboard', async () => {
     const { page } = await opened('admin', ADMIN_PASSWORD, { width: 390 })
-    const paths = ['users', 'users/ann', 'groups', 'roles', 'projects', 'grants', 'rights', 'tokens', 'repositories']
-    for (const path of [...paths, 'nodes', 'leases', 'identity-providers', 'audit?verify=yes']) {
+    const paths = ['users', 'users/ann', 'groups', 'roles', 'projects', 'grants', 'rights', 'tokens', 'account']
+    for (const path of [
+      ...paths,
+      'grants?new=yes',
+      'tokens?new=yes',
+      'nodes',
+      'leases?new=yes',
+      'identity-providers',
+      'audit?verify=yes',
+    ]) {
       await page.goto(`/admin/${path}`)
       const found = await page.evaluate(FAULTS)
       assert.deepEqual(found, { wide: 0, nameless: 0, headless: 0, twice: 0 }, path)
     }
-    await page.goto('/admin/groups')
+    await page.goto('/admin/groups?new=yes')
     const focused = () => page.evaluate('document.activeElement.name')
     for (let i = 0; i < 40 && (await focused()) !== 'name'; i++) await page.keyboard.press('Tab')
     await page.keyboard.type('by keyboard')
     await page.keyboard.press('Enter')
-    await told(page, 'Created.')
+    await told(page, 'Created the group by keyboard.')
     await page.context().close()
   })
 })

@@ -9,6 +9,8 @@ import { keepSecrets } from '../support/heard.js'
 const PASSWORD = 'correct horse battery'
 const EVIL = `"><script>alert(1)</script><img src=x onerror='alert(2)'>&\``
 
+const pathOf = ({ location }: { location: string }) => location.split('?')[0]
+
 describe('the administration pages', () => {
   let fleet: TestFleet
   let admin: ConsoleSession
@@ -23,6 +25,8 @@ describe('the administration pages', () => {
 
   const trail = async (action: string) =>
     ((await fleet.api('GET', `/api/v1/admin/audit?action=${action}&limit=5`)) as { items: Row[] }).items
+  const groupsOf = async (name: string) =>
+    ((await fleet.api('GET', `/api/v1/users/${name}`)) as { groups: string[] }).groups
   interface Row {
     username: string
     outcome: string
@@ -71,14 +75,14 @@ describe('the administration pages', () => {
     const fields = { do: 'create', username: 'No Such Name', email: 'eve@example.test', password: 'a secret of eve' }
     const refused = await admin.post('/admin/users', fields)
     assert.equal(refused.status, 400)
-    assert.match(refused.text, /<title>Error: Users ·/)
+    assert.match(refused.text, /<title>Error: New user ·/)
     assert.match(refused.text, /<form[^>]*>\s*<p class="problem" role="alert">A user name is 1 to 63/)
     assert.ok(refused.text.includes('value="No Such Name"') && refused.text.includes('value="eve@example.test"'))
     assert.ok(!refused.text.includes('a secret of eve'))
     const made = await admin.post('/admin/users', { ...fields, username: 'eve' })
-    assert.deepEqual([made.status, made.location], [303, '/admin/users/eve?said=made'])
+    assert.deepEqual([made.status, pathOf(made)], [303, '/admin/users/eve'])
     const page = await admin.get(made.location)
-    assert.match(page.text, /role="status">Created\./)
+    assert.match(page.text, /role="status">Created the user eve\./)
     assert.ok(page.text.includes('eve@example.test'))
     const [row] = await trail('users.create')
     assert.deepEqual([row?.username, row?.outcome, row?.subject], ['admin', 'ok', '/api/v1/users'])
@@ -113,7 +117,7 @@ describe('the administration pages', () => {
     assert.equal(await asks(), 401)
     const factor = await admin.post('/admin/users/fay', { do: 'factor' })
     assert.match(factor.text, /<details open>.*\s*.*fay has no second factor/)
-    assert.equal((await admin.post('/admin/users/fay', { do: 'remove' })).location, '/admin/users?said=removed')
+    assert.equal(pathOf(await admin.post('/admin/users/fay', { do: 'remove' })), '/admin/users')
     assert.equal((await admin.get('/admin/users/fay')).status, 404)
   })
 
@@ -149,14 +153,19 @@ describe('the administration pages', () => {
     assert.match((await admin.get(path)).text, /<a href="\/admin\/users\/ann">ann<\/a>/)
     assert.equal((await admin.post(path, { do: 'leave', of: 'ann' })).status, 303)
     assert.match((await admin.get(path)).text, /This group has no members/)
-    assert.equal((await admin.post(path, { do: 'remove' })).location, '/admin/groups?said=removed')
+    assert.equal((await admin.post('/admin/users/ann', { do: 'join', group: 'team b' })).status, 404)
+    assert.equal((await admin.post('/admin/users/ann', { do: 'join', group: 'team a' })).status, 303)
+    assert.deepEqual(await groupsOf('ann'), ['team a'])
+    assert.equal((await admin.post('/admin/users/ann', { do: 'leave', of: 'team a' })).status, 303)
+    assert.deepEqual(await groupsOf('ann'), [])
+    assert.equal(pathOf(await admin.post(path, { do: 'remove' })), '/admin/groups')
   })
 
   it("let only a project's administrators manage its members and the tokens of its service accounts", async () => {
     await fleet.api('POST', '/api/v1/users', { username: 'gus', password: `${PASSWORD} of gus` })
     const gus = await consoleSession(fleet.primaryUrl, 'gus', `${PASSWORD} of gus`)
     const made = await admin.post('/admin/projects', { do: 'create', key: 'garden', quota: '1048576' })
-    assert.equal(made.location, '/admin/projects/garden?said=made')
+    assert.equal(pathOf(made), '/admin/projects/garden')
     assert.match(
       (await admin.post('/admin/projects', { do: 'create', key: 'p', quota: 'much' })).text,
       /must be an amount such as 50 GiB/,
@@ -184,40 +193,12 @@ describe('the administration pages', () => {
     assert.equal((await ann.get('/admin/projects')).text.includes('garden'), false)
   })
 
-  it('create allow and deny grants, explain them by user and by repository, and remove them', async () => {
-    await fleet.api('POST', '/api/v1/repositories', { key: 'team-a', format: 'generic' })
-    const grant = { do: 'create', kind: 'user', name: 'ann', repository: 'team-*', path: '' }
-    const neither = await admin.post('/admin/grants', { ...grant, effect: 'allow', role: '' })
-    assert.ok(neither.status === 400 && neither.text.includes('A grant needs either actions or a role'), neither.text)
-    assert.ok(neither.text.includes('value="team-*"'))
-    assert.equal((await admin.post('/admin/grants', { ...grant, role: 'developer' })).status, 303)
-    const mistyped = await admin.post('/admin/grants', { ...grant, repository: 'taem-a', role: 'reader' })
-    assert.ok(mistyped.status === 400 && mistyped.text.includes('There is no repository taem-a'), mistyped.text)
-    assert.match(mistyped.text, /name="anyway"/)
-    const deny = { ...grant, path: 'secret', effect: 'deny', role: '', action: ['read', 'write'] }
-    assert.equal((await admin.post('/admin/grants', deny)).status, 303)
-    const listed = (await admin.get('/admin/grants?user=ann')).text
-    assert.ok(listed.includes('developer: read, write') && listed.includes('<code>secret</code>'))
-    const who = (await admin.get('/admin/rights?repository=team-a&action=write&path=docs/x')).text
-    assert.match(who, /<a href="\/admin\/users\/ann">ann<\/a>/)
-    const not = (await admin.get('/admin/rights?repository=team-a&action=write&path=secret/x')).text
-    assert.ok(!not.includes('/admin/users/ann"'))
-    const what = (await admin.get('/admin/rights?user=ann')).text
-    assert.ok(what.includes('team-a') && what.includes('class="deny"'), what)
-    assert.ok((await ann.get('/admin/rights')).text.includes('team-a'), 'users may look up their own rights')
-    assert.equal((await ann.get('/admin/rights?user=admin')).status, 404)
-    assert.equal((await ann.get('/admin/rights?repository=team-a&action=write')).status, 403)
-    for (const [, id = ''] of listed.matchAll(/name="of" value="([^"]+)"/g))
-      assert.equal((await admin.post('/admin/grants', { do: 'remove', of: id })).status, 303)
-    assert.match((await admin.get('/admin/grants?user=ann')).text, /No matching grants/)
-  })
-
   it('create, change and remove roles', async () => {
     assert.equal((await admin.post('/admin/roles', { do: 'create', name: 'pusher', action: 'write' })).status, 303)
     assert.equal((await admin.post('/admin/roles', { do: 'create', name: 'none' })).status, 400)
     const change = { do: 'change', of: 'pusher', description: 'Pushes & pulls', action: ['read', 'write'] }
     assert.equal((await admin.post('/admin/roles', change)).status, 303)
-    assert.match((await admin.get('/admin/roles')).text, /Pushes &#38; pulls<\/td><td>read, write/)
+    assert.match((await admin.get('/admin/roles')).text, /read and publish<\/td><td[^>]*>Pushes &#38; pulls/)
     assert.notEqual((await admin.post('/admin/roles', { ...change, of: 'reader' })).status, 303)
     assert.equal((await admin.post('/admin/roles', { do: 'remove', of: 'pusher' })).status, 303)
   })

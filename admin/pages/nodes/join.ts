@@ -39,7 +39,9 @@ ${
             several: true,
             hint: 'Keys or patterns, separated by spaces. * allows all',
           }),
-          fields.text('region', 'Region', { hint: `Only for fleets of hundreds of nodes. ${hint(regions, 'Optional')}` }),
+          fields.text('region', 'Region', {
+            hint: `Only for fleets of hundreds of nodes. ${hint(regions, 'Optional')}`,
+          }),
         ]),
         forms.wasRefused('create') && anywayBox(fields),
       ])}</section>`

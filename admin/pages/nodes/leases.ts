@@ -35,13 +35,20 @@ const list: AdminPage = {
     const empty = 'There are no leases. With a lease, one node can publish certain packages while it is cut off.'
     return {
       title: 'Leases',
-      ...(administers && { create: { text: 'New lease', form: forms.form('create', { button: 'Create lease' }, leaseFields) } }),
-      content: [table(['Package names', 'Repository', 'Node', 'Status', 'Expires', ''], rows, empty), pager(path, {}, leases, after)],
+      ...(administers && {
+        create: { text: 'New lease', form: forms.form('create', { button: 'Create lease' }, leaseFields) },
+      }),
+      content: [
+        table(['Package names', 'Repository', 'Node', 'Status', 'Expires', ''], rows, empty),
+        pager(path, {}, leases, after),
+      ],
     }
   },
   effects: {
     create: (typed) => {
-      const [node, names, repository, days] = ['node', 'names', 'repository', 'days'].map((name) => filledValue(typed, name))
+      const [node, names, repository, days] = ['node', 'names', 'repository', 'days'].map((name) =>
+        filledValue(typed, name),
+      )
       return `For ${days ?? 30} days, only ${node ?? 'this node'} may publish ${names ?? 'these packages'} in ${repository ?? 'the repository'}, even while it is cut off from the primary.`
     },
   },
@@ -63,7 +70,10 @@ const list: AdminPage = {
     },
     end: async ({ rest, of }) => {
       await rest.send('POST', api`/leases/${of}/end`)
-      return { redirect: adminPath`/leases`, notice: 'Ended the lease. Its names stay reserved until the node has reported.' }
+      return {
+        redirect: adminPath`/leases`,
+        notice: 'Ended the lease. Its names stay reserved until the node has reported.',
+      }
     },
     recover: async ({ rest, of }) => {
       await rest.send('POST', api`/leases/${of}/recover`)

@@ -32,17 +32,19 @@ const list: AdminPage = {
     const nodes = await rest.get(api`/edge-nodes`, nodeList, { ...wanted, after: after ?? undefined })
     const isWhole = nodes.next === null && after === null && !wanted.name && !wanted.status
     const all = isWhole ? nodes : await rest.get(api`/edge-nodes`, nodeList, { limit: '1000' })
-    const rows = nodes.items.toSorted(byTrouble).map((one) =>
-      row(
-        html`${linkTo(one)}${one.version !== null && html` <small>${one.version}</small>`}`,
-        state(one),
-        lagOf(one),
-        heardOf(one, nowMs),
-        placeOf(one),
-        cache(one),
-        repositoriesOf(one),
-      ),
-    )
+    const rows = nodes.items
+      .toSorted(byTrouble)
+      .map((one) =>
+        row(
+          html`${linkTo(one)}${one.version !== null && html` <small>${one.version}</small>`}`,
+          state(one),
+          lagOf(one),
+          heardOf(one, nowMs),
+          placeOf(one),
+          cache(one),
+          repositoriesOf(one),
+        ),
+      )
     const columns = ['Node', 'Status', 'Behind', 'Last heard', 'Place', numbers('Cache'), 'Repositories']
     const empty = isWhole ? 'No node has joined. A node keeps packages close to their users.' : 'There is no such node.'
     return {
@@ -81,7 +83,11 @@ ${context.administers && changes(known, context)}`,
       const id = submission.params.name ?? ''
       const repositories = listOf(form, 'repositories')
       const before = await rest.get(api`/edge-nodes/${id}`, nodeShape)
-      await demandExisting(submission, 'repository', repositories.filter((key) => !before.repositories.includes(key)))
+      await demandExisting(
+        submission,
+        'repository',
+        repositories.filter((key) => !before.repositories.includes(key)),
+      )
       const name = filledValue(form, 'name')
       await rest.send('PATCH', api`/edge-nodes/${id}`, { name, repositories })
       return { redirect: adminPath`/nodes/${id}`, notice: `Saved the node ${name ?? id}.` }
@@ -125,7 +131,9 @@ function summary({ items, next }: z.output<typeof nodeList>): Content {
 function troubleOf({ status, lag, alarm }: Node): string {
   if (status !== 'online' && status !== 'offline') return ''
   const states = [status === 'offline' && 'offline', lag && `${count(lag, 'change')} behind`].filter(Boolean)
-  return [states.length > 0 && `is ${states.join(' and ')}`, alarm && `reports: ${alarm}`].filter(Boolean).join(', and ')
+  return [states.length > 0 && `is ${states.join(' and ')}`, alarm && `reports: ${alarm}`]
+    .filter(Boolean)
+    .join(', and ')
 }
 
 function byTrouble(a: Node, b: Node): number {
@@ -202,6 +210,10 @@ function changes({ name, repositories }: Node, { forms }: PageContext): Content 
       }),
       forms.wasRefused('edit') && anywayBox(fields),
     ]),
-    forms.form('remove', { button: 'Remove node', hidden: { name }, danger: 'Remove this node and revoke its certificate' }),
+    forms.form('remove', {
+      button: 'Remove node',
+      hidden: { name },
+      danger: 'Remove this node and revoke its certificate',
+    }),
   ]}</section>`
 }

@@ -61,7 +61,12 @@ export function policyIn(form: URLSearchParams): SyncPolicy {
 }
 
 /** REST replaces all policies of a node at once. Without `policy`, the repository has none afterwards. */
-export async function setPolicy(rest: RestClient, node: string, repository: string, policy?: SyncPolicy): Promise<void> {
+export async function setPolicy(
+  rest: RestClient,
+  node: string,
+  repository: string,
+  policy?: SyncPolicy,
+): Promise<void> {
   const { sync_policies } = await rest.get(api`/edge-nodes/${node}`, nodeShape)
   const others = sync_policies.filter((one) => one.repository !== repository)
   await rest.send('PATCH', api`/edge-nodes/${node}`, { sync_policies: policy ? [...others, policy] : others })

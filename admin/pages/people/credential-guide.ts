@@ -9,10 +9,7 @@ export function credentialGuide({ audits }: Pick<PageContext, 'audits'>): Conten
       'Your own computer',
       html`The tab Connect of a <a href="/browse">repository</a> makes a token, with the lines to paste.`,
     ],
-    [
-      'GitHub Actions, GitLab CI',
-      html`With ${trusted}, which an administrator sets up, jobs need no stored secret.`,
-    ],
+    ['GitHub Actions, GitLab CI', html`With ${trusted}, which an administrator sets up, jobs need no stored secret.`],
     [
       'Other CI of a team',
       html`A service account of the team’s <a href="${adminPath`/projects`}">project</a> has tokens that stay when people leave.`,

@@ -38,7 +38,9 @@ export function grantCreation(context: PageContext, start: GrantStart): Pick<Pag
   if (!administers) return {}
   const text = 'Give access'
   if (!query.has('new') && !forms.wasRefused('create')) {
-    const [user, group, repository, below] = ['user', 'group', 'repository', 'path'].map((one) => filledValue(query, one))
+    const [user, group, repository, below] = ['user', 'group', 'repository', 'path'].map((one) =>
+      filledValue(query, one),
+    )
     return { create: { text, path: `${path}?${queryOf({ new: 'yes', user, group, repository, path: below })}` } }
   }
   const form = forms.form('create', { button: 'Save' }, (fields) => [
@@ -134,12 +136,18 @@ async function refuseMistakes(
 ): Promise<void> {
   const onlyReads = role === 'reader' || actions?.join() === 'read'
   if (user === ANONYMOUS && effect === 'allow' && !onlyReads)
-    throw new RegistryError('invalid', 'This lets anybody change packages without a log-in. Choose Read, or save anyway')
+    throw new RegistryError(
+      'invalid',
+      'This lets anybody change packages without a log-in. Choose Read, or save anyway',
+    )
   const name = path.replace(/^\/|\/$/g, '')
   if (repository.includes('*') || name.includes('*') || !namesOne(name)) return
   await demandExisting(submission, 'repository', [repository])
   const { rest } = submission
-  const folder = await rest.find(api`/repositories/${repository}/folders`, folderShape, { path: `${name}/`, limit: '1' })
+  const folder = await rest.find(api`/repositories/${repository}/folders`, folderShape, {
+    path: `${name}/`,
+    limit: '1',
+  })
   if (folder?.items.length) return
   if (await rest.find(apiBelow`/repositories/${repository}/artifacts/${name}`, artifactShape)) return
   throw new RegistryError('invalid', `There is nothing at ${path} in ${repository} yet`)

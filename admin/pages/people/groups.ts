@@ -34,7 +34,10 @@ const list: AdminPage = {
     return {
       title: 'Groups',
       ...(administers && { create: { text: 'New group', form } }),
-      content: [table(['Group', 'Description', numbers('Members'), 'Created'], rows, empty), pager(path, {}, groups, after)],
+      content: [
+        table(['Group', 'Description', numbers('Members'), 'Created'], rows, empty),
+        pager(path, {}, groups, after),
+      ],
     }
   },
   handlers: {

@@ -47,7 +47,11 @@ export async function peopleWithAccess(context: PageContext, repository: string)
   const allowances: Allowance[] = []
   const ends: string[] = []
   for (const one of action === undefined ? ACTIONS : [action]) {
-    const { items, next } = await rest.get(api`/repositories/${repository}/access`, whoList, { action: one, path, after })
+    const { items, next } = await rest.get(api`/repositories/${repository}/access`, whoList, {
+      action: one,
+      path,
+      after,
+    })
     allowances.push(...items.map((item) => ({ ...item, action: one })))
     if (next !== null) ends.push(next)
   }
@@ -57,7 +61,8 @@ export async function peopleWithAccess(context: PageContext, repository: string)
   const rows = names.toSorted().flatMap((name) => {
     const own = allowances.filter(({ username }) => username === name)
     const isLikeEverybody = own.every(({ sources }) => sources.every(({ holder }) => holder === 'everybody'))
-    const isTold = isLikeEverybody && name !== 'anonymous' && allowances.some(({ username }) => username === 'anonymous')
+    const isTold =
+      isLikeEverybody && name !== 'anonymous' && allowances.some(({ username }) => username === 'anonymous')
     return isTold ? [] : [personRow(name, own, context)]
   })
   return [
@@ -67,13 +72,16 @@ export async function peopleWithAccess(context: PageContext, repository: string)
 }
 
 function personRow(name: string, allowances: readonly Allowance[], { audits }: PageContext) {
-  const verbs = (isPartly: boolean) => verbsOf(allowances.flatMap((one) => (one.partly === isPartly ? [one.action] : [])))
+  const verbs = (isPartly: boolean) =>
+    verbsOf(allowances.flatMap((one) => (one.partly === isPartly ? [one.action] : [])))
   const sources = allowances.flatMap((one) => one.sources)
   const isAdministrator = sources.some(({ holder }) => holder === 'administrator')
   const origins = sources.map((source) => `${source.effect === 'deny' ? 'a denial ' : ''}${originOf(source)}`)
   return row(
     name === 'anonymous' ? 'Everybody' : audits ? html`<a href="${adminPath`/users/${name}`}">${name}</a>` : name,
-    isAdministrator ? 'do everything' : [verbs(false), verbs(true) && `${verbs(true)} in some folders`].filter(Boolean).join('; '),
+    isAdministrator
+      ? 'do everything'
+      : [verbs(false), verbs(true) && `${verbs(true)} in some folders`].filter(Boolean).join('; '),
     isAdministrator ? 'as an administrator' : [...new Set(origins)].join(', '),
   )
 }

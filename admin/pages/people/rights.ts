@@ -21,11 +21,15 @@ const page: AdminPage = {
     const [repository, action] = [filledValue(query, 'repository'), filledValue(query, 'action')]
     // Earlier releases answered this question here. A repository's tab Access does now.
     if (repository !== undefined && action !== undefined)
-      return { title: `Who may ${verbsOf([action])} in ${repository}`, content: await peopleWithAccess(context, repository) }
+      return {
+        title: `Who may ${verbsOf([action])} in ${repository}`,
+        content: await peopleWithAccess(context, repository),
+      }
     const user = filledValue(query, 'user') ?? visitor.principal.name
     return {
       title: user === visitor.principal.name ? 'Your rights' : `Rights of ${user}`,
-      content: (await rightsOf(user, context)) ?? html`<p class="empty">No rights yet. An administrator can give access.</p>`,
+      content:
+        (await rightsOf(user, context)) ?? html`<p class="empty">No rights yet. An administrator can give access.</p>`,
     }
   },
 }
@@ -63,6 +67,8 @@ export async function rightsOf(
 }
 
 function linksTo(keys: readonly string[]): Content {
-  const links = keys.slice(0, NAMED).map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)
+  const links = keys
+    .slice(0, NAMED)
+    .map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)
   return [links, keys.length > NAMED && ` and ${keys.length - NAMED} more`]
 }

@@ -180,7 +180,11 @@ function state({ is_disabled }: User): Content {
 async function userRights({ username }: User, context: PageContext): Promise<Content> {
   const query = { user: username, limit: '1000' }
   const own = context.audits ? (await context.rest.get(api`/grants`, grantList, query)).items : []
-  const others = await rightsOf(username, context, own.map(({ id }) => id))
+  const others = await rightsOf(
+    username,
+    context,
+    own.map(({ id }) => id),
+  )
   return [(own.length > 0 || !others) && grantSentences(own, context, `${username} has no rights yet.`), others]
 }
 

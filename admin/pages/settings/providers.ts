@@ -40,7 +40,11 @@ const list: AdminPage = {
       title: 'Single sign-on',
       ...(administers && { create: { text: 'New identity provider', path: NEW_PROVIDER } }),
       content: [
-        table(['Provider', 'Protocol', 'Status'], rows, 'There are no identity providers. Users log in with passwords.'),
+        table(
+          ['Provider', 'Protocol', 'Status'],
+          rows,
+          'There are no identity providers. Users log in with passwords.',
+        ),
         items.length > 1 && html`<p class="note">Passwords are checked with the providers in this order.</p>`,
         items.length === 0 && administers && chooseProvider(),
       ],
@@ -133,13 +137,28 @@ ${[
       fields.check('force', 'Sync even if many accounts would be suspended'),
     ),
   ],
-  forms.form('edit', { button: 'Test and save', closed: field ? 'Edit settings, or rotate the secret' : 'Edit settings' }, (fields) => [
-    fields.text('title', 'Name on the log-in page', { value: known.title, required: true }),
-    field !== undefined &&
-      secretField(fields, context, { name: 'edit', form: `edit ${key}`, field, label: 'New secret' }, { hint: 'Empty: the present one stays' }),
-    fields.area('settings', 'Settings, without secrets', { value: JSON.stringify(known.settings, null, 2), rows: 16 }),
-  ]),
-  forms.form('remove', { button: `Remove ${key}`, danger: 'Remove this provider; its accounts stay, but lose the groups that it assigned' }),
+  forms.form(
+    'edit',
+    { button: 'Test and save', closed: field ? 'Edit settings, or rotate the secret' : 'Edit settings' },
+    (fields) => [
+      fields.text('title', 'Name on the log-in page', { value: known.title, required: true }),
+      field !== undefined &&
+        secretField(
+          fields,
+          context,
+          { name: 'edit', form: `edit ${key}`, field, label: 'New secret' },
+          { hint: 'Empty: the present one stays' },
+        ),
+      fields.area('settings', 'Settings, without secrets', {
+        value: JSON.stringify(known.settings, null, 2),
+        rows: 16,
+      }),
+    ],
+  ),
+  forms.form('remove', {
+    button: `Remove ${key}`,
+    danger: 'Remove this provider; its accounts stay, but lose the groups that it assigned',
+  }),
 ]}</section>`
 }
 

@@ -32,7 +32,11 @@ const list: AdminPage = {
       title: 'Trusted CI',
       ...(administers && { create: { text: 'New rule', form } }),
       content: [
-        table(['Rule', 'What it allows'], rows, 'No CI system is trusted. Trusted jobs log in without a stored secret.'),
+        table(
+          ['Rule', 'What it allows'],
+          rows,
+          'No CI system is trusted. Trusted jobs log in without a stored secret.',
+        ),
         items.length > 1 && html`<p class="note">Rules are tried in this order.</p>`,
         credentialGuide(context),
       ],
@@ -92,7 +96,10 @@ const one: AdminPage = {
     },
     remove: async ({ rest, params }) => {
       await rest.send('DELETE', api`/trust-rules/${params.name ?? ''}`)
-      return { redirect: adminPath`/trust-rules`, notice: `Removed the rule ${params.name}. Its tokens stay valid until they expire.` }
+      return {
+        redirect: adminPath`/trust-rules`,
+        notice: `Removed the rule ${params.name}. Its tokens stay valid until they expire.`,
+      }
     },
   },
 }

@@ -8,6 +8,11 @@ export const sourceShape = z
     effect: z.enum(['allow', 'deny']),
     actions: z.array(actions),
     path: z.string().meta({ description: 'What paths begin with that it is about; empty is all' }),
+    is_exact: z.boolean().default(false).meta({ description: 'The path names one file, folder or package' }),
+    holder: z
+      .enum(['administrator', 'everybody', 'user', 'group', 'token'])
+      .optional()
+      .meta({ description: 'As what the user has it' }),
     grant: z.string().nullable().meta({ description: 'Its id' }),
     project: z.string().nullable(),
     role: z.string().nullable(),

@@ -27,3 +27,5 @@ export const surveyShape = z
     places: z.array(placeShape),
   })
   .meta({ id: 'LockSurvey' })
+
+export const surveyList = z.object({ items: z.array(surveyShape) })
