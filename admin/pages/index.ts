@@ -22,6 +22,7 @@ import { whyPages } from './packages/why.js'
 import type { AdminPage } from './page.js'
 import { grantPages } from './people/grants.js'
 import { groupPages } from './people/groups.js'
+import { repositoryAccessPages } from './people/repository-access.js'
 import { rightPages } from './people/rights.js'
 import { rolePages } from './people/roles.js'
 import { tokenPages } from './people/tokens.js'
@@ -76,13 +77,14 @@ export const areas: readonly Area[] = [
       ...rulePages,
       ...retentionPages,
       ...spacePages,
+      ...repositoryAccessPages,
       ...settingsPages,
       ...projectPages,
       ...upstreamPages,
     ],
   },
   { title: 'Nodes', pages: [...nodePages, ...joinPages, ...meshPages, ...lockFilePages, ...leasePages] },
-  { title: 'People and access', pages: [...userPages, ...groupPages, ...grantPages, ...rolePages] },
+  { title: 'People and access', pages: [...grantPages, ...userPages, ...groupPages, ...rolePages] },
   {
     title: 'Operations',
     pages: [...overviewPages, ...jobPages, ...storagePages, ...backupPages, ...auditPages, ...expiringPages],

@@ -1,4 +1,4 @@
-/** Styles of the pages for operators: charts, alarms and the map of the mesh. */
+/** Styles of the pages for operators: charts and alarms. */
 export const OPERATIONS = `
 :root { --s1: #2f7d68; --s2: #4a86c5; --s3: #b07d1a; --s4: #a8517c; }
 @media (prefers-color-scheme: dark) { :root { --s1: #5fb89f; --s2: #74aee6; --s3: #d6a845; --s4: #d784ab; } }
@@ -31,24 +31,4 @@ p.alarms { margin-bottom: 1.75rem; }
 .number meter { margin: 0 0 0 .4rem; }
 .sentence { font-weight: 400; }
 td details > small { display: block; max-width: 26rem; margin: .2rem 0 0; overflow-wrap: anywhere; }
-
-/* The map of the mesh. */
-.map svg { display: block; margin: .5rem auto; }
-.map .band { fill: var(--raised); opacity: .6; }
-.map .box { fill: var(--card); stroke: var(--field); }
-.map .primary { fill: var(--accent-ground); stroke: var(--accent); }
-.map a:is(:hover, :focus-visible) .box { stroke: var(--accent); stroke-width: 2; }
-.map text { fill: var(--ink); font-size: 12px; }
-.map .name { font-size: 14px; font-weight: 650; }
-.map .middle { text-anchor: middle; }
-.map .region { fill: var(--soft); font-weight: 600; }
-.map .detail { fill: var(--soft); }
-.map path { fill: none; stroke: var(--field); }
-.map .feed { stroke-dasharray: 3 4; opacity: .7; }
-.map .link { stroke: var(--accent); opacity: .45; }
-.map .online { fill: var(--good); }
-.map .offline { fill: var(--bad); }
-.map .pending { fill: var(--wait); }
-.map .track { fill: var(--line); }
-.map .fill { fill: var(--accent); }
 `

@@ -2,6 +2,7 @@
  * The console's style sheet. It is served as a separate file because the content security policy forbids inline styles. Here: colours, text and
  * controls, and the frame around every page.
  */
+import { NODES } from './nodes.js'
 import { OPERATIONS } from './operations.js'
 import { PACKAGES } from './packages.js'
 import { PEOPLE } from './people.js'
@@ -252,4 +253,4 @@ ul.shortcuts { display: none; position: absolute; top: 100%; left: 0; z-index: 3
   .find { flex-basis: 10rem; }
   main { padding: 1.5rem 1.5rem 3rem; }
 }
-${SEARCH}${PACKAGES}${REPOSITORIES}${PEOPLE}${OPERATIONS}`
+${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}`

@@ -10,8 +10,6 @@ type CallApi = (method: string, path: string, body?: unknown) => Promise<unknown
 
 /** Names of the forms that show what is saved. Other forms create something, or do something to it. */
 const EDITING = ['edit', 'system', 'describe', 'change', 'save', 'cooldown', 'names', 'keys']
-/** Its form creates a rule. */
-const NEW_RULE = '/admin/trust-rules save'
 
 const RETENTION = {
   keep_tags: ['v*', 'stable'],
@@ -132,7 +130,6 @@ export async function saveUntouched(page: Page, api: CallApi, upstream: string) 
       EDITING.flatMap((name) => (name in handlers ? [`${path} ${name}`] : [])),
     ),
   )
-  unseen.delete(NEW_RULE)
   const [changed, unsent]: [string[], string[]] = [[], []]
   for (const [path, ...shown] of SHOWN) {
     const [address = '', record = ''] = shown.map((text) => text.replace('NODE', node))
