@@ -174,8 +174,6 @@ meter { width: 5rem; height: .8rem; vertical-align: middle; margin-right: .4rem;
 .ways .way { display: block; }
 .secret { font-size: 1.1rem; letter-spacing: .05em; }
 .once { white-space: pre-wrap; overflow-wrap: anywhere; user-select: all; border: 1px solid var(--line); }
-.reasons { list-style: none; margin: 0; padding: 0; font-size: .9rem; min-width: 16rem; }
-.reasons .deny { color: var(--bad); }
 
 /* On phones, each row of a table is a card. */
 @media (max-width: 40rem) {
