@@ -31,8 +31,14 @@ export function beginsWith(path: string, pattern: string): boolean {
 }
 
 /** Whether a pattern matches every path that begins with `prefix`. */
-export function coversPrefix(pattern: string, prefix: string): boolean {
+function coversPrefix(pattern: string, prefix: string): boolean {
   return beginsWith(prefix, pattern.replace(END, '/'))
+}
+
+/** Whether a pattern may match some paths that begin with `prefix`, but does not match all of them. */
+export function splitsPrefix(pattern: string, prefix: string): boolean {
+  const shared = literalPrefix(pattern.replace(END, '/'))
+  return !coversPrefix(pattern, prefix) && intersectPrefixes(shared, prefix) !== undefined
 }
 
 /** The literal prefix that all paths covered by a pattern share. */

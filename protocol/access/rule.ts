@@ -16,7 +16,7 @@
 import type { Decision, Metadata, Principal } from '../ports.js'
 import type { Action, GrantRecord, ProjectMember, ProjectRecord, RepositoryRecord, Subject } from '../records.js'
 import { matchesAny } from '../runtime/glob.js'
-import { beginsWith, coversPrefix, exactly, intersectPrefixes, literalPrefix, withoutNestedPrefixes } from './path.js'
+import { beginsWith, exactly, intersectPrefixes, literalPrefix, splitsPrefix, withoutNestedPrefixes } from './path.js'
 import { actionsOf } from './roles.js'
 import { scopedPaths } from './scope.js'
 
@@ -123,9 +123,7 @@ export function isAllowedBelow(rule: AccessRule, prefix: string): boolean | unde
   if (rule.decision) return rule.decision.allowed
   const { denies, open, scopes, allows } = rule
   const patterns = [...[...denies, ...open, ...allows].map(({ path }) => path), ...scopes]
-  const splits = (pattern: string) =>
-    !coversPrefix(pattern, prefix) && intersectPrefixes(literalPrefix(pattern), prefix) !== undefined
-  return patterns.some(splits) ? undefined : applyRule(rule, prefix).allowed
+  return patterns.some((pattern) => splitsPrefix(pattern, prefix)) ? undefined : applyRule(rule, prefix).allowed
 }
 
 /** Whether the action is allowed on at least one path. */
