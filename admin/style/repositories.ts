@@ -22,7 +22,7 @@ export const REPOSITORIES = `
 .members .sentences { margin: 0; }
 .members li { flex-wrap: nowrap; }
 .members button { flex: none; }
-.members li:first-child button { opacity: .45; }
+.members li:first-child button { visibility: hidden; }
 @media (scripting: none) { .members button { display: none; } }
 details.change { border: 0; background: none; }
 .change > summary { width: fit-content; padding: .2rem 0; color: var(--accent); }
@@ -30,7 +30,11 @@ details.change > form.fields { margin: .6rem 0 1.25rem; }
 .draft { display: flex; flex-wrap: wrap; align-items: start; gap: 1rem 2.5rem; }
 .draft > form.fields[method=get] { display: grid; flex: 0 1 24rem; }
 .draft > form.fields[method=get] .field { width: 100%; }
-.draft > section { flex: 1 1 30rem; min-width: 0; }
+.draft > form[method=get] > details.more { order: 0; }
+.draft > section { flex: 1 1 30rem; min-width: 0; margin-top: 0; }
+.tree .folder > a.access { grid-area: 1 / 3 / 2 / 4; justify-self: end; font-size: .875rem; font-weight: 400; }
+.tree .folder:has(> .access) > a:not(.access) { grid-column-end: 3; }
+.actions + section { margin-top: 2.25rem; }
 .share { display: block; width: 100%; min-width: 7rem; height: .35rem; margin-top: .2rem; border-radius: 1rem; background: var(--raised); fill: var(--accent); }
 .share.full { fill: var(--bad); }
 .quota { margin: 0 0 .4rem; }

@@ -65,35 +65,40 @@ async function showFolder(context: PageContext, path: string): Promise<PageView>
 
 /** `path`: with a trailing slash, or '' for the whole repository. */
 export async function folderContent(context: PageContext, path: string): Promise<Html> {
-  const { rest, params, query, nowMs } = context
+  const { rest, params, query } = context
   const key = params.repository ?? ''
   const after = query.get('after') ?? undefined
   const page = await rest.get(api`/repositories/${key}/folders`, folderShape, { path, after, limit: PER_PAGE })
   return html`${path !== '' && (await folderHeading(context, key, path))}${after !== undefined && html`<p><a href="${address.files(key, path)}">From the beginning</a></p>`}
-${page.items.length === 0 ? html`<p class="empty">Nothing is stored here.</p>` : html`<ul class="tree" id="level">${entries(key, path, page, nowMs)}</ul>`}`
+${page.items.length === 0 ? html`<p class="empty">Nothing is stored here.</p>` : html`<ul class="tree" id="level">${entries(key, path, page, context)}</ul>`}`
 }
 
 /** The formats of packages choose the folders of their files themselves. */
 async function folderHeading(context: PageContext, key: string, path: string): Promise<Html> {
-  const { rest, params, publishes, configures, audits } = context
+  const { rest, params, publishes } = context
   const uploads = publishes(key) && (await holdsPlainFiles(rest, await repositoryOf(rest, params)))
-  const link = (tab: string, text: string) =>
-    html`<a class="way" href="${address.repository(key)}/${tab}?${queryOf({ path })}">${text}</a>`
-  return html`<div class="heading"><h2>${path.split('/').at(-2)}</h2><div class="actions">${uploads && link('upload', 'Upload here')}${(configures(key) || audits) && link('access', 'Access to this folder')}</div></div>`
+  const access = accessTo(key, path, context)
+  return html`<div class="heading"><h2>${path.split('/').at(-2)}</h2><div class="actions">${uploads && html`<a class="way" href="${address.repository(key)}/upload?${queryOf({ path })}">Upload here</a>`}${access && html`<a class="way" href="${access}">Access to this folder</a>`}</div></div>`
 }
 
-function entries(key: string, folderPath: string, { items, next }: Folder, nowMs: number): Content {
+function entries(key: string, folderPath: string, { items, next }: Folder, context: PageContext): Content {
   const more = next !== null && `${address.files(key, folderPath)}?${new URLSearchParams({ after: next })}`
   return [
-    ...items.map((entry) => (entry.is_folder ? folderEntry(key, entry) : fileEntry(key, entry, nowMs))),
+    ...items.map((entry) => (entry.is_folder ? folderEntry(key, entry, context) : fileEntry(key, entry, context.nowMs))),
     more &&
       html`<li><a class="more" href="${more}" hx-get="${more}" hx-select="#level > li" hx-target="closest li" hx-swap="outerHTML">More …</a></li>`,
   ]
 }
 
-function folderEntry(key: string, { name, path }: { name: string; path: string }): Html {
+function folderEntry(key: string, { name, path }: { name: string; path: string }, context: PageContext): Html {
   const link = address.files(key, path)
-  return html`<li class="folder"><details hx-get="${link}" hx-trigger="toggle once" hx-select="#level > li" hx-target="find ul" hx-swap="innerHTML"><summary aria-label="Contents of ${name}"></summary><ul></ul></details><a href="${link}">${name}</a></li>\n`
+  const access = accessTo(key, path, context)
+  return html`<li class="folder"><details hx-get="${link}" hx-trigger="toggle once" hx-select="#level > li" hx-target="find ul" hx-swap="innerHTML"><summary aria-label="Contents of ${name}"></summary><ul></ul></details><a href="${link}">${name}</a>${access && html`<a class="access" href="${access}" aria-label="Access to ${name.slice(0, -1)}">Access</a>`}</li>\n`
+}
+
+/** The page that says who may use a folder. undefined: the visitor may not see it. */
+function accessTo(key: string, path: string, { configures, audits }: PageContext): string | undefined {
+  return configures(key) || audits ? `${address.repository(key)}/access?${queryOf({ path })}` : undefined
 }
 
 function fileEntry(key: string, { name, path, size, published_at }: Folder['items'][number], nowMs: number): Html {

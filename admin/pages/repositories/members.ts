@@ -17,17 +17,19 @@ const FIRST_WINS = 'If several have a package, the first of them provides it.'
 export interface MemberChoice {
   key: string
   hint: string
-  /** Everybody may read it, and nothing is known to be wrong with it. */
+  /** Everybody may read it, and its upstream, if it has one, answered when it was last asked. */
   isSafe: boolean
 }
 
 /** Local repositories come first. Virtual ones are left out, since their members would be asked twice. */
 export async function memberChoices(rest: RestReader, known: readonly RepositoryJson[]): Promise<MemberChoice[]> {
-  const troubled = await rest.find(api`/upstreams`, upstreamList, { troubled: 'true', limit: '1000' })
-  const broken = new Set(troubled?.items.map(({ repository }) => repository))
+  const upstreams = await rest.get(api`/upstreams`, upstreamList, { limit: '1000' })
+  const states = new Map(upstreams.items.map(({ repository, hosts }) => [repository, hosts[0]?.state]))
   const ofType = (type: string) => known.filter(({ repo_type }) => repo_type === type)
   return [...ofType('local'), ...ofType('remote')].map(({ key, repo_type, is_public }) => {
-    const warnings = [...(is_public ? [] : ['private']), ...(broken.has(key) ? ['its upstream has problems'] : [])]
+    const state = repo_type === 'remote' ? (states.get(key) ?? 'not_asked') : 'answers'
+    const doubt = state === 'not_asked' ? 'not asked lately' : 'its upstream has problems'
+    const warnings = [...(is_public ? [] : ['private']), ...(state === 'answers' ? [] : [doubt])]
     return { key, hint: [KINDS[repo_type], ...warnings].join(', '), isSafe: warnings.length === 0 }
   })
 }
@@ -37,7 +39,7 @@ export function memberFields(fields: FieldBuilder, all: readonly MemberChoice[],
   if (all.length === 0) return html`<p class="note">No repository of this format could be a member yet.</p>`
   const placeOf = ({ key }: MemberChoice) => (typed.includes(key) ? typed.indexOf(key) : typed.length)
   const rows = all
-    .toSorted((a, b) => placeOf(a) - placeOf(b) || Number(b.isSafe) - Number(a.isSafe))
+    .toSorted((a, b) => placeOf(a) - placeOf(b))
     .map(
       ({ key, hint, isSafe }) =>
         html`<li>${fields.check('member', key, { value: key, on: isSafe, hint })}<button type="button" data-move-up aria-label="Move up: ${key}">Move up</button></li>`,

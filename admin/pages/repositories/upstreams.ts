@@ -26,7 +26,7 @@ const CHECKED = 'checked'
 const MOST_CHECKED = 100
 
 const STATES: Record<string, [look: string, words: string]> = {
-  not_asked: ['', 'not asked since the start'],
+  not_asked: ['', 'not asked lately'],
   answers: ['online', 'answers'],
   throttled: ['pending', 'limits requests'],
   fails: ['offline', 'fails'],
