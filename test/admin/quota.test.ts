@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { Forms } from '../../admin/form.js'
-import { quotaField, quotaOf } from '../../admin/pages/repositories/quota.js'
+import { quotaEffect, quotaField, quotaOf } from '../../admin/pages/repositories/quota.js'
 
 const typed = (quota: string) => quotaOf(new URLSearchParams({ quota }))
 
@@ -17,6 +17,15 @@ describe('the field for a quota', () => {
     ]
     for (const [text, bytes] of sizes) assert.equal(typed(text), bytes, text)
     for (const text of ['much', '-1', '1 XB', '1e9', '5 GiB/s']) assert.throws(() => typed(text), { kind: 'invalid' })
+  })
+
+  it('says what a quota will do to what is stored', () => {
+    const effect = (quota: string) =>
+      quotaEffect(new URLSearchParams({ quota, used: '2048' })).replaceAll('\u00a0', ' ')
+    assert.equal(effect(''), 'There is no limit to what can be stored.')
+    assert.equal(effect('3 KiB'), 'Storing more than 3.0 KiB is refused, which leaves 1.0 KiB.')
+    assert.match(effect('1 KiB'), /^2.0 KiB are stored already, so nothing more/)
+    assert.match(effect('much'), /must be an amount/)
   })
 
   it('the quota field shows a value that stays the same when it is saved again', () => {

@@ -30,7 +30,7 @@ describe('the system administration pages', () => {
   after(() => fleet.close())
 
   it('show an auditor all settings, but no form that changes them', async () => {
-    const own = ['projects', 'repositories', 'rights', 'users', 'groups', 'roles', 'grants', 'nodes', 'leases']
+    const own = ['projects', 'upstreams', 'rights', 'users', 'groups', 'roles', 'grants', 'nodes', 'leases']
     for (const name of [...own, 'identity-providers', 'audit']) {
       const { status, text } = await ida.get(`/admin/${name}`)
       assert.equal(status, 200, name)
@@ -50,13 +50,17 @@ describe('the system administration pages', () => {
     const bad = await admin.post('/browse/lib/settings', { do: 'system', project: 'of mine', quota: '7 B' })
     assert.ok(bad.status === 400 && bad.text.includes('value="of mine"') && bad.text.includes('value="7 B"'), bad.text)
     assert.equal((await admin.post('/browse/all/settings', { do: 'member', member: 'far' })).status, 303)
-    assert.match((await admin.get('/browse/all/settings')).text, /repositories\/far">far<[\s\S]*Remove far from all/)
+    assert.match((await admin.get('/browse/all/settings')).text, /browse\/far">far<[\s\S]*Remove far from all/)
     assert.equal((await admin.post('/browse/all/settings', { do: 'leave', of: 'far' })).status, 303)
     const edit = { do: 'edit', name: 'Library', description: EVIL, public: 'yes', redeploys: 'yes' }
     assert.equal((await admin.post('/browse/lib/settings', edit)).status, 303)
     assert.equal((await admin.post('/browse/lib/settings', { do: 'system', quota: '5000' })).status, 303)
     const known = (await fleet.api('GET', '/api/v1/repositories/lib')) as Record<string, unknown>
     assert.deepEqual([known.name, known.is_public, known.quota_bytes], ['Library', true, 5000])
+    for (const tab of ['', '/rules', '/retention', '/space', '/settings']) {
+      const shown = await ida.get(`/browse/lib${tab}`)
+      assert.ok(shown.status === 200 && !/name="do"|\?add=|\?new=/.test(shown.text), tab)
+    }
     const { text } = await admin.get('/browse')
     assert.ok(text.includes('&#60;script&#62;') && !/<script(?! src=)|<img/.test(text))
     assert.equal((await ann.get('/browse/far/settings')).status, 404, 'a hidden repository is reported as missing')

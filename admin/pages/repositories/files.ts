@@ -84,7 +84,9 @@ async function folderHeading(context: PageContext, key: string, path: string): P
 function entries(key: string, folderPath: string, { items, next }: Folder, context: PageContext): Content {
   const more = next !== null && `${address.files(key, folderPath)}?${new URLSearchParams({ after: next })}`
   return [
-    ...items.map((entry) => (entry.is_folder ? folderEntry(key, entry, context) : fileEntry(key, entry, context.nowMs))),
+    ...items.map((entry) =>
+      entry.is_folder ? folderEntry(key, entry, context) : fileEntry(key, entry, context.nowMs),
+    ),
     more &&
       html`<li><a class="more" href="${more}" hx-get="${more}" hx-select="#level > li" hx-target="closest li" hx-swap="outerHTML">More …</a></li>`,
   ]

@@ -13,7 +13,11 @@ import { upstreamProblem } from './upstreams.js'
 export const NEW_REPOSITORY = '/admin/new/repository'
 
 const PURPOSES = [
-  { type: 'set', title: 'Yours and public ones', text: 'Recommended: your own packages and those of another registry, at one address' },
+  {
+    type: 'set',
+    title: 'Yours and public ones',
+    text: 'Recommended: your own packages and those of another registry, at one address',
+  },
   { type: 'local', title: 'Only your own', text: 'Takes what is published here' },
   { type: 'remote', title: KINDS.remote, text: 'Fetches what somebody asks for, and keeps a copy' },
   { type: 'virtual', title: KINDS.virtual, text: 'One address for repositories that you have' },
