@@ -24,9 +24,10 @@ export async function popularPackages(
   principal: Principal,
   limit: number,
 ): Promise<PopularPackage[]> {
-  const { metadata, gate, catalogue, packageUses } = parts
+  const { metadata, gate, catalogue, packageUses, formats } = parts
   const whole = metadata.repositories().filter((one) => one.type !== 'virtual' && gate.mayLookBelow(principal, one, ''))
-  const records = new Map(whole.map((record) => [record.scope, record]))
+  const usable = whole.filter(({ format }) => formats.some(({ name }) => name === format))
+  const records = new Map(usable.map((record) => [record.scope, record]))
   const page = { by: 'downloads', isDescending: true, prefix: '', after: undefined, limit: limit + SPARE } as const
   const found: PopularPackage[] = []
   for (const { scope, name, downloads } of (await packageUses?.sorted([...records.keys()], page)) ?? []) {

@@ -236,6 +236,12 @@ describe('R packages through a format module', missing(R), () => {
     await until(async () => (await found(at, 'pebble')).join() === 'pebble.txt')
     assert.match(await get(at, '/api/v1/search/artifacts?name=*pebble*'), /pebble\.txt/)
     assert.equal((await fetch(`${at.url}/`)).status, 200)
+    const { paths } = await api('GET', '/api/v1/openapi.json')
+    for (const path of Object.keys(paths).filter((one) => paths[one].get && !one.includes('{'))) {
+      const reply = await send(at, 'GET', path)
+      if (reply.ok) await reply.body?.cancel()
+      else assert.doesNotMatch(await reply.text(), LACKS_MODULE, path)
+    }
   }
 
   it('a node without the module says so, and serves everything else', () => servesAllButTheFormat(bare))
