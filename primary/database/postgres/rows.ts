@@ -2,7 +2,6 @@
 import { setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
 import {
-  compareKeys,
   isInScan,
   type RowKey,
   type RowScan,
@@ -20,13 +19,43 @@ const FIRST_SUBS = 50
 /** Sorts after every sub, since U+10FFFF is in no version or tag. */
 const LAST = '\u{10ffff}'
 
+/** The first rows of each name, in order. */
+const FIRST_SUBS_QUERY = {
+  name: 'row_first_subs',
+  text: `select t.at, row.* from unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(k, s, n, at)
+         cross join lateral (
+           select name, sub, value from record
+           where kind = t.k and scope = t.s and name = t.n and until is null order by kind, scope, name, sub limit ${FIRST_SUBS}
+         ) as row order by t.at, row.sub`,
+}
+
+/**
+ * The packages that have each name in any capital letters, in order. With `=`, a planner without statistics may read the whole scope from
+ * another index; only the right index gives a range in the inner order.
+ */
+const SPELLINGS_QUERY = {
+  name: 'row_spellings',
+  text: `select t.at, row.* from unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(k, s, n, at)
+         cross join lateral (
+           select name, sub, value from record
+           where kind = 'package' and scope = t.s and lower(name) between lower(t.n) and lower(t.n) and until is null order by lower(name)
+         ) as row order by t.at, row.name`,
+}
+
+interface StoredRow {
+  name: string
+  sub: string
+  value: string
+}
+
 type Queryable = Pick<pg.Pool, 'query'>
 
 export class PostgresRows implements Rows {
   readonly #db: Queryable
   readonly #recent: RecentRows | undefined
   readonly #lookups = new Lookups(async (keys) => (await this.current(keys)).found)
-  readonly #subs = new Lookups((keys) => this.#firstSubs(keys))
+  readonly #subs = new Lookups((keys) => this.#rowsFor(keys, FIRST_SUBS_QUERY))
+  readonly #spellings = new Lookups((keys) => this.#rowsFor(keys, SPELLINGS_QUERY))
 
   constructor(db: Queryable, recent?: RecentRows) {
     this.#db = db
@@ -83,20 +112,16 @@ export class PostgresRows implements Rows {
     scope: string,
     scan: RowScan,
   ): AsyncIterable<{ key: RowKey<T>; value: Tables[T] }> {
-    if (scan.anyCase !== undefined) {
-      const { rows } = await this.#db.query<{ name: string; sub: string; value: string }>({
-        name: `row_any_case_${table}`,
-        // With `=`, a planner without statistics may read the whole scope from another index. Only the right one gives this order.
-        text: `select name, sub, value from record
-               where kind = '${table}' and scope = $1 and lower(name) between lower($2) and lower($2) and until is null
-               order by lower(name)`,
-        values: [scope, scan.anyCase],
-      })
-      const found = rows.map(({ name, sub, value }) => ({ key: rowKey(table, scope, name, sub), value }))
-      for (const { key, value } of found.sort((a, b) => compareKeys(a.key, b.key)))
-        if (isInScan(key, scan)) yield { key, value: JSON.parse(value) as Tables[T] }
-      return
-    }
+    for await (const rows of this.#pages(table, scope, scan))
+      for (const { name, sub, value } of rows) {
+        const key = rowKey(table, scope, name, sub)
+        if (scan.anyCase === undefined || isInScan(key, scan)) yield { key, value: JSON.parse(value) as Tables[T] }
+      }
+  }
+
+  async *#pages(table: Table, scope: string, scan: RowScan): AsyncIterable<StoredRow[]> {
+    if (table === 'package' && scan.anyCase !== undefined)
+      return yield (await this.#spellings.get(rowKey(table, scope, scan.anyCase))) ?? []
     // To continue after a name, the scan begins after its last possible sub.
     let [name, sub] = scan.after === undefined ? ['', ''] : [scan.after, LAST]
     // With both bounds, only that part of the index is read.
@@ -104,13 +129,12 @@ export class PostgresRows implements Rows {
       scan.name === undefined ? [scan.prefix ?? '', (scan.prefix ?? '') + LAST] : [scan.name, scan.name]
     if (scan.name !== undefined) {
       const first = (await this.#subs.get(rowKey(table, scope, scan.name))) ?? []
-      for (const row of first)
-        yield { key: rowKey(table, scope, scan.name, row.sub), value: JSON.parse(row.value) as Tables[T] }
+      yield first
       if (first.length < FIRST_SUBS) return
       ;[name, sub] = [scan.name, first.at(-1)?.sub ?? '']
     }
     for (;;) {
-      const { rows } = await this.#db.query<{ name: string; sub: string; value: string }>({
+      const { rows } = await this.#db.query<StoredRow>({
         name: 'row_scan',
         text: `select name, sub, value from record
                where kind = $1 and scope = $2 and until is null and (name, sub) > ($3, $4)
@@ -118,28 +142,21 @@ export class PostgresRows implements Rows {
                order by name, sub limit $7`,
         values: [table, scope, name, sub, least, most, PAGE],
       })
-      for (const row of rows)
-        yield { key: rowKey(table, scope, row.name, row.sub), value: JSON.parse(row.value) as Tables[T] }
+      yield rows
       const last = rows.at(-1)
       if (!last || rows.length < PAGE) return
       ;[name, sub] = [last.name, last.sub]
     }
   }
 
-  /** The first rows of several names, in order, by the text of the key without a sub. */
-  async #firstSubs(asked: RowKey[]): Promise<Map<string, { sub: string; value: string }[]>> {
+  /** The rows that a query finds for each of several names, by the text of the key without a sub. */
+  async #rowsFor(asked: RowKey[], query: pg.QueryConfig): Promise<Map<string, StoredRow[]>> {
     const keys = [...new Map(asked.map((key) => [key.text, key])).values()]
-    const { rows } = await this.#db.query<{ at: string; sub: string; value: string }>({
-      name: 'row_first_subs',
-      text: `select t.at, row.sub, row.value
-             from unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(k, s, n, at)
-             cross join lateral (
-               select sub, value from record
-               where kind = t.k and scope = t.s and name = t.n and until is null order by kind, scope, name, sub limit ${FIRST_SUBS}
-             ) as row order by t.at, row.sub`,
+    const { rows } = await this.#db.query<StoredRow & { at: string }>({
+      ...query,
       values: [keys.map((key) => key.table), keys.map((key) => key.scope), keys.map((key) => key.name)],
     })
-    const found = new Map<string, { sub: string; value: string }[]>()
+    const found = new Map<string, StoredRow[]>()
     for (const row of rows) {
       const { text = '' } = keys[Number(row.at) - 1] ?? {}
       const known = found.get(text)
