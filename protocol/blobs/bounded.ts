@@ -10,9 +10,16 @@ export async function* bounded(
   const iterator = body[Symbol.asyncIterator]()
   let size = 0
   let ended = false
+  let interrupt: ((reason: unknown) => void) | undefined
+  const abort = (): void => interrupt?.(signal?.reason)
+  signal?.addEventListener('abort', abort)
   try {
     for (;;) {
-      const next = await nextOf(iterator, signal)
+      signal?.throwIfAborted()
+      const next = await new Promise<IteratorResult<Uint8Array>>((resolve, reject) => {
+        interrupt = reject
+        iterator.next().then(resolve, reject)
+      })
       ended = next.done === true
       if (next.done) return
       size += next.value.length
@@ -20,27 +27,8 @@ export async function* bounded(
       yield next.value
     }
   } finally {
+    signal?.removeEventListener('abort', abort)
     // This is not awaited, because an iterator that hangs in next() answers return() only after that. Nobody needs its errors.
     if (!ended) void iterator.return?.().then(undefined, () => undefined)
   }
-}
-
-function nextOf(iterator: AsyncIterator<Uint8Array>, signal?: AbortSignal): Promise<IteratorResult<Uint8Array>> {
-  if (!signal) return iterator.next()
-  if (signal.aborted) return Promise.reject(signal.reason)
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason)
-    signal.addEventListener('abort', abort, { once: true })
-    const settle = (): void => signal.removeEventListener('abort', abort)
-    iterator.next().then(
-      (next) => {
-        settle()
-        resolve(next)
-      },
-      (error: unknown) => {
-        settle()
-        reject(error)
-      },
-    )
-  })
 }
