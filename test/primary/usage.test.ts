@@ -193,11 +193,7 @@ describe(`the use of space (CAIRN_SEED=${SEED})`, () => {
 
   it('knows growth and the packages that nobody uses', async () => {
     const record = await create('growing', { format: 'npm' })
-    const downloads = new Downloads(
-      database.pool,
-      () => nowMs,
-      (files) => stored.noteUses(files),
-    )
+    const downloads = new Downloads(database.pool, () => nowMs, stored)
     await ledger.commit({ scope: record.scope, steps: [publish('a', '1', ['a'])], by: 'x' })
     await stored.catchUp()
     nowMs += 40 * DAY_MS

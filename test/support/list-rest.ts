@@ -4,5 +4,6 @@ import { type Api, serveApi } from '../../protocol/api/serve.js'
 
 export function listRest(parts: Pick<ReadOptions, 'metadata' | 'gate' | 'formats'>): Api {
   // Only endpoints about files ask for the rest.
-  return serveApi(readEndpoints(parts as ReadOptions), parts)
+  const endpoints = readEndpoints(parts as ReadOptions).filter(({ name }) => !name.startsWith('search.'))
+  return serveApi(endpoints, parts)
 }

@@ -15,6 +15,12 @@ export interface Statistics {
   top: { path: string; count: number }[]
 }
 
+/** The sums for packages, which get the counts of files once these are written. */
+export interface DownloadSums {
+  catchUp(): Promise<void>
+  noteUses(files: readonly DownloadCount[]): Promise<void>
+}
+
 const MAX_PENDING = 50_000
 const BATCH = 1000
 const MAX_PATH_CHARACTERS = 4096
@@ -23,19 +29,14 @@ const TOP = 20
 export class Downloads {
   readonly #pool: Pick<pg.Pool, 'query'>
   readonly #nowMs: () => number
-  readonly #noteUses: (files: readonly DownloadCount[]) => Promise<void>
+  readonly #sums: DownloadSums | undefined
   /** Bounded: beyond the limit, further files are not counted until the next flush. */
   readonly #pending = new DownloadTally(MAX_PENDING)
 
-  /** `noteUses`: called with files after their counts were written. */
-  constructor(
-    pool: Pick<pg.Pool, 'query'>,
-    nowMs: () => number = Date.now,
-    noteUses: (files: readonly DownloadCount[]) => Promise<void> = async () => undefined,
-  ) {
+  constructor(pool: Pick<pg.Pool, 'query'>, nowMs: () => number = Date.now, sums?: DownloadSums) {
     this.#pool = pool
     this.#nowMs = nowMs
-    this.#noteUses = noteUses
+    this.#sums = sums
   }
 
   count(scope: string, path: string, count = 1): void {
@@ -48,13 +49,15 @@ export class Downloads {
     const at = new Date(this.#nowMs()).toISOString()
     for (let i = 0; i < pending.length; i += BATCH) {
       try {
+        // Sums that are made for the first time include all counts that are written by then.
+        if (i === 0) await this.#sums?.catchUp()
         await this.#write(pending.slice(i, i + BATCH), at)
       } catch (error) {
         for (const { scope, path, count } of pending.slice(i)) this.count(scope, path, count)
         throw error
       }
     }
-    if (pending.length > 0) await this.#noteUses(pending)
+    if (pending.length > 0) await this.#sums?.noteUses(pending)
   }
 
   /** Number of downloads of one file. */

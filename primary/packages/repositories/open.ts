@@ -67,9 +67,11 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
   const { pool, state, ledger } = storage
   const { accounts, gate } = access
 
-  const downloads = new Downloads(pool, Date.now, (files) =>
-    storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope })))),
-  )
+  const downloads = new Downloads(pool, Date.now, {
+    catchUp: () => storage.usage.catchUp(),
+    noteUses: (files) =>
+      storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope })))),
+  })
   life.regularly(() => downloads.flush(), DOWNLOADS_FLUSH_MS, 'download counts were not written')
   const traffic = new FleetTraffic(pool)
   life.regularly(() => traffic.flush(), DOWNLOADS_FLUSH_MS, 'traffic was not recorded')

@@ -1,0 +1,119 @@
+/** The home page, the search and the operators' page of a real primary, and the figures behind them. */
+import assert from 'node:assert/strict'
+import { statfs } from 'node:fs/promises'
+import { after, before, describe, it } from 'node:test'
+import pg from 'pg'
+import { diskShape } from '../../protocol/api/shapes/disk.js'
+import { foundPackageList } from '../../protocol/api/shapes/search.js'
+import { type ConsoleSession, consoleSession } from '../support/console-session.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { publishDocument } from '../support/npm-package.js'
+import { newDatabase } from '../support/shared-postgres.js'
+
+const PACKAGES = [
+  ['web', 'grid', 'MIT', 3],
+  ['web', 'grid-theme', 'MIT OR Apache-2.0', 1],
+  ['web', 'data-grid', 'MIT', 0],
+  ['secret', 'grid-keys', 'MIT', 5],
+] as const
+
+describe('the home pages and the search', () => {
+  let fleet: TestFleet
+  let admin: ConsoleSession
+  let databaseUrl: string
+  before(async () => {
+    databaseUrl = await newDatabase()
+    fleet = await testFleet({ nodes: 1, primary: { databaseUrl } })
+    for (const key of ['web', 'secret'])
+      await fleet.api('POST', '/api/v1/repositories', {
+        key,
+        name: key,
+        format: 'npm',
+        repo_type: 'local',
+        is_public: key === 'web',
+      })
+    for (const [key, name, license, downloads] of PACKAGES) {
+      await fleet.api('PUT', `/repository/${key}/${name}`, publishDocument({ name, version: '1.0.0', license }))
+      const url = `${fleet.primaryUrl}/repository/${key}/${name}/-/${name}-1.0.0.tgz`
+      for (let i = 0; i < downloads; i++)
+        await (await fetch(url, { headers: { authorization: fleet.admin } })).arrayBuffer()
+    }
+    admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    await until(async () => (await search('q=grid')).items.length === 3)
+  })
+  after(() => fleet?.close())
+
+  const visit = async (path: string, url = fleet.primaryUrl) => (await fetch(url + path)).text()
+  const search = async (query: string) =>
+    foundPackageList.parse(JSON.parse(await visit(`/api/v1/search/packages?${query}`)))
+
+  it('a search counts all that the visitor may see, however short its page is', async () => {
+    const counts = {
+      total: 3,
+      is_exact: true,
+      format: [{ value: 'npm', count: 3 }],
+      repository: [{ value: 'web', count: 3 }],
+      licence: [
+        { value: 'MIT', count: 2 },
+        { value: 'MIT OR Apache-2.0', count: 1 },
+      ],
+    }
+    for (const limit of [1, 3, 50]) assert.deepEqual((await search(`q=grid&counts=true&limit=${limit}`)).counts, counts)
+    assert.equal((await search('q=grid@2.0.0&counts=true')).counts?.total, 0)
+    assert.equal((await search('q=gridtheme&counts=true&limit=1')).counts?.total, 1)
+    assert.match((await admin.get('/search?q=grid')).text, /4 packages/)
+  })
+
+  it('a licence beside the results leads to the packages that it counts', async () => {
+    const link =
+      /href="(\/search\?[^"]*licence=MIT\+OR[^"]*)"/.exec(await visit('/search?q=grid'))?.[1] ?? assert.fail()
+    const text = await visit(link.replaceAll('&#38;', '&'))
+    assert.ok(text.includes('1 package<') && text.includes('<mark>grid</mark>-theme'), text)
+  })
+
+  it('a search can list the newest packages first, page by page', async () => {
+    const first = await search('q=grid&sort=newest&limit=2')
+    const second = await search(`q=grid&sort=newest&limit=2&after=${encodeURIComponent(first.next ?? '')}`)
+    const times = [...first.items, ...second.items].map(({ published_at }) => published_at ?? '')
+    assert.equal(times.length, 3)
+    assert.deepEqual(times, times.toSorted().toReversed())
+  })
+
+  it('the home page shows popular packages, except for private and blocked ones', async () => {
+    const popular = (text: string) =>
+      [...text.matchAll(/([\w-]+)<\/a><small class="about">.*?(\d+) downloads?/g)].map(
+        ([, name, count]) => `${name} ${count}`,
+      )
+    // Asking for statistics writes the counts that are still in memory.
+    await fleet.api('GET', '/api/v1/repositories/web/statistics')
+    await until(async () => popular((await admin.get('/')).text).length === 3)
+    assert.deepEqual(popular((await admin.get('/')).text), ['grid-keys 5', 'grid 3', 'grid-theme 1'])
+    assert.deepEqual(popular(await visit('/')), ['grid 3', 'grid-theme 1'])
+    await fleet.api('PATCH', '/api/v1/repositories/web', { blocked: [{ name: 'grid-theme', reason: 'ugly' }] })
+    assert.deepEqual(popular(await visit('/')), ['grid 3'])
+    await fleet.api('PATCH', '/api/v1/repositories/web', { blocked: [] })
+  })
+
+  it('the home page of a node shows what is new', async () => {
+    await until(async () => (await visit('/', fleet.nodeUrls[0])).includes('>data-grid</a> 1.0.0'))
+    assert.doesNotMatch(await visit('/', fleet.nodeUrls[0]), /grid-keys/)
+  })
+
+  it('operators are warned when the disk will be full within a month', async () => {
+    const disk = async () => diskShape.parse(await fleet.api('GET', '/api/v1/disk'))
+    const { blocks, bsize, bavail } = await statfs(fleet.dir)
+    assert.equal((await disk()).total_bytes, blocks * bsize)
+    await fleet.api('GET', '/api/v1/usage')
+    const database = new pg.Client(databaseUrl)
+    await database.connect()
+    // Within four days, a repository has grown by as much as is free.
+    await database.query("insert into repository_use_day values ('grown', (now() at time zone 'UTC')::date - 4, 1000)")
+    await database.query("insert into repository_use values ('grown', 1, 0, $1, 0)", [bavail * bsize])
+    await database.end()
+    const days = (Date.parse((await disk()).full_at ?? '') - Date.now()) / 86_400_000
+    assert.ok(days > 2 && days < 8, String(days))
+    for (const path of ['/', '/admin/operations'])
+      assert.match((await admin.get(path)).text, /The disk will be full in \d\sdays/)
+    assert.doesNotMatch(await visit('/'), /The disk/)
+  })
+})
