@@ -22,7 +22,7 @@ describe('the home pages and the search', () => {
   let admin: ConsoleSession
   let databaseUrl: string
   before(async () => {
-    databaseUrl = await newDatabase()
+    databaseUrl = (await newDatabase()) ?? assert.fail()
     fleet = await testFleet({ nodes: 1, primary: { databaseUrl } })
     for (const key of ['web', 'secret'])
       await fleet.api('POST', '/api/v1/repositories', {
