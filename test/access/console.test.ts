@@ -46,14 +46,15 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     shows: 'authenticated',
     // A token may be one's own: REST looks.
     does: {
-      ...all('administrator', 'edit join leave suspend activate sessions factor passkey remove'),
+      ...all('administrator', 'create withdraw edit join leave suspend activate sessions factor passkey remove'),
       ...all('authenticated', 'revoke password'),
     },
   },
   '/admin/groups': { shows: 'auditor', does: { create: 'administrator' } },
-  '/admin/groups/{name}': { shows: 'auditor', does: all('administrator', 'add leave describe remove') },
+  '/admin/groups/{name}': { shows: 'auditor', does: all('administrator', 'create withdraw add leave describe remove') },
   '/admin/roles': { shows: 'authenticated', does: all('administrator', 'create change remove') },
-  '/admin/grants': { shows: 'auditor', does: all('administrator', 'create remove') },
+  '/admin/grants': { shows: 'auditor', does: all('administrator', 'create withdraw') },
+  '/browse/{repository}/access': { shows: 'audits a repository', does: all('administrator', 'create withdraw') },
   '/admin/rights': { shows: 'authenticated', does: {} },
   '/admin/projects': { shows: 'authenticated', does: { create: 'administrator' } },
   '/admin/projects/{key}': {
@@ -83,7 +84,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     shows: 'audits a repository',
     does: { allow: 'administers a repository' },
   },
-  '/admin/trust-rules': { shows: 'auditor', does: { save: 'administrator' } },
+  '/admin/trust-rules': { shows: 'auditor', does: { create: 'administrator' } },
   '/admin/trust-rules/{name}': { shows: 'auditor', does: all('administrator', 'save remove') },
   '/admin/backups': { shows: 'auditor', does: all('administrator', 'create verify restore') },
   '/admin/audit/export': { shows: 'auditor', does: {} },
@@ -101,9 +102,9 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/nodes/map': { shows: 'auditor', does: {} },
   '/admin/nodes/copies': { shows: 'auditor', does: {} },
   '/admin/nodes/copies/{name}': { shows: 'auditor', does: {} },
-  '/admin/nodes/lock-files': { shows: 'auditor', does: { ask: 'reads all of a repository' } },
+  '/admin/nodes/lock-files': { shows: 'auditor', does: { create: 'reads all of a repository' } },
   '/admin/nodes/lock-files/{name}': { shows: 'auditor', does: { fetch: 'administrator' } },
-  '/admin/nodes/{name}': { shows: 'auditor', does: all('administrator', 'edit policy drop sync remove') },
+  '/admin/nodes/{name}': { shows: 'auditor', does: all('administrator', 'edit create drop sync remove') },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
   '/admin/expiring': { shows: 'auditor', does: {} },
   '/admin/usage': { shows: 'auditor', does: {} },
@@ -169,6 +170,11 @@ const READ: Record<string, object> = {
     ...{ nodes: null, repositories: [], more_repositories: 0 },
   },
   'edge_nodes.get': NODE,
+  'names.list': { items: [{ name: 'mine', title: '' }] },
+  'grants.get': {
+    ...{ id: 'something', user: 'someone', group: null, token: null },
+    ...{ repository: 'mine', path: '', effect: 'allow', role: null, actions: ['read'] },
+  },
   'members.list': { items: ['first', 'something'].map((member_key, priority) => ({ member_key, priority })) },
   'repositories.get': {
     ...{ key: 'mine', name: 'mine', format: 'maven', repo_type: 'remote', is_public: false, allow_redeploy: false },
@@ -202,6 +208,7 @@ const PARAMETERS: Record<string, string> = {
 const FIELDS = new URLSearchParams({ csrf: 'proof', of: 'something', sure: 'yes' })
 for (const name of ['name', 'username', 'user', 'group', 'key', 'member']) FIELDS.set(name, 'someone')
 FIELDS.set('repository', 'mine')
+FIELDS.set('who', 'user someone')
 FIELDS.set('provider', 'oidc')
 FIELDS.set('right', 'publish')
 FIELDS.set('settings', '{}')

@@ -57,6 +57,7 @@ const ASKS: Record<string, Asks> = {
   'locks.prefetch': { repository: 'read' },
   'locks.prove': { repository: 'read' },
   'lock_surveys.create': { repository: 'read' },
+  'grants.of_repository': { repository: 'audit' },
   'access.who': { repository: 'audit' },
   'retention.get': { repository: 'audit' },
   'retention.removals': { repository: 'audit' },

@@ -7,6 +7,7 @@ import { filledValue, listOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestClient } from '../../rest.js'
 import type { PageContext } from '../page.js'
+import { sentences } from '../repositories/sections.js'
 
 type SyncPolicy = z.output<typeof nodeShape>['sync_policies'][number]
 
@@ -17,12 +18,13 @@ const MODES: readonly FieldChoice[] = [
 ]
 
 export function policyList(policies: readonly SyncPolicy[], { forms, administers }: PageContext): Content {
-  if (policies.length === 0) return html`<p class="empty">No policies: the node fetches a file when a client asks.</p>`
-  const items = policies.map((one) => {
-    const options = { button: 'Remove', of: one.repository, label: `Remove policy for ${one.repository}` }
-    return html`<li><p>${policySentence(one)}</p>${administers && forms.form('drop', options)}</li>`
-  })
-  return html`<ul class="sentences">${items}</ul>`
+  const items = policies.map((one) => ({
+    text: policySentence(one),
+    actions:
+      administers &&
+      forms.form('drop', { button: 'Remove', of: one.repository, label: `Remove policy for ${one.repository}` }),
+  }))
+  return sentences(items, 'No policies: the node fetches a file when a client asks.')
 }
 
 export function policyForm({ forms }: PageContext): Html {

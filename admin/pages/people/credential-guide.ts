@@ -19,5 +19,5 @@ export function credentialGuide({ audits }: Pick<PageContext, 'audits'>): Conten
       html`A <a href="${adminPath`/tokens?new=yes`}">token</a> acts in your name, and never has more rights than you.`,
     ],
   ]
-  return html`<section><h2>Which is right for what</h2><dl class="guide">${ways.map(([purpose, way]) => html`<div class="card"><dt>${purpose}</dt><dd>${way}</dd></div>`)}</dl></section>`
+  return html`<section><h2>Which is right for what</h2><dl class="credentials">${ways.map(([purpose, way]) => html`<div class="card"><dt>${purpose}</dt><dd>${way}</dd></div>`)}</dl></section>`
 }

@@ -104,7 +104,10 @@ function effectOf(typed: URLSearchParams): Content {
   const [who, token] = [filledValue(typed, 'who'), filledValue(typed, 'token')]
   if (repository === '' || (who ?? token) === undefined) return undefined
   const everybody = effect === 'deny' ? 'Visitors without a log-in' : 'Everybody, even without a log-in,'
-  const holder = who === EVERYBODY || who === ANONYMOUS ? everybody : (who ?? `The token ${token}`)
+  const holder =
+    who === EVERYBODY || who === ANONYMOUS
+      ? everybody
+      : (who?.replace(/^(?=(?:user|group) )/, 'The ') ?? `The token ${token}`)
   const permission = actions ? permissionOf(effect, actions) : `may ${effect === 'deny' ? 'not ' : ''}act as ${role}`
   return html`<strong>${holder}</strong> ${permission} ${placeOf(repositoriesOf(repository), path, true)}.`
 }

@@ -4,16 +4,19 @@ import { writtenPath } from '../../../protocol/access/path.js'
 import type { grantShape } from '../../../protocol/api/shapes/grants.js'
 import { type Content, html } from '../../html.js'
 import { adminPath, type PageContext } from '../page.js'
+import { type Sentence, sentences } from '../repositories/sections.js'
 import { permissionOf, placeOf, repositoriesOf, verbsOf } from './right-words.js'
 
 type Grant = z.output<typeof grantShape>
 
 /** Administrators can remove each grant, with the form `withdraw` of `grantHandlers`. */
 export function grantSentences(grants: readonly Grant[], context: PageContext, empty: string): Content {
-  if (grants.length === 0) return html`<p class="empty">${empty}</p>`
   const order = (grant: Grant) => `${holderOf(grant)}\0${grant.repository}\0${grant.path}`
   const sorted = grants.toSorted((a, b) => (order(a) < order(b) ? -1 : 1))
-  return html`<ul class="sentences">${sorted.map((grant) => grantItem(grant, context))}</ul>`
+  return sentences(
+    sorted.map((grant) => sentenceOf(grant, context)),
+    empty,
+  )
 }
 
 /** The sentence as plain text. */
@@ -24,12 +27,15 @@ export function grantNotice(grant: Grant): string {
   return `${holderOf(grant)} ${permission} in ${where}.`
 }
 
-function grantItem(grant: Grant, { forms, administers, audits }: PageContext): Content {
+function sentenceOf(grant: Grant, { forms, administers, audits }: PageContext): Sentence {
   const { id, effect, actions, repository, path, is_exact, warnings } = grant
   const page = audits ? pageOf(grant) : undefined
   const holder = page === undefined ? holderOf(grant) : html`<a href="${page}">${holderOf(grant)}</a>`
-  return html`<li><p><strong>${holder}</strong> ${permissionOf(effect, actions)} ${placeOf(repositoriesOf(repository), path, is_exact)}.${warnings.map((text) => html` <span class="tag wait">${text}</span>`)}</p>
-${administers && forms.form('withdraw', { button: 'Remove', of: id, label: `Remove: ${grantNotice(grant)}` })}</li>`
+  return {
+    text: html`<strong>${holder}</strong> ${permissionOf(effect, actions)} ${placeOf(repositoriesOf(repository), path, is_exact)}.${warnings.map((text) => html` <span class="tag wait">${text}</span>`)}`,
+    actions:
+      administers && forms.form('withdraw', { button: 'Remove', of: id, label: `Remove: ${grantNotice(grant)}` }),
+  }
 }
 
 function holderOf({ user, group, token, effect }: Grant): string {

@@ -58,13 +58,16 @@ export async function peopleWithAccess(context: PageContext, repository: string)
   // The lists end at different names, and are complete up to the first of them.
   const [next = null] = ends.toSorted()
   const names = [...new Set(allowances.map(({ username }) => username))].filter((name) => next === null || name <= next)
-  const rows = names.toSorted().flatMap((name) => {
-    const own = allowances.filter(({ username }) => username === name)
-    const isLikeEverybody = own.every(({ sources }) => sources.every(({ holder }) => holder === 'everybody'))
-    const isTold =
-      isLikeEverybody && name !== 'anonymous' && allowances.some(({ username }) => username === 'anonymous')
-    return isTold ? [] : [personRow(name, own, context)]
-  })
+  const order = (name: string) => (name === 'anonymous' ? '' : name)
+  const rows = names
+    .toSorted((a, b) => (order(a) < order(b) ? -1 : 1))
+    .flatMap((name) => {
+      const own = allowances.filter(({ username }) => username === name)
+      const isLikeEverybody = own.every(({ sources }) => sources.every(({ holder }) => holder === 'everybody'))
+      const isTold =
+        isLikeEverybody && name !== 'anonymous' && allowances.some(({ username }) => username === 'anonymous')
+      return isTold ? [] : [personRow(name, own, context)]
+    })
   return [
     table(['Who', 'May', 'Why'], rows, 'Nobody has this access.'),
     pager(context.path, { repository: filledValue(query, 'repository'), action, path }, { next }, after ?? null),

@@ -6,12 +6,15 @@ import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { sentences } from '../repositories/sections.js'
 import { peopleWithAccess } from './repository-access.js'
 import { originOf, permissionOf, placeOf, verbsOf } from './right-words.js'
 
 type RightSource = z.output<typeof sourceShape>
 
 const NAMED = 40
+/** Public repositories are counted if they are more, since they say nothing about the user. */
+const PUBLIC_NAMED = 5
 
 const page: AdminPage = {
   path: '/admin/rights',
@@ -56,17 +59,17 @@ export async function rightsOf(
       right.keys.add(key)
     }
   if (rights.size === 0) return undefined
-  const lines = [...rights.values()].map(
-    ({ source, keys }) =>
-      html`<li><p>${who} ${permissionOf(source.effect, source.actions)} ${placeOf(linksTo([...keys]), source.path, source.is_exact)}. <small>${originOf(source)}</small></p></li>`,
-  )
+  const lines = [...rights.values()].map(({ source, keys }) => ({
+    text: html`${who} ${permissionOf(source.effect, source.actions)} ${placeOf(linksTo([...keys], source), source.path, source.is_exact)}. <small class="origin">${originOf(source)}</small>`,
+  }))
   const onPath = may.items.map(
     (one) => html`<p>At <code>${path}</code> of ${one.repository}: ${verbsOf(one.actions) || 'nothing'}.</p>`,
   )
-  return html`<ul class="sentences">${lines}</ul>${path !== undefined && onPath}${may.next !== null && html`<p class="note">Only the first 1,000 repositories were looked at.</p>`}`
+  return html`${sentences(lines, '')}${path !== undefined && onPath}${may.next !== null && html`<p class="note">Only the first 1,000 repositories were looked at.</p>`}`
 }
 
-function linksTo(keys: readonly string[]): Content {
+function linksTo(keys: readonly string[], { holder, grant }: RightSource): Content {
+  if (holder === 'everybody' && grant === null && keys.length > PUBLIC_NAMED) return `${keys.length} repositories`
   const links = keys
     .slice(0, NAMED)
     .map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)

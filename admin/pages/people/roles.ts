@@ -4,7 +4,7 @@ import { roleList, type roleShape } from '../../../protocol/api/shapes/groups.js
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
-import { api, type RestReader } from '../../rest.js'
+import { api } from '../../rest.js'
 import { row, table } from '../../table.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
 import { ACTION_CHOICES, verbsOf } from './right-words.js'
@@ -53,11 +53,6 @@ const list: AdminPage = {
 }
 
 export const rolePages: readonly AdminPage[] = [list]
-
-/** Names of all roles, for selection lists. */
-export async function roleNames(rest: RestReader): Promise<string[]> {
-  return (await rest.get(api`/roles`, roleList)).items.map(({ name }) => name)
-}
 
 function roleForms(role: Role, { forms }: PageContext): Content {
   const of = role.name

@@ -5,13 +5,12 @@ import { tokenList, type tokenShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { copyable } from '../../copy.js'
 import { anywayBox, demandExisting } from '../../existing-names.js'
-import type { FieldBuilder } from '../../fields.js'
-import { filledValue, listOf } from '../../form.js'
-import { type Content, html } from '../../html.js'
+import { type Forms, filledValue, listOf } from '../../form.js'
+import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, moment, pager, row, table } from '../../table.js'
 import { count } from '../../units.js'
-import { type AdminPage, adminPath, type FormResult, type PageContext } from '../page.js'
+import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { credentialGuide } from './credential-guide.js'
 import { scopeFields, scopesIn, scopeWords } from './scopes.js'
 
@@ -26,13 +25,9 @@ const own: AdminPage = {
     const { rest, query, path, forms } = context
     const after = query.get('after')
     const tokens = await rest.get(api`/auth/tokens`, tokenList, { after: after ?? undefined })
-    const form = forms.form('create', { button: 'Create token' }, (fields) => [
-      tokenFields(fields),
-      forms.wasRefused('create') && anywayBox(fields),
-    ])
     return {
       title: 'Your tokens',
-      create: { text: 'New token', form },
+      create: { text: 'New token', form: tokenForm(forms) },
       content: [
         tokenTable(tokens.items, { ...context, administers: true }, true),
         pager(path, {}, tokens, after),
@@ -42,11 +37,11 @@ const own: AdminPage = {
   },
   effects: { create: tokenEffect },
   handlers: {
-    create: async (submission) => {
-      const { rest, form } = submission
-      await demandExisting(submission, 'repository', listOf(form, 'repositories'))
-      return newTokenPage(await rest.send('POST', api`/auth/tokens`, tokenDraft(form)), adminPath`/tokens`)
-    },
+    create: async (submission) =>
+      newTokenPage(
+        await submission.rest.send('POST', api`/auth/tokens`, await tokenDraft(submission)),
+        adminPath`/tokens`,
+      ),
     rotate: async ({ rest, form, of }) =>
       newTokenPage(await rest.send('POST', api`/auth/tokens/${of}/rotate`, rotation(form)), adminPath`/tokens`),
     revoke: async ({ rest, form, chosen }) => {
@@ -61,12 +56,13 @@ const own: AdminPage = {
 
 export const tokenPages: readonly AdminPage[] = [own]
 
-export function tokenFields(fields: FieldBuilder): Content {
-  return [
+export function tokenForm(forms: Forms): Html {
+  return forms.form('create', { button: 'Create token' }, (fields) => [
     fields.text('name', 'Name', { required: true, hint: 'What the token is for' }),
     fields.text('days', 'Expires after (days)', { type: 'number', hint: 'Empty: the usual time of this registry' }),
     scopeFields(fields),
-  ]
+    forms.wasRefused('create') && anywayBox(fields),
+  ])
 }
 
 export function tokenEffect(typed: URLSearchParams): Content {
@@ -74,7 +70,9 @@ export function tokenEffect(typed: URLSearchParams): Content {
   return `The token may ${scopeWords(scopes)}${scopes.includes('*') ? '' : ', as far as its owner may'}.`
 }
 
-export function tokenDraft(form: URLSearchParams): object {
+export async function tokenDraft(submission: FormSubmission): Promise<object> {
+  const { form } = submission
+  await demandExisting(submission, 'repository', listOf(form, 'repositories'))
   const days = filledValue(form, 'days')
   if (days !== undefined && !/^\d{1,6}$/.test(days)) throw new RegistryError('invalid', 'Days must be a whole number')
   return {
@@ -103,7 +101,7 @@ ${old !== undefined && html`<p class="notice">${old === null ? 'The old value is
   }
 }
 
-function rotateForm(of: string, name: string, forms: PageContext['forms']): Content {
+function rotateForm(of: string, name: string, forms: Forms): Content {
   const times: [string, string][] = [
     [`${DAY_MINUTES}`, 'a day'],
     ['60', 'an hour'],
@@ -116,11 +114,10 @@ ${forms.form('rotate', { button: 'Replace the value', of }, (fields) => fields.s
 /** A table with a `revoke` form for each token, and with `rotates` also a `rotate` form. */
 export function tokenTable(
   items: readonly Token[],
-  { forms, administers, nowMs }: Pick<PageContext, 'forms' | 'administers'> & { nowMs?: number },
+  { forms, administers, nowMs }: Pick<PageContext, 'forms' | 'administers' | 'nowMs'>,
   rotates = false,
 ): Content {
   const chosen = administers && items.length > 1 ? forms.selection('revoke', 'Revoke') : undefined
-  const when = (iso: string) => (nowMs === undefined ? moment(iso) : ago(iso, nowMs))
   const rows = items.map(({ id, name, scopes, expires_at, replaced_by, last_used_at, last_used_from }) =>
     row(
       html`${chosen?.box(id, name)}${name} <small>${id}</small>`,
@@ -128,7 +125,7 @@ export function tokenTable(
       expires_at === null
         ? 'never'
         : html`${replaced_by !== undefined && 'replaced; old value valid until '}${moment(expires_at)}`,
-      last_used_at === undefined ? 'never' : html`${when(last_used_at)} <small>${last_used_from}</small>`,
+      last_used_at === undefined ? 'never' : html`${ago(last_used_at, nowMs)} <small>${last_used_from}</small>`,
       administers &&
         html`<div class="actions">${rotates && replaced_by === undefined && rotateForm(id, name, forms)}${forms.form('revoke', { button: 'Revoke', of: id, hidden: { name }, label: `Revoke ${name}` })}</div>`,
     ),

@@ -7,7 +7,7 @@ import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { ago, listing, pager, properties, row, table } from '../../table.js'
+import { ago, listing, pager, row, table } from '../../table.js'
 import { count } from '../../units.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { grantCreation, grantEffects, grantHandlers } from './grant-form.js'
@@ -64,7 +64,7 @@ const one: AdminPage = {
     return {
       title: user.username,
       ...grantCreation(context, { who: `user ${user.username}` }),
-      content: html`${userProperties(user, context)}
+      content: html`${userFacts(user, context)}
 <section><h2>Rights</h2>${await userRights(user, context)}</section>
 <section><h2>Groups</h2>${groupTable(user, context)}</section>
 ${tokens && html`<section><h2>Tokens</h2>${tokenTable(tokens.items, context)}${pager(path, {}, tokens, after)}</section>`}
@@ -156,15 +156,10 @@ function userRow(user: User, box: Content) {
   )
 }
 
-function userProperties(user: User, { audits, nowMs }: PageContext): Content {
-  const activity = html`<a href="${adminPath`/audit?username=${user.username}`}">Audit trail</a>`
-  return properties(
-    ['Status', state(user)],
-    ['Kind', kindOf(user)],
-    ['E-mail', user.email || '—'],
-    ['Created', ago(user.created_at, nowMs)],
-    ['Activity', audits ? activity : '—'],
-  )
+function userFacts(user: User, { audits, nowMs }: PageContext): Content {
+  const activity = audits && html`<a href="${adminPath`/audit?username=${user.username}`}">Activity</a>`
+  const facts = [state(user), kindOf(user), user.email, html`created ${ago(user.created_at, nowMs)}`, activity]
+  return html`<p class="account-facts">${facts.filter(Boolean).map((fact) => html`<span>${fact}</span> `)}</p>`
 }
 
 function kindOf({ is_admin, project }: User): string {

@@ -5,7 +5,7 @@ import { api } from '../../rest.js'
 import { pager } from '../../table.js'
 import { count } from '../../units.js'
 import { type AdminPage, adminPath } from '../page.js'
-import { newTokenPage, rotation, tokenDraft, tokenFields, tokenTable } from '../people/tokens.js'
+import { newTokenPage, rotation, tokenDraft, tokenEffect, tokenForm, tokenTable } from '../people/tokens.js'
 
 export const serviceAccountPage: AdminPage = {
   path: '/admin/projects/{key}/service-accounts/{name}',
@@ -17,15 +17,18 @@ export const serviceAccountPage: AdminPage = {
     })
     return {
       title: `Service account ${name}`,
-      create: { text: 'New token', form: forms.form('create', { button: 'Create token' }, tokenFields) },
+      create: { text: 'New token', form: tokenForm(forms) },
       content: html`<p>Belongs to project <a href="${adminPath`/projects/${key}`}">${key}</a>. Service accounts log in with tokens, not with passwords.</p>
-<section><h2>Tokens</h2>${tokenTable(tokens.items, { forms, administers: true }, true)}${pager(path, {}, tokens, after)}</section>
+<section><h2>Tokens</h2>${tokenTable(tokens.items, { ...context, administers: true }, true)}${pager(path, {}, tokens, after)}</section>
 ${forms.form('remove', { button: `Remove ${name}`, danger: 'Remove this account and its tokens and grants' })}`,
     }
   },
+  effects: { create: tokenEffect },
   handlers: {
-    create: async ({ rest, params, form }) =>
-      newTokenPage(await rest.send('POST', tokensOf(params), tokenDraft(form)), back(params)),
+    create: async (submission) => {
+      const { rest, params } = submission
+      return newTokenPage(await rest.send('POST', tokensOf(params), await tokenDraft(submission)), back(params))
+    },
     rotate: async ({ rest, params, form, of }) =>
       newTokenPage(await rest.send('POST', tokenOf(params, of, '/rotate'), rotation(form)), back(params)),
     revoke: async ({ rest, params, form, chosen }) => {
