@@ -92,6 +92,8 @@ const ASKS: Record<string, Asks> = {
   'subscriptions.delete': 'authenticated',
   // Everybody who is given a role may know its name.
   'roles.list': 'authenticated',
+  // Only those who give rights get names of people; the handler checks that.
+  'names.list': 'authenticated',
   // The replies contain only what the visitor may see.
   'repositories.list': 'anyone',
   'overview.get': 'anyone',

@@ -114,6 +114,16 @@ describe('the pages about rights', () => {
     await withdrawAll()
   })
 
+  it('suggest users, groups and everybody in one field, and no names of people to those who give no rights', async () => {
+    const offered = async (session: ConsoleSession, who: string) => {
+      const { text } = await session.get(`/admin/suggestions?_kind=user+or+group&_field=who&who=${who}`)
+      return [...text.matchAll(/<option value="([^"]+)"/g)].map(([, name]) => name)
+    }
+    assert.deepEqual(await offered(admin, 'e'), ['web team', 'everybody'])
+    assert.deepEqual(await offered(admin, 'an'), ['ann'])
+    assert.deepEqual(await offered(ann, ''), [])
+  })
+
   it('turn the choices for a token into scopes', async () => {
     const choices: [Fields, string[], string][] = [
       [{ may: 'read' }, ['read'], 'read in all repositories'],
