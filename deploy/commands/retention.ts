@@ -87,7 +87,7 @@ function add(terminal: Terminal): Command {
   return policyCommand('add', 'add a rule, or replace the one with this name')
     .argument('<rule>', 'name of the rule')
     .option('--packages <glob>', 'only packages with such names')
-    .option('--versions <range>', 'only such versions: *-SNAPSHOT, or ">=1.0 <2"')
+    .option('--versions <range>', 'only such versions: *-SNAPSHOT, ">=1.0 <2", or tag:pr-*')
     .option('--untagged', 'only versions without a tag')
     .option('--newest <number>', 'keep this many versions of each package; default: 1', wholeNumber(0, MAX_LISTED))
     .option('--days <number>', 'keep versions that are younger', DAYS)

@@ -61,11 +61,11 @@ export async function quickstartRepositories(
   for await (const repository of client.list('/api/v1/repositories?limit=1000')) present.add(repository.key)
   return await Promise.all(
     formats.map(async (format) => {
-      const { name } = format
+      const { name, title = name } = format
       const [key, remote, all] = [`${name}-local`, `${name}-remote`, `${name}-all`]
       const upstream = upstreams.find((one) => one.format === name)
       const drafts: Draft[] = [
-        { key, repo_type: 'local', description: `Your own packages (${name})` },
+        { key, repo_type: 'local', description: `Your own packages (${title})` },
         ...(upstream
           ? [
               {

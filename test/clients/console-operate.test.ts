@@ -92,16 +92,15 @@ describe('operation in a browser', missing(CHROMIUM), () => {
 
   it('previews retention rules before they are saved, and keeps wrong ones in the form', async () => {
     await admin.goto('/admin/repositories/own/retention')
-    await admin.getByLabel('Name', { exact: true }).fill('old')
+    await admin.getByRole('link', { name: 'Keep the newest 10' }).click()
+    // The preview follows while somebody types.
     await admin.getByLabel('Keep the newest', { exact: true }).fill('0')
-    await press(admin, 'Preview')
     await admin.getByRole('alert').getByText('needs a reason to keep a version').waitFor()
-    await admin.getByLabel('Keep the newest', { exact: true }).first().fill('1')
-    await press(admin, 'Preview')
-    await admin.getByRole('row', { name: /^left 1\.0\.0 old/ }).waitFor()
+    await admin.getByLabel('Keep the newest', { exact: true }).fill('1')
+    await admin.getByRole('row', { name: /^left 1\.0\.0 .* newest/ }).waitFor()
     assert.equal(await admin.getByRole('row', { name: /2\.0\.0/ }).count(), 0)
     await press(admin, 'Save these rules')
-    await told('Saved.')
+    await told('own now has 1 rule')
     await admin.getByText('but keeps the newest one of each package').waitFor()
   })
 
@@ -117,28 +116,31 @@ describe('operation in a browser', missing(CHROMIUM), () => {
     assert.deepEqual(await versions(), ['1.0.0'])
     await admin.goto('/admin/repositories/far/withheld')
     await press(admin, 'Allow now: young 1.1.0')
-    await told('Saved.')
+    await told('young@1.1.0 need not wait')
     await admin.getByText('No version is withheld.').waitFor()
     assert.deepEqual(await versions(), ['1.0.0', '1.1.0'])
   })
 
   it('blocks a package with a reason, and removes the rule', async () => {
     await admin.goto('/admin/repositories/far/rules')
+    await admin.getByRole('link', { name: 'Block a version' }).click()
     await admin.getByLabel('Package', { exact: true }).fill('young')
     await admin.getByLabel('Reason', { exact: true }).fill('CVE <b>1</b>')
+    await admin.getByText('Nobody will get any version of young').waitFor()
     await press(admin, 'Block')
-    await admin.getByRole('row', { name: 'young' }).getByText('CVE <b>1</b>').waitFor()
+    await admin.getByRole('listitem').getByText('Nobody gets any version of young. CVE <b>1</b>').waitFor()
     const refused = await fetch(`${fleet.primaryUrl}/repository/far/young`)
     assert.match(await refused.text(), /CVE/)
-    await press(admin, 'Remove the rule about young')
+    await press(admin, 'Unblock any version of young')
     await admin.getByText('No version is blocked.').waitFor()
   })
 
   it('sets credentials of an upstream, and tells when it fails', async () => {
     await admin.goto('/admin/repositories/far/upstream')
+    await admin.getByText('Set credentials').click()
     await admin.getByLabel('Kind', { exact: true }).selectOption('token')
     await admin.getByLabel('Password, token or value', { exact: true }).fill('a-token-of-the-test')
-    await press(admin, 'Set credentials')
+    await press(admin, 'Save credentials')
     await admin.getByText('Credentials are set.').waitFor()
     upstream.answer('/', (_, response) => response.writeHead(503).end())
     await press(admin, 'Check now')
@@ -196,7 +198,7 @@ describe('operation in a browser', missing(CHROMIUM), () => {
     const { changed, unsent, unseen } = await saveUntouched(admin, fleet.api, upstream.url)
     assert.deepEqual(changed, [])
     assert.deepEqual(unseen, [], 'forms that no record shows')
-    assert.deepEqual(unsent, ['/admin/repositories/kept-apt/upstream keys'], 'saved keys are not shown')
+    assert.deepEqual(unsent, ['/browse/kept-apt/upstream keys'], 'saved keys are not shown')
   })
 
   it('shows an auditor all pages, without forms that change anything', async () => {

@@ -63,7 +63,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await on.getByLabel('User name').fill(user)
     await on.getByLabel('Password').fill(PASSWORD)
     await on.getByRole('button', { name: 'Log in', exact: true }).click()
-    await on.getByText('Logged in as').waitFor()
+    await on.getByRole('button', { name: 'Log out' }).waitFor()
   }
   const upload = async (format: string, files: BrowserFile[]) => {
     await page.goto(`/browse/${key(format)}/upload`)
@@ -114,7 +114,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
   it('leads from an empty registry to an installed package: three repositories, an upload, a token', async () => {
     await page.goto('/admin/repositories')
     await page.getByRole('link', { name: 'New repository' }).click()
-    await page.getByRole('link', { name: 'npm' }).click()
+    await page.getByRole('link', { name: /^npm/ }).click()
     await page.getByLabel('Name', { exact: true }).fill('web')
     await page.getByLabel('Address of the other registry').fill(`${fleet.primaryUrl}/repository/${key('npm')}/`)
     await page.getByRole('button', { name: 'Create' }).click()
@@ -147,7 +147,19 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.getByRole('button', { name: 'Create' }).click()
     await page.getByRole('alert').getByText('The upstream of dead does not answer').waitFor()
     await page.getByRole('link', { name: 'Check its address' }).click()
-    await page.getByLabel('Upstream URL').waitFor()
+    await page.getByText('Change the address or its mirrors').waitFor()
+  })
+
+  it('puts the members of a new virtual repository in order', async () => {
+    await page.goto('/admin/new/repository?format=npm&type=virtual')
+    await page.getByLabel('Name', { exact: true }).fill('ordered')
+    for (const name of [/^npm-mine/, /^web-local/]) await page.getByRole('checkbox', { name }).check()
+    await page.getByRole('button', { name: 'Move up: web-local' }).press('Enter')
+    await page.getByText('ordered looks in web-local, then in npm-mine.').waitFor()
+    await page.getByRole('button', { name: 'Create' }).click()
+    await page.getByText('Created ordered.').waitFor()
+    const { members } = (await fleet.api('GET', '/api/v1/repositories/ordered')) as { members: string[] }
+    assert.deepEqual(members, ['web-local', 'npm-mine'])
   })
 
   it('removing nothing stays at the list of versions, and says so', async () => {
@@ -170,7 +182,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.getByText('To undo it').waitFor()
     for (const version of ['1.0.0', '1.1.0']) await page.getByLabel(`Choose back ${version}`).check()
     await page.getByRole('button', { name: 'Restore chosen' }).click()
-    await page.getByText('Restored.').waitFor()
+    await page.getByText('Restored 2 items.').waitFor()
     await page.goto(`/browse/${key('npm')}/package/back?tab=versions`)
     await page.getByRole('link', { name: '1.0.0' }).waitFor()
   })

@@ -88,12 +88,14 @@ const SHOWN: [page: string, address: string, record: string][] = [
   ['/admin/roles', '/admin/roles', '/roles'],
   ['/admin/projects/{key}', '/admin/projects/harbour', '/projects/harbour'],
   ...['kept', 'kept-far', 'kept-apt', 'kept-all'].flatMap((key): [string, string, string][] => [
-    ['/admin/repositories/{repository}', `/admin/repositories/${key}`, `/repositories/${key}`],
-    ['/admin/repositories/{repository}/upstream', `/admin/repositories/${key}/upstream`, `/repositories/${key}`],
-    ['/admin/repositories/{repository}/rules', `/admin/repositories/${key}/rules`, `/repositories/${key}`],
+    ['/browse/{repository}/settings', `/browse/${key}/settings`, `/repositories/${key}`],
+    ['/browse/{repository}/upstream', `/browse/${key}/upstream`, `/repositories/${key}`],
+    ['/browse/{repository}/rules', `/browse/${key}/rules`, `/repositories/${key}`],
   ]),
-  ['/admin/repositories/{repository}/retention', '/admin/repositories/kept/retention', '/repositories/kept/retention'],
-  ['/admin/projects/{key}/retention', '/admin/projects/harbour/retention', '/projects/harbour/retention'],
+  ...['edit=untagged', 'edit=old+ones', 'exceptions=yes'].flatMap((query): [string, string, string][] => [
+    ['/browse/{repository}/retention', `/browse/kept/retention?${query}`, '/repositories/kept/retention'],
+    ['/admin/projects/{key}/retention', `/admin/projects/harbour/retention?${query}`, '/projects/harbour/retention'],
+  ]),
   ['/admin/nodes/{name}', '/admin/nodes/NODE', '/edge-nodes/NODE'],
   ['/admin/jobs/schedules/{name}', '/admin/jobs/schedules/upkeep', '/job-schedules'],
   ['/admin/webhooks/{name}', '/admin/webhooks/horn', '/webhooks/horn'],
@@ -108,7 +110,7 @@ const BROWSER = `(async (address, name) => {
   let page = await read(await fetch(address))
   // Retention rules are saved from their preview.
   const draft = page.querySelector('form:has(input[name=draft])')
-  if (draft) page = await read(await fetch(address + '?' + sent(draft)))
+  if (draft) page = await read(await fetch(draft.getAttribute('action') + '?' + sent(draft)))
   const forms = [...page.querySelectorAll('form:has(input[name=do])')]
   if (name === undefined) return forms.map((form) => form.elements.namedItem('do').value)
   const form = forms.find((one) => one.elements.namedItem('do').value === name)

@@ -79,7 +79,7 @@ describe('the system administration pages', () => {
     assert.ok(refused.status === 400 && refused.text.includes('a scheduled policy needs a window'), refused.text)
     assert.equal((await admin.post(path, { ...policy, window: '01:00-03:00', include: '@acme/**' })).status, 303)
     assert.equal((await admin.post(path, { ...policy, mode: 'eager', pin: 'yes' })).status, 303)
-    assert.match((await admin.get(path)).text, /<code>lib\*<\/code><\/th><td>immediately<\/td>/)
+    assert.match((await admin.get(path)).text, /<code>lib\*<\/code><\/th><td[^>]*>immediately<\/td>/)
     assert.equal((await admin.post(path, { do: 'sync' })).status, 303)
     assert.equal((await admin.post(path, { do: 'drop', of: 'lib*' })).status, 303)
     assert.equal((await admin.post(path, { do: 'edit', name: 'attic', repositories: 'lib* far' })).status, 303)
@@ -184,10 +184,10 @@ describe('the system administration pages', () => {
       'ann removed violet 1.4.2 from trail-oci',
     ])
     const { text } = await ida.get('/admin/audit?repository=trail-oci&package=violet')
-    assert.match(text, /<h1>History of violet<\/h1>/)
+    assert.match(text, /<h1>Audit trail of violet<\/h1>/)
     assert.match(
       text,
-      />ann<\/a> removed violet 1\.4\.2 from trail-oci<br>[\s\S]*href="\/browse\/trail-oci\/package\/violet"/,
+      />ann<\/a> removed violet 1\.4\.2 from trail-oci<[\s\S]*href="\/browse\/trail-oci\/package\/violet"/,
     )
 
     // An image for several platforms is pushed as several manifests.
@@ -215,11 +215,15 @@ describe('the system administration pages', () => {
 
   it('filter and page through the audit trail, and verify its hash chain', async () => {
     for (let i = 0; i < 60; i++) await fleet.api('POST', '/api/v1/groups', { name: `group-${i}` })
-    const first = (await ida.get('/admin/audit?action=groups.create')).text
-    const next = /<a href="([^"]+)">Next</.exec(first)?.[1]?.replaceAll('&#38;', '&') ?? assert.fail(first)
-    const second = (await ida.get(next)).text
-    const rows = (text: string) => text.match(/created: group-\d+/g)?.length ?? 0
-    assert.equal(rows(first) + rows(second), 60, 'each created group is named in its audit row')
+    const named: string[] = []
+    let pages = 0
+    for (let path: string | undefined = '/admin/audit?action=groups.create'; path !== undefined; pages++) {
+      const { text } = await ida.get(path)
+      named.push(...(text.match(/created: group-\d+/g) ?? []))
+      path = /<a href="([^"]+)">Next</.exec(text)?.[1]?.replaceAll('&#38;', '&')
+    }
+    assert.ok(pages > 1)
+    assert.deepEqual([named.length, new Set(named).size], [60, 60], 'each created group is named in its audit row')
     assert.ok(!(await ida.get('/admin/audit?username=ann')).text.includes('groups.create'))
     const checked = await ida.get('/admin/audit?verify=yes')
     assert.match(checked.text, /role="status">The hash chain is intact: [\d,]+ rows/)

@@ -52,6 +52,19 @@ const ROWS: [
     ['1.0.0 40', '1.1.0 30', '1.0.1 20', '2.0.0 10'],
     ['1.0.0', '1.1.0'],
   ],
+  [
+    'removes an image whose tags are all those of pull requests, and none that has another tag or no tag',
+    { rules: [rule({ versions: 'tag:pr-*', days: 14 })] },
+    ['a 30 pr-1 pr-2', 'b 30 pr-3 1.4.2', 'c 30', 'd 5 pr-4', 'e 30 pr-5 moved2'],
+    ['a'],
+  ],
+  [
+    'takes tags and versions in one range',
+    { rules: [rule({ versions: 'tag:pr-*, <1.1 tag:try', days: 14 })] },
+    ['1.0.0 30', '1.1.0 30', '1.2.0 30 pr-1 try', '1.3.0 30 next'],
+    ['1.0.0', '1.2.0'],
+    npm.grammar,
+  ],
   ...[maven, debian, npm].map(({ name, grammar }): (typeof ROWS)[number] => [
     `keeps the highest versions of ${name}, and the fix of an older one that was published last`,
     { rules: [rule({ newest: 1 })] },
