@@ -75,7 +75,7 @@ describe('the signer while packages pour in', () => {
     const waiting = await published('d')
     const { number } = await create(repositoryRecord('other'))
     await announcement(number)
-    assert.deepEqual(announced, [[waiting, number]])
+    assert.deepEqual(announced.flat(), [waiting, number])
   })
 
   it('does not put off a change whose proof is requested', async () => {
