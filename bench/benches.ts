@@ -11,6 +11,7 @@ import { rss } from './rows/memory.js'
 import { meshSwarm } from './rows/mesh-swarm.js'
 import { offline } from './rows/offline.js'
 import { packument } from './rows/packument.js'
+import { plugins } from './rows/plugins.js'
 import { publishes } from './rows/publish.js'
 import { simulation } from './rows/simulation.js'
 import { startAndIdle } from './rows/start.js'
@@ -22,6 +23,7 @@ export const benches: readonly Bench[] = [
   engines,
   rss,
   publishes,
+  plugins,
   fanout,
   startAndIdle,
   upstreams,

@@ -34,6 +34,7 @@ COPY package.json ./
 COPY --from=dependencies /cairn/node_modules node_modules
 COPY --from=build /cairn/dist dist
 COPY migrations migrations
+COPY deploy/plugins deploy/plugins
 RUN ln -s /cairn/dist/deploy/cairn.js /usr/local/bin/cairn && chmod +x dist/deploy/cairn.js \
  && mkdir /data && chown node:node /data
 USER node

@@ -15,6 +15,7 @@ const PROGRAMS = {
   'program/format': 'deploy/format-modules/format.ts',
   'program/format-hooks': 'deploy/format-modules/format-hooks.ts',
   'program/scrypt-worker': 'primary/people/accounts/scrypt-worker.ts',
+  'program/plugin-worker': 'primary/plugins/sandbox/plugin-worker.ts',
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',
   'test/support/part': 'test/support/part.ts',

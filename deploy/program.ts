@@ -18,6 +18,7 @@ import { prefetchCommand, readyCommand } from './commands/lock.js'
 import { logCommand } from './commands/log.js'
 import { nodeCommand } from './commands/node.js'
 import { notifyCommand } from './commands/notify.js'
+import { pluginCommand } from './commands/plugin.js'
 import { projectCommand } from './commands/project.js'
 import { recoveryCommand } from './commands/recovery.js'
 import { repoCommand } from './commands/repo.js'
@@ -88,6 +89,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     retentionCommand(terminal),
     jobCommand(terminal),
     webhookCommand(terminal),
+    pluginCommand(terminal),
     notifyCommand(terminal),
     storageCommand(terminal),
     statusCommand(terminal),

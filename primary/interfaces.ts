@@ -27,6 +27,7 @@ import { consoleAccounts } from './people/accounts/console-accounts.js'
 import type { ExpiringCredentials } from './people/accounts/expiring.js'
 import type { AccessControl } from './people/open.js'
 import { openScim } from './people/scim/scim.js'
+import type { OpenPlugins } from './plugins/open.js'
 import type { PrimaryStorage } from './storage/open.js'
 import { diskForecast } from './storage/usage/disk-forecast.js'
 import { packagesOf } from './storage/usage/known-packages.js'
@@ -56,6 +57,7 @@ export interface InterfacesParts {
   repositoryRestores: RepositoryRestores
   retentions: Retentions
   webhooks: Webhooks
+  plugins: OpenPlugins
   subscriptions: LoadSubscriptions
   version: string
   startedAtMs: number

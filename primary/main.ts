@@ -32,6 +32,7 @@ import { openUpstreams } from './packages/upstream/open.js'
 import { upstreamOptions } from './packages/upstream/options.js'
 import { ExpiringCredentials } from './people/accounts/expiring.js'
 import { type AccessControl, openAccessControl } from './people/open.js'
+import { openPlugins } from './plugins/open.js'
 import { type ActiveRole, standBy } from './standby/standby.js'
 import { moveJob } from './storage/content/move-job.js'
 import { openStorage, type PrimaryStorage } from './storage/open.js'
@@ -122,6 +123,7 @@ async function compose(
     ...{ storage, access, repositories, outside, jobs, backups, expiring, log, life },
   })
   const subscriptions = await openMessages(settings, { storage, access, outside, log, life })
+  const plugins = await openPlugins({ storage, repositories, jobs, outside, log, life })
 
   // The fleet, and what nodes can give back after a loss.
   const fleet = openFleet(settings, { storage, access, upstreams, repositories, snapshots, webhooks, log })
@@ -147,6 +149,7 @@ async function compose(
     retentions,
     webhooks,
     subscriptions,
+    plugins,
     version,
     startedAtMs,
     ending: life.ending,
@@ -168,7 +171,7 @@ async function compose(
       signer: storage.signer,
       registry: repositories.registry,
       traffic: repositories.traffic,
-      metrics: primaryMetrics({ storage, fleet, snapshots, maintenance, expiring, jobs, backups, webhooks }),
+      metrics: primaryMetrics({ plugins, storage, fleet, snapshots, maintenance, expiring, jobs, backups, webhooks }),
       log,
       health: () => ({
         part: 'primary',

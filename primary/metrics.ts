@@ -6,6 +6,7 @@ import type { OpenFleet } from './fleet/open.js'
 import type { Jobs } from './jobs/jobs.js'
 import type { StoreMaintenance } from './packages/repositories/store-maintenance.js'
 import type { ExpiringCredentials } from './people/accounts/expiring.js'
+import type { OpenPlugins } from './plugins/open.js'
 import type { PrimaryStorage } from './storage/open.js'
 import type { Webhooks } from './webhooks/webhooks.js'
 
@@ -18,6 +19,7 @@ export interface MetricsParts {
   jobs: Jobs
   backups: BackupWatch
   webhooks: Webhooks
+  plugins: OpenPlugins
 }
 
 /** The only primary is active, too. */
@@ -36,6 +38,7 @@ export function primaryMetrics({
   jobs,
   backups,
   webhooks,
+  plugins,
 }: MetricsParts): Metrics {
   const { state, ledger, pieceRequests } = storage
   const metrics = new Metrics('primary')
@@ -55,6 +58,7 @@ export function primaryMetrics({
   metrics.gauge('cairn_webhooks_failing', 'Webhooks whose receiver fails, paused ones included.', () =>
     webhooks.failing(),
   )
+  metrics.gauge('cairn_plugins_failing', 'Plugins whose last run failed.', () => plugins.runtime.failing)
   backups.whenWatched(() => {
     metrics.gauge('cairn_backup_age_seconds', 'Seconds since the newest backup.', () => backups.ageSeconds)
     metrics.gauge('cairn_backup_late', 'Whether the newest backup is too old (1), or not (0).', () =>

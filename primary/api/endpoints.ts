@@ -29,6 +29,8 @@ import { nameEndpoint } from './names.js'
 import { nodeEndpoints } from './nodes.js'
 import { overviewEndpoint } from './overview.js'
 import { packageHistoryEndpoint } from './package-history.js'
+import { pluginFactsEndpoint } from './plugin-facts.js'
+import { pluginEndpoints } from './plugins.js'
 import { projectEndpoints } from './projects.js'
 import { providerEndpoints } from './providers.js'
 import { recoveryEndpoints } from './recovery.js'
@@ -74,6 +76,8 @@ const PRIMARY_ENDPOINTS = [
   auditEndpoints,
   jobEndpoints,
   webhookEndpoints,
+  pluginEndpoints,
+  pluginFactsEndpoint,
   subscriptionEndpoints,
   backupEndpoints,
   activityEndpoints,

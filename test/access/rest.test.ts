@@ -76,6 +76,7 @@ const ASKS: Record<string, Asks> = {
   'provider_tokens.list': 'administrator',
   // Users see their own data, administrators that of others; the handlers check that.
   'access.what': 'authenticated',
+  'plugin_logs.list': 'administrator',
   'traffic.list': 'authenticated',
   'users.get': 'authenticated',
   'users.set_password': 'authenticated',

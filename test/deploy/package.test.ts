@@ -26,7 +26,7 @@ let files: string[]
 before(async () => {
   dir = await mkdtemp(join(tmpdir(), 'cairn-package-'))
   const source = join(dir, 'source')
-  for (const name of ['package.json', 'README.md', 'LICENSE', 'migrations', 'deploy/formats'])
+  for (const name of ['package.json', 'README.md', 'LICENSE', 'migrations', 'deploy/formats', 'deploy/plugins'])
     await cp(join(packageRoot(), name), join(source, name), { recursive: true })
   for (const script of ['build.mjs', 'declare.mjs'])
     await run(process.execPath, [join(packageRoot(), 'deploy', script), join(source, 'dist')])
@@ -59,6 +59,12 @@ it('the npm package contains the program without tests, benches and sources', ()
 it('the installed program prints its version, and says where the benches are', async () => {
   assert.match((await run(process.execPath, [program, '--version'])).stdout, /^\d+\.\d+\.\d+\n$/)
   await assert.rejects(run(process.execPath, [program, 'bench']), /only in the source repository/)
+})
+
+it('the installed program makes a plugin, and runs it in the sandbox', async () => {
+  await run(process.execPath, [program, 'plugin', 'new', 'mine'], { cwd: dir })
+  const { stdout } = await run(process.execPath, [program, 'plugin', 'test', 'mine.js'], { cwd: dir })
+  assert.match(stdout, /^ +refuse: The script "postinstall"/m)
 })
 
 it('the installed program serves an uploaded file', () =>

@@ -15,6 +15,7 @@ import type { Retentions } from '../../primary/packages/retention/retentions.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { Audit } from '../../primary/people/accounts/audit.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
+import type { OpenPlugins } from '../../primary/plugins/open.js'
 import { FleetTraffic } from '../../primary/storage/usage/traffic.js'
 import type { UsageReports } from '../../primary/storage/usage/usage-reports.js'
 import type { Webhooks } from '../../primary/webhooks/webhooks.js'
@@ -738,6 +739,7 @@ async function build({ pool }: TestDatabase) {
     escrow: { refresh: async () => 0 },
     retentions: over({}) as Retentions,
     webhooks: over({}) as Webhooks,
+    plugins: over({}) as OpenPlugins,
     subscriptions: () => assert.fail('not used here'),
     catalogue: over({}) as Catalogue,
     disk: () => assert.fail(),

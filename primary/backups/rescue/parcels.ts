@@ -37,6 +37,7 @@ const KINDS: Record<string, Part[]> = {
   'signing-key': [{ table: 'signing_key', by: 'scope' }],
   webhook: [{ table: 'webhook', by: 'name', reset: { ...AT_THE_END, failing_since: null } }],
   subscription: [{ table: 'subscription', by: 'id' }],
+  plugin: [{ table: 'plugin', by: 'name', reset: AT_THE_END }],
   node: [
     { table: 'node_join', by: 'id' },
     { table: 'node_policy', by: 'id' },

@@ -30,6 +30,7 @@ export class Downloads {
   readonly #pool: Pick<pg.Pool, 'query'>
   readonly #nowMs: () => number
   readonly #sums: DownloadSums | undefined
+  readonly #listeners: ((counts: readonly DownloadCount[]) => void)[] = []
   /** Bounded: beyond the limit, further files are not counted until the next flush. */
   readonly #pending = new DownloadTally(MAX_PENDING)
 
@@ -43,19 +44,26 @@ export class Downloads {
     if (path.length <= MAX_PATH_CHARACTERS) this.#pending.add(scope, path, count)
   }
 
+  /** Calls the listener with each batch of counts that was written. */
+  onWritten(listener: (counts: readonly DownloadCount[]) => void): void {
+    this.#listeners.push(listener)
+  }
+
   /** Writes the counts. Those that could not be written are kept for the next flush. */
   async flush(): Promise<void> {
     const pending = this.#pending.take(MAX_PENDING)
     const at = new Date(this.#nowMs()).toISOString()
     for (let i = 0; i < pending.length; i += BATCH) {
+      const batch = pending.slice(i, i + BATCH)
       try {
         // Sums that are made for the first time include all counts that are written by then.
         if (i === 0) await this.#sums?.catchUp()
-        await this.#write(pending.slice(i, i + BATCH), at)
+        await this.#write(batch, at)
       } catch (error) {
         for (const { scope, path, count } of pending.slice(i)) this.count(scope, path, count)
         throw error
       }
+      for (const listener of this.#listeners) listener(batch)
     }
     if (pending.length > 0) await this.#sums?.noteUses(pending)
   }
