@@ -83,7 +83,7 @@ describe('the manual', () => {
       .filter(({ path }) => !path.startsWith('bench/'))
       .flatMap(({ path, code }) =>
         code
-          .map((text) => /^--[a-z][a-z-]*/.exec(text)?.[0])
+          .map((text) => /^--[a-z][a-z0-9-]*/.exec(text)?.[0])
           .filter((option) => option !== undefined && !known.has(option))
           .map((option) => `${path}: ${option}`),
       )
