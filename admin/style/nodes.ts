@@ -1,5 +1,6 @@
 /** Styles of the pages about nodes. */
 export const NODES = `
+.node-facts .facts { grid-template-columns: repeat(auto-fill, minmax(min(100%, 13rem), 1fr)); }
 .troubles { list-style: none; }
 .troubles a { color: inherit; font-weight: 600; }
 

@@ -1,6 +1,6 @@
 /** Styles of the pages about people, their rights, their accounts and their sign-on. */
 export const PEOPLE = `
-.picked { display: inline-flex; align-items: baseline; white-space: nowrap; }
+.picked { white-space: nowrap; }
 .sentences .origin { display: block; }
 .sentences .tag { white-space: normal; }
 .account-facts { display: flex; flex-wrap: wrap; gap: .2rem 1.5rem; margin-bottom: 1.75rem; overflow-wrap: anywhere; }

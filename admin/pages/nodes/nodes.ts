@@ -70,7 +70,7 @@ const one: AdminPage = {
     return {
       title: `Node ${known.name || known.id}`,
       ...(context.administers && { create: { text: 'New sync policy', form: policyForm(context) } }),
-      content: html`${live(context.path, nodePart(known, context))}
+      content: html`<div class="node-facts">${live(context.path, nodePart(known, context))}</div>
 <section><h2>Sync policies</h2>${policyList(known.sync_policies, context)}</section>
 ${context.administers && changes(known, context)}`,
     }
@@ -177,7 +177,7 @@ function linkTo({ id, name }: Node): Content {
 }
 
 function state({ status, replaced_by: successor }: Node): Content {
-  const text = status === 'key' ? 'join key' : status
+  const text = status === 'key' ? 'join key' : status === 'pending' ? 'not joined yet' : status
   return html`<span class="state ${status}">${text}</span>${successor !== null && html` <small>replaced by <a href="${adminPath`/nodes/${successor}`}">a newer node</a></small>`}`
 }
 

@@ -7,6 +7,7 @@ import { filledValue, listOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestClient } from '../../rest.js'
 import type { PageContext } from '../page.js'
+import { repositoriesOf } from '../people/right-words.js'
 import { sentences } from '../repositories/sections.js'
 
 type SyncPolicy = z.output<typeof nodeShape>['sync_policies'][number]
@@ -47,7 +48,7 @@ export function policyForm({ forms }: PageContext): Html {
 export function policySentence({ repository, mode, window, include, exclude, pin }: SyncPolicy): Content {
   const scheduled = window ? `in the window ${window} UTC` : 'in a time window'
   const when = mode === 'eager' ? 'immediately' : mode === 'scheduled' ? scheduled : 'when a client asks'
-  return html`Fetches ${include.join(', ') || 'the files'} of <strong>${repository || 'the repository'}</strong> ${when}${exclude.length > 0 && `, except ${exclude.join(', ')}`}${pin && ', and never evicts them'}.`
+  return html`Fetches ${include.join(', ') || 'the files'} of ${repositoriesOf(repository || 'the repository')} ${when}${exclude.length > 0 && `, except ${exclude.join(', ')}`}${pin && ', and never evicts them'}.`
 }
 
 export function policyIn(form: URLSearchParams): SyncPolicy {

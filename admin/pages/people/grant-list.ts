@@ -43,7 +43,9 @@ function holderOf({ user, group, token, effect }: Grant): string {
   return user ?? (group === null ? `The token ${token}` : `The group ${group}`)
 }
 
-function pageOf({ user, group }: Grant): string | undefined {
+function pageOf({ user, group, warnings }: Grant): string | undefined {
+  // The group may not exist.
+  if (warnings.length > 0) return undefined
   if (group !== null) return adminPath`/groups/${group}`
   return user === null || user === 'anonymous' ? undefined : adminPath`/users/${user}`
 }

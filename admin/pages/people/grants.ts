@@ -34,7 +34,7 @@ const list: AdminPage = {
       ...grantCreation(context, { who: group === undefined ? user : `group ${group}`, repository }),
       content: html`${(isFiltered || after !== null || grants.items.length >= FILTERED_FROM) && filter}
 ${listing(grantSentences(grants.items, context, empty), pager(path, wanted, grants, after))}
-<p class="note">Besides, administrators may do everything, everybody may read public repositories, and members of a <a href="${adminPath`/projects`}">project</a> have their role in its repositories.</p>`,
+<p class="note">Besides, administrators may do everything, everybody may read public repositories, and members of a <a href="${adminPath`/projects`}">project</a> have their role in its repositories. Programs and CI log in with <a href="${adminPath`/tokens`}">tokens</a>.</p>`,
     }
   },
   effects: grantEffects,

@@ -21,7 +21,8 @@ const list: AdminPage = {
       row(
         role.name,
         verbsOf(role.actions),
-        role.description || '—',
+        // The other built-in descriptions only repeat the actions.
+        ((!role.is_built_in || role.actions.includes('audit')) && role.description) || '—',
         role.is_built_in ? html`<span class="tag">built in</span>` : administers && roleForms(role, context),
       ),
     )

@@ -107,7 +107,7 @@ ${addresses}</section>
       builder.text('key', 'Key', {
         value: key,
         required: true,
-        hint: 'Part of the addresses above: change it there, too',
+        hint: 'Part of the addresses in step 1: change it there, too',
       }),
       builder.text('title', 'Name on the log-in page', { value: title }),
       fields.map((field) => fieldOf(builder, field, id, context)),

@@ -9,13 +9,12 @@ import {
   webhookWithSecretShape,
 } from '../../../protocol/api/shapes/webhooks.js'
 import { copyable } from '../../copy.js'
-import { anywayBox } from '../../existing-names.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, moment, numbers, pager, properties, row, table } from '../../table.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
-import { draftOf, effectOf, subjectOf, webhookFields } from './webhook-form.js'
+import { effectOf, sendWebhook, subjectOf, webhookFields } from './webhook-form.js'
 
 type Webhook = z.output<typeof webhookShape>
 type Delivery = z.output<typeof deliveryShape>
@@ -32,7 +31,8 @@ const LOOKS = { waiting: 'pending', delivered: 'online', failed: 'offline' }
 const list: AdminPage = {
   path: '/admin/webhooks',
   link: { text: 'Webhooks', for: 'auditor' },
-  show: async ({ rest, forms, administers, nowMs }) => {
+  show: async (context) => {
+    const { rest, forms, administers, nowMs } = context
     const { items, event_types } = await rest.get(api`/webhooks`, webhookList)
     const rows = items.map((one) =>
       row(
@@ -43,8 +43,7 @@ const list: AdminPage = {
     )
     const form = forms.form('create', { button: 'Create webhook' }, (fields) => [
       fields.text('name', 'Name', { required: true, hint: 'Small letters, digits and hyphens' }),
-      webhookFields(fields, event_types),
-      forms.wasRefused('create') && anywayBox(fields),
+      webhookFields(fields, context, event_types),
     ])
     return {
       title: 'Webhooks',
@@ -59,8 +58,9 @@ const list: AdminPage = {
   effects: { create: effectOf },
   handlers: {
     create: async (submission) => {
-      const draft = { name: filledValue(submission.form, 'name') ?? '', ...(await draftOf(submission)) }
-      return secretPage(await submission.rest.send('POST', api`/webhooks`, draft))
+      const name = filledValue(submission.form, 'name') ?? ''
+      const create = (draft: object) => submission.rest.send('POST', api`/webhooks`, { name, ...draft })
+      return secretPage(await sendWebhook(submission, create))
     },
   },
 }
@@ -104,7 +104,7 @@ ${administers && [actions(webhook, context), await settings(webhook, context)]}
     },
     enable: (change) => update(change, { is_enabled: true }, 'Enabled'),
     disable: (change) => update(change, { is_enabled: false }, 'Disabled'),
-    edit: async (change) => update(change, await draftOf(change), 'Saved'),
+    edit: (change) => sendWebhook(change, (draft) => update(change, draft, 'Saved')),
     rotate: async ({ rest, params, form }) => {
       const draft = { overlap_minutes: Number(form.get('overlap') ?? OVERLAPS[0][0]) }
       return secretPage(await rest.send('POST', api`/webhooks/${params.name ?? ''}/rotate`, draft))
@@ -159,13 +159,13 @@ function actions({ is_enabled, old_secret_until }: Webhook, { forms }: PageConte
 <div class="actions">${forms.form('test', { button: 'Send a test event' })}${forms.form(name, { button })}</div>`
 }
 
-async function settings(webhook: Webhook, { rest, forms }: PageContext): Promise<Content> {
+async function settings(webhook: Webhook, context: PageContext): Promise<Content> {
+  const { rest, forms } = context
   const { event_types } = await rest.get(api`/webhooks`, webhookList)
   return html`<section>${[
-    forms.form('edit', { button: 'Save', closed: 'Edit this webhook' }, (fields) => [
-      webhookFields(fields, event_types, webhook),
-      forms.wasRefused('edit') && anywayBox(fields),
-    ]),
+    forms.form('edit', { button: 'Save', closed: 'Edit this webhook' }, (fields) =>
+      webhookFields(fields, context, event_types, webhook),
+    ),
     forms.form('rotate', { button: 'New secret', closed: 'Rotate the secret' }, (fields) =>
       fields.radios('overlap', 'The old secret stays valid', OVERLAPS),
     ),
