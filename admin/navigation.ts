@@ -6,7 +6,7 @@ import { account, areas, pages } from './pages/index.js'
 import type { AdminPage } from './pages/page.js'
 
 /** The account page, which is not in the registry. */
-const ACCOUNT = { text: 'Password and log-in', path: '/admin/account' }
+const ACCOUNT = { text: 'Password', path: '/admin/account' }
 
 /** The areas with the links that a visitor may follow. `page`: the one that is shown. */
 export function navigationOf(

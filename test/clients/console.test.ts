@@ -44,7 +44,7 @@ describe('the console in a browser', missing(CHROMIUM), () => {
       const { page, context, wrong } = await opened('/admin/account', { javaScriptEnabled })
       assert.equal(new URL(page.url()).pathname, '/admin/login', 'an anonymous user is asked to log in')
       await logIn(page)
-      await page.getByText('Logged in as ann').waitFor()
+      await page.getByRole('link', { name: 'Your account, ann' }).waitFor()
       assert.equal(new URL(page.url()).pathname, '/admin/account', 'the user arrives at the requested page')
       const [cookie] = await context.cookies()
       assert.deepEqual([cookie?.httpOnly, cookie?.sameSite], [true, 'Lax'])
@@ -67,7 +67,7 @@ describe('the console in a browser', missing(CHROMIUM), () => {
   it('ignores requests from a page of another origin', async () => {
     const { page, context } = await opened('/admin/login')
     await logIn(page)
-    await page.getByText('Logged in as ann').waitFor()
+    await page.getByRole('link', { name: 'Your account, ann' }).waitFor()
     // The same machine under another name is another site, so the browser sends no cookie with a form from there.
     const evil = await context.newPage()
     const target = `${fleet.primaryUrl}/admin/logout`
@@ -81,7 +81,7 @@ describe('the console in a browser', missing(CHROMIUM), () => {
     const [answer] = await Promise.all([evil.waitForResponse(target), evil.evaluate('document.forms[0].submit()')])
     assert.equal(answer.status(), 403)
     await page.reload()
-    await page.getByText('Logged in as ann').waitFor()
+    await page.getByRole('link', { name: 'Your account, ann' }).waitFor()
     await context.close()
   })
 
@@ -103,7 +103,7 @@ describe('the console in a browser', missing(CHROMIUM), () => {
     await page.getByRole('alert').getByText('The code is wrong').waitFor()
     await page.getByLabel('Code').fill(code(1))
     await press(page, 'Continue')
-    await page.getByText('Logged in as ann').waitFor()
+    await page.getByRole('link', { name: 'Your account, ann' }).waitFor()
     assert.deepEqual(
       wrong.filter((text) => !text.includes('403')),
       [],
@@ -136,12 +136,12 @@ describe('the console in a browser', missing(CHROMIUM), () => {
     await press(page, 'Log out')
 
     await press(page, 'Log in with a passkey')
-    await page.getByText('Logged in as bob').waitFor()
+    await page.getByRole('link', { name: 'Your account, bob' }).waitFor()
     await press(page, 'Log out')
     await logIn(page, PASSWORD, 'bob')
     await page.getByRole('heading', { name: 'Second factor' }).waitFor()
     await press(page, 'Log in with a passkey')
-    await page.getByText('Logged in as bob').waitFor()
+    await page.getByRole('link', { name: 'Your account, bob' }).waitFor()
 
     await page.getByRole('link', { name: 'Account' }).click()
     await page.getByRole('row', { name: 'of the <laptop>' }).getByRole('button', { name: 'Remove' }).click()
@@ -149,7 +149,7 @@ describe('the console in a browser', missing(CHROMIUM), () => {
     await press(page, 'Log in with a passkey')
     await page.getByRole('alert').getByText('The passkey was not accepted').waitFor()
     await logIn(page, PASSWORD, 'bob')
-    await page.getByText('Logged in as bob').waitFor()
+    await page.getByRole('link', { name: 'Your account, bob' }).waitFor()
 
     await page.getByRole('link', { name: 'Account' }).click()
     await press(page, 'Add a passkey')

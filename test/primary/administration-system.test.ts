@@ -74,15 +74,17 @@ describe('the system administration pages', () => {
     const list = (await admin.get('/admin/nodes')).text
     const path = /href="(\/admin\/nodes\/[^"]+)">node-1</.exec(list)?.[1] ?? assert.fail(list)
     assert.match(list, /class="state online"/)
-    const policy = { do: 'policy', repository: 'lib*', mode: 'scheduled' }
+    const policy = { do: 'create', repository: 'lib*', mode: 'scheduled' }
     const refused = await admin.post(path, policy)
     assert.ok(refused.status === 400 && refused.text.includes('a scheduled policy needs a window'), refused.text)
     assert.equal((await admin.post(path, { ...policy, window: '01:00-03:00', include: '@acme/**' })).status, 303)
     assert.equal((await admin.post(path, { ...policy, mode: 'eager', pin: 'yes' })).status, 303)
-    assert.match((await admin.get(path)).text, /<code>lib\*<\/code><\/th><td[^>]*>immediately<\/td>/)
+    assert.match((await admin.get(path)).text, /<strong>lib\*<\/strong> immediately, and never evicts them/)
     assert.equal((await admin.post(path, { do: 'sync' })).status, 303)
     assert.equal((await admin.post(path, { do: 'drop', of: 'lib*' })).status, 303)
-    assert.equal((await admin.post(path, { do: 'edit', name: 'attic', repositories: 'lib* far' })).status, 303)
+    const edit = { do: 'edit', name: 'attic', repositories: 'lib* far' }
+    assert.match((await admin.post(path, edit)).text, /There is no repository far/)
+    assert.equal((await admin.post(path, { ...edit, anyway: 'yes' })).status, 303)
     assert.match((await admin.get('/admin/nodes')).text, /attic[\s\S]*lib\*, far/)
     const joined = await admin.post('/admin/nodes/join', { do: 'create', name: 'cellar', repositories: '*' })
     assert.match(joined.text, /class="once"[^>]*>cairn node --join \S+ --host/)
