@@ -35,7 +35,7 @@ const LANGUAGES: Record<string, string> = {
 }
 
 /** In characters. */
-const MOST = { line: 200, block: 3000, readme: 15_000 }
+const MOST = { line: 200, block: 2000, readme: 12_000 }
 
 /** The few colours of the style sheet, by the scopes of highlight.js. */
 const COLOURS: Record<string, string> = {

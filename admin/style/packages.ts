@@ -57,6 +57,8 @@ td .copy { margin: .2rem; }
 
 .versions .pick { margin-right: .4rem; vertical-align: -.15rem; }
 .versions tbody th { min-width: 11rem; }
+.versions td:has(> time) { white-space: nowrap; }
+.versions tr:has(.copyable) > * { vertical-align: middle; }
 .versions tbody th:has(.pick) > small { margin-left: 1.7rem; }
 .versions s, .versions s a, .removed-versions s { color: var(--soft); }
 .tag, .command { font-weight: 400; }
@@ -73,12 +75,15 @@ td .copy { margin: .2rem; }
 .history .bad::before { background: var(--bad); }
 .history p { margin: 0; min-width: 0; overflow-wrap: break-word; }
 .history time { color: var(--soft); font-size: .875rem; }
+.package .history li { flex-direction: column; padding-block: .3rem; font-size: .9375rem; }
+.package .history li::before { top: .7rem; }
 @media (max-width: 40rem) {
   .package-head > .format svg { width: 2.4rem; height: 2.4rem; }
   .version-menu { position: static; }
   .version-menu > ul { left: -3.3rem; width: calc(100vw - 2rem); }
   .row-actions { justify-content: start; margin-top: .3rem; }
   .history li { flex-direction: column; }
+  .versions td:has(> time) { white-space: normal; }
   .versions .dense tbody td:has(.copyable) { padding: .3rem 0 0; }
   .versions .dense td:has(.copyable)::before { display: none; }
 }

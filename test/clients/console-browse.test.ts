@@ -80,7 +80,8 @@ describe('browsing packages', missing(CHROMIUM), () => {
         '/browse/packages/contents/leaf/-/leaf-1.0.0.tgz?entry=package%2Fdocs%2FREADME.md',
       ])
       assert.match(await page.title(), /^leaf/)
-      assert.match(await textOf(page.locator('.lead')), /1\.0\.0 +latest A <b>leaf<\/b>/)
+      assert.match(await textOf(page.locator('.version-menu summary')), /1\.0\.0 +latest/)
+      assert.equal(await textOf(page.locator('.lead')), 'A <b>leaf</b>')
 
       const command = await textOf(page.getByLabel('Install with npm', { exact: true }))
       const home = await newHome(fleet.dir)
@@ -96,10 +97,24 @@ describe('browsing packages', missing(CHROMIUM), () => {
       await page.waitForURL('**/browse/packages/package/leaf')
     }))
 
+  it('the client that was used last is open on other packages and on the page Connect', () =>
+    visit(browser, async (page) => {
+      await page.goto(`${fleet.primaryUrl}/browse/packages/package/leaf`)
+      await page.getByRole('radio', { name: 'pnpm' }).check()
+      await page.goto(`${fleet.primaryUrl}/browse/packages/package/bush`)
+      assert.match(await textOf(page.locator('.guide:visible pre')), /^pnpm add bush@1\.1\.0 /)
+      await page.goto(`${fleet.primaryUrl}/browse/packages/connect`)
+      assert.match(await textOf(page.locator('.guide:visible')), /pnpm add your-package/)
+      await page.goto(`${fleet.primaryUrl}/browse/packages/connect?client=Bun`)
+      assert.match(await textOf(page.locator('.guide:visible')), /bun add your-package/)
+    }))
+
   it('two versions are compared file by file and line by line', () =>
     visit(browser, async (page) => {
-      await page.goto(`${fleet.primaryUrl}/browse/packages/package/bush`)
-      await page.getByRole('link', { name: 'Compare' }).click()
+      await page.goto(`${fleet.primaryUrl}/browse/packages/package/bush?tab=versions`)
+      for (const version of ['1.0.0', '1.1.0']) await page.getByLabel(`Choose ${version}`).check()
+      await page.getByRole('button', { name: 'Compare chosen' }).click()
+      await page.waitForURL('**/compare/**')
       assert.match(await textOf(page.locator('main')), /leafchanged\^0\.9\.0\^1\.0\.0/)
       await page.getByRole('link', { name: 'package/main.js' }).click()
       const lines = page.getByLabel('Changed lines')
@@ -157,6 +172,9 @@ describe('browsing packages', missing(CHROMIUM), () => {
     const arrival = page.waitForEvent('download')
     await page.getByRole('link', { name: 'Download' }).click()
     assert.equal((await arrival).suggestedFilename(), 'notes.txt')
+    await page.goto(`${fleet.primaryUrl}/browse/packages/package/leaf`)
+    await page.getByRole('radio', { name: 'Bun' }).check()
+    assert.match(await textOf(page.locator('.guide:visible pre')), /^bun add leaf@1\.0\.0 /)
     await context.close()
   })
 

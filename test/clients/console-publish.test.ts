@@ -77,8 +77,8 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.goto(`/browse/${repository}/connect?client=${client}`)
     await page.getByRole('button', { name: 'Create token' }).click()
     await page.getByText('It is shown only now').waitFor()
-    const steps = page.locator('details[open] .guide')
-    const titles = await steps.locator('h2').allTextContents()
+    const steps = page.locator('.guide:visible')
+    const titles = await steps.locator('h3').allTextContents()
     const lines = await steps.locator('pre').allTextContents()
     return (title: string, changes: Record<string, string> = {}) => {
       const text = lines[titles.indexOf(title)] ?? assert.fail(`there is no ${title} among ${titles}`)
@@ -163,10 +163,9 @@ describe('publishing in the console', missing(CHROMIUM), () => {
   })
 
   it('removing nothing stays at the list of versions, and says so', async () => {
-    await page.goto(`/browse/${key('npm')}/package/first?tab=versions`)
-    await page.getByRole('button', { name: 'Remove chosen' }).click()
+    await page.goto(`/browse/${key('npm')}/package/first?tab=versions&remove=yes`)
     await page.getByRole('alert').getByText('Nothing was chosen').waitFor()
-    await page.getByLabel('Choose 1.0.0').waitFor()
+    await page.getByLabel('Remove 1.0.0').waitFor()
   })
 
   it('removes several versions, and brings them back', async () => {
@@ -179,7 +178,10 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.goto(`/browse/${key('npm')}/package/back?tab=versions`)
     for (const version of ['1.0.0', '1.1.0']) await page.getByLabel(`Choose ${version}`).check()
     await page.getByRole('button', { name: 'Remove chosen' }).click()
+    await page.getByRole('heading', { name: /^Remove back 1\.1\.0, 1\.0\.0 from/ }).waitFor()
+    await page.getByRole('button', { name: 'Remove 2 versions' }).click()
     await page.getByText('To undo it').waitFor()
+    await page.goto(`/browse/${key('npm')}/removed`)
     for (const version of ['1.0.0', '1.1.0']) await page.getByLabel(`Choose back ${version}`).check()
     await page.getByRole('button', { name: 'Restore chosen' }).click()
     await page.getByText('Restored 2 items.').waitFor()

@@ -7,12 +7,14 @@ import { api } from '../../rest.js'
 import { ago, pager } from '../../table.js'
 import { address } from '../address.js'
 import type { PageContext } from '../page.js'
-import { clipped, shortened } from './version.js'
+import type { OpenPackage } from './head.js'
+import { clipped, shortened, type VersionRow } from './version.js'
 
 type HistoryPage = z.output<typeof historyList>
 type Happening = HistoryPage['items'][number]
 
 const PER_PAGE = '50'
+const RECENT = '4'
 const MOST_NAMED = 6
 
 const SENTENCES: Record<Happening['action'], [tone: string, (what: Html, tag: Html) => Html]> = {
@@ -27,25 +29,60 @@ const SENTENCES: Record<Happening['action'], [tone: string, (what: Html, tag: Ht
   reinstated: ['', (what) => html`took back the yank of ${what}`],
   blocked: ['bad', (what) => html`blocked ${what}`],
   unblocked: ['', (what) => html`lifted a block of ${what}`],
+  held: ['wait', (what) => html`sent ${what}, which was held for review`],
+  released: ['good', (what) => html`released ${what}`],
+  rejected: ['bad', (what) => html`rejected ${what}`],
   removed: ['bad', (what) => html`removed ${what}`],
   restored: ['good', (what) => html`restored ${what}`],
 }
 
+interface Linking {
+  key: string
+  name: string
+  /** Recorded names of versions whose links lead to the reason, as far as the page knows them. */
+  refused: ReadonlySet<string>
+}
+
 /** undefined: there is nothing to tell. */
-export async function historyOf(context: PageContext, name: string): Promise<Html | undefined> {
-  const { rest, params, query, path, nowMs, hasAccounts } = context
+export async function historyOf(
+  context: PageContext,
+  name: string,
+  known: readonly VersionRow[] = [],
+): Promise<Html | undefined> {
+  const { rest, params, query, path, hasAccounts } = context
   const [key, after] = [params.repository ?? '', query.get('after')]
   const wanted = { package: name, after: after ?? undefined, limit: PER_PAGE }
   const page = hasAccounts
     ? await rest.get(api`/repositories/${key}/package/history`, historyList, wanted)
     : await publishesAtNode(context, wanted)
   if (page.items.length === 0) return undefined
-  const items = joined(page.items).map(
-    (one) =>
-      html`<li class="${SENTENCES[one.action][0]}"><p>${sentenceOf(one, key, name)}</p> ${ago(one.at, nowMs)}</li>\n`,
-  )
   return html`${!hasAccounts && html`<p class="note">This node knows who published the versions that exist. The primary knows the whole history.</p>`}
-<ol class="history">${items}</ol>${pager(path, { tab: 'history', version: query.get('version') ?? undefined }, page, after)}`
+${timeline(context, name, page.items, known)}${pager(path, { tab: 'history', version: query.get('version') ?? undefined }, page, after)}`
+}
+
+/** The last few lines, beside the README. */
+export async function recentHistory(context: PageContext, { version, newest }: OpenPackage): Promise<Content> {
+  const { repository, package: name } = version
+  const wanted = { package: name, limit: RECENT }
+  const page = await context.rest.find(api`/repositories/${repository}/package/history`, historyList, wanted)
+  if (!page || page.items.length === 0) return undefined
+  const brief = page.items.map((one) => ({ ...one, reason: null }))
+  return html`<section><h2>Lately</h2>${timeline(context, name, brief, newest.items)}</section>`
+}
+
+function timeline(
+  { params, nowMs }: PageContext,
+  name: string,
+  all: readonly Happening[],
+  known: readonly VersionRow[],
+): Html {
+  const refused = new Set(known.flatMap(({ id, refusal }) => (refusal ? [id] : [])))
+  const linking = { key: params.repository ?? '', name, refused }
+  const items = joined(all).map(
+    (one) =>
+      html`<li class="${SENTENCES[one.action][0]}"><p>${sentenceOf(one, linking)}</p> ${ago(one.at, nowMs)}</li>\n`,
+  )
+  return html`<ol class="history">${items}</ol>`
 }
 
 async function publishesAtNode(
@@ -59,7 +96,17 @@ async function publishesAtNode(
     const by = details?.published_by ?? 'Somebody'
     return at === null
       ? []
-      : [{ action: 'published', at, by, repository, versions: [{ version, id }], tag: null, reason: null }]
+      : [
+          {
+            action: 'published',
+            at,
+            by,
+            repository,
+            versions: [{ version, id, is_listed: true }],
+            tag: null,
+            reason: null,
+          },
+        ]
   })
   return { items: items.sort((a, b) => b.at.localeCompare(a.at)), next: page?.next ?? null }
 }
@@ -78,13 +125,16 @@ function joined(all: readonly Happening[]): Happening[] {
   return lines
 }
 
-function sentenceOf({ action, by, repository, versions, tag, reason }: Happening, key: string, name: string): Html {
-  const linkTo = ({ version, id }: Happening['versions'][number]): Content => {
+function sentenceOf(
+  { action, by, repository, versions, tag, reason }: Happening,
+  { key, name, refused }: Linking,
+): Html {
+  const linkTo = ({ version, id, is_listed }: Happening['versions'][number]): Content => {
     // An image that is known by this very tag has no other name than its digest.
     const text = shortened(version === tag ? id : version) || name
     // Tags move, so the link names the version as it is recorded.
-    const to = action === 'blocked' ? address.why(key, name, id) : address.package(key, name, id)
-    return action === 'removed' ? html`<strong>${text}</strong>` : html`<a href="${to}">${text}</a>`
+    const to = refused.has(id) ? address.why(key, name, id) : address.package(key, name, id)
+    return is_listed ? html`<a href="${to}">${text}</a>` : text
   }
   const named = versions.slice(0, MOST_NAMED).map((one, i) => html`${i > 0 && ', '}${linkTo(one)}`)
   const what = html`${named}${versions.length > MOST_NAMED && ` and ${versions.length - MOST_NAMED} more`}`

@@ -13,6 +13,7 @@ import { address } from '../address.js'
 import type { PageContext } from '../page.js'
 import { downloadChart } from './downloads.js'
 import type { OpenPackage } from './head.js'
+import { recentHistory } from './history.js'
 import { imageSections } from './image.js'
 import { readmeOf } from './readme.js'
 import { clipped, isImage, type PackageVersion, stateOf } from './version.js'
@@ -31,7 +32,7 @@ export async function overviewTab(context: PageContext, open: OpenPackage): Prom
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
   return html`${warning(version)}<div class="package">
 <div>${installs(version)}${story}</div>
-<div>${about(context, open)}${await downloads(context, version)}${provenance(version)}</div>
+<div>${about(context, open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}</div>
 </div>`
 }
 
@@ -70,17 +71,17 @@ function installs({ installs: commands, installs_from: source, repository }: Pac
 <p class="note">${source !== repository && html`From <a href="${address.repository(source)}">${source}</a>, which has this package and looks for its dependencies, too. `}<a href="${address.repository(source)}/connect">${needsToken ? 'Get a token and connect a client' : 'Connect a client for good'}</a></p></section>`
 }
 
-function about({ nowMs, formatOf }: PageContext, { version, part }: OpenPackage): Html {
+function about({ nowMs }: PageContext, { version, part }: OpenPackage): Html {
   const { published_by, published_from, bytes: size, platforms, properties: own } = version
   const { facts } = part ?? version
-  const by = published_by !== null && html` by ${published_by}${published_from !== null && ` at ${published_from}`}`
+  const publisher = html`${published_by ?? 'not known'}${published_from !== null && ` at ${published_from}`}`
   const links = Object.entries(LINKS).flatMap(([name, text]) => {
     const url = version.facts.links[name as keyof typeof LINKS] ?? facts.links[name as keyof typeof LINKS]
     return url === null ? [] : [html`<li><a href="${url}" rel="noopener noreferrer nofollow">${text}</a></li>`]
   })
   const known: [string, Content][] = [
-    ['Published', html`${ago(version.published_at, nowMs)}${by}`],
-    ['Format', formatOf(version.format)],
+    ['Published', ago(version.published_at, nowMs)],
+    ['Publisher', publisher],
     ['Licence', clipped(version.facts.licence ?? facts.licence ?? 'not stated')],
     ['Size', size === null ? '—' : bytes(size)],
   ]

@@ -14,8 +14,9 @@ import { versionsTab } from './versions.js'
 const TABS = {
   overview: overviewTab,
   versions: versionsTab,
-  history: async (context, { version }) =>
-    (await historyOf(context, version.package)) ?? html`<p class="empty">Nobody has published or blocked it here.</p>`,
+  history: async (context, { version, newest }) =>
+    (await historyOf(context, version.package, newest.items)) ??
+    html`<p class="empty">Nobody has published or blocked it here.</p>`,
   dependencies: dependenciesTab,
   files: filesTab,
 } satisfies Record<string, (context: PageContext, open: OpenPackage) => Promise<Html> | Html>

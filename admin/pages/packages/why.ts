@@ -19,6 +19,8 @@ const RULES: Record<string, string> = {
   blocked: 'a block',
   cooldown: 'a waiting time for new versions',
   withdrawn: 'the upstream',
+  held: 'a review that is still open',
+  rejected: 'a review',
 }
 
 export const whyPages: readonly AdminPage[] = [

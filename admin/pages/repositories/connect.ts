@@ -146,7 +146,7 @@ function waysInCi({ administers, manages }: PageContext, repository: Repository,
       : manages(project)
         ? html`<a href="${adminPath`/projects/${project}`}">Create one in ${project}</a>`
         : `Ask an administrator of the project ${project}.`
-  return html`<p>${whyToken(repository)} The lines below read it from the variable <code>CAIRN_TOKEN</code>.</p><div class="credentials">
+  return html`<p>${whyToken(repository)} The lines below read the token from the variable <code>CAIRN_TOKEN</code>.</p><div class="credentials">
 <div class="card"><h3>Trusted CI <span class="tag good">best</span></h3><p>For GitHub Actions, GitLab CI and others whose jobs can prove who they are. No secret is stored: each job gets a token for a few minutes.</p><p>${administers ? html`<a href="/admin/trust-rules">Set up Trusted CI</a>` : 'Ask an administrator of this registry.'}</p></div>
 <div class="card"><h3>A service account</h3><p>For any other CI of a team. Its token belongs to the project, and goes on working when people leave.</p><p>${account}</p></div>
 <div class="card"><h3>Your own token</h3><p>For trying things out. It acts in your name, and ends with your account.</p>${form}</div></div>`

@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import { type BlockRule, FLEET, type RepositoryRecord } from '../../../protocol/records.js'
+import { ownBlocks } from '../../../protocol/rules/review.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 
 export interface BlockChange {
@@ -45,7 +46,7 @@ export class BlockChanges {
       for (const { since, value } of rows) {
         const record = JSON.parse(value) as RepositoryRecord
         // A repository that was removed may have had the same key.
-        read = advanced(read, Number(since), record.scope === scope ? (record.rules?.blocked ?? []) : [])
+        read = advanced(read, Number(since), record.scope === scope ? ownBlocks(record.rules) : [])
       }
       isCut = rows.length === ROWS_AT_ONCE
     }

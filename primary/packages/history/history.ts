@@ -21,7 +21,7 @@ export interface HistoryQuestion {
   name: string
   /** Whether the reader may see a file of the repository, or of one of its members. */
   mayLook: (repository: RepositoryRecord, path: string) => boolean
-  /** Whether the reader is told who changed rules. */
+  /** Whether the reader is told who changed rules or reviewed a version. */
   namesAdministrators: boolean
 }
 
@@ -62,6 +62,7 @@ export class PackageHistories {
         past: new PackagePast(this.#pool, view.format, record.scope, name),
         mayLook: (path: string) => view.mayLook(path) && mayLook(record, path),
         listed,
+        namesAdministrators: question.namesAdministrators,
       }))
     const find = async (last: HistoryCandidate | undefined, most: number): Promise<Candidates<HistoryCandidate>> => {
       const end = last?.place ?? before
@@ -92,7 +93,7 @@ export class PackageHistories {
           at: author.at,
           by: namesAdministrators ? author.by : null,
           repository: key,
-          versions: [...all].map(({ label, record }) => ({ version: label, id: record.version })),
+          versions: [...all].map(({ label, record }) => ({ version: label, id: record.version, is_listed: true })),
           tag: null,
           reason: action === 'blocked' ? reasons.join('; ') : null,
         }

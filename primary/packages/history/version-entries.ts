@@ -3,6 +3,7 @@ import type { z } from 'zod'
 import type { historyEntryShape } from '../../../protocol/api/shapes/history.js'
 import { isVersion } from '../../../protocol/catalogue/reader.js'
 import type { Format } from '../../../protocol/format.js'
+import { REVIEW_PATH, unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Change, VersionRecord } from '../../../protocol/records.js'
 import { isDigest } from '../../events/sentence.js'
 import type { NumberedChange, PackagePast } from './past-rows.js'
@@ -18,6 +19,7 @@ export interface ReadPast {
   mayLook: (path: string) => boolean
   /** Recorded names of the versions that are listed today. */
   listed: ReadonlySet<string>
+  namesAdministrators: boolean
 }
 
 /** Some clients send each file of a version by itself. Files that follow within this time belong to the same upload. */
@@ -33,8 +35,7 @@ export async function versionEntry(
   const id = await versionOf(past, change, number)
   const record = id === undefined ? undefined : await past.version(id, number)
   if (!record || !isVersion(format, record)) return undefined
-  if (record.files.length > 0 ? !record.files.some(({ path }) => mayLook(path)) : !mayLook(record.package))
-    return undefined
+  if (!pathsOf(record).some(mayLook)) return undefined
   const deed = await deedOf(read, { number, change }, request, record)
   const version = await past.labelOf(record)
   // A manifest that never had a tag is usually a part of an image.
@@ -42,12 +43,19 @@ export async function versionEntry(
   return {
     action: deed.action,
     at: change.at,
-    by: change.by,
+    by: read.namesAdministrators || !['released', 'rejected'].includes(deed.action) ? change.by : null,
     repository: read.key,
-    versions: [{ version, id: record.version }],
+    versions: [{ version, id: record.version, is_listed: read.listed.has(record.version) }],
     tag: deed.tag ?? null,
     reason: deed.reason || null,
   }
+}
+
+/** A version that is held for review has its files in the mark of the review. */
+function pathsOf(row: VersionRecord): string[] {
+  const { files, review, package: name } = unmarked(row)
+  const paths = [...files, ...(review?.arrived ?? [])].map(({ path }) => path)
+  return paths.length > 0 ? paths : [name]
 }
 
 async function versionOf(past: PackagePast, change: Change, number: number): Promise<string | undefined> {
@@ -62,7 +70,9 @@ async function deedOf(
   request: readonly Change[],
   record: VersionRecord,
 ): Promise<Deed | undefined> {
+  const isShown = (path: string) => path !== REVIEW_PATH && read.mayLook(path)
   const comesWith = (...kinds: Change['kind'][]) => request.some(({ kind }) => kinds.includes(kind))
+  if ('note' in change && change.note) return { action: change.note.outcome, reason: change.note.reason }
   switch (change.kind) {
     case 'publish':
       return { action: 'published' }
@@ -72,10 +82,10 @@ async function deedOf(
       return { action: 'restored' }
     case 'add': {
       const isLater = Date.parse(change.at) - Date.parse(record.publishedAt) > UPLOAD_MS
-      return isLater && change.files.some(({ path }) => read.mayLook(path)) ? { action: 'files_added' } : undefined
+      return isLater && change.files.some(({ path }) => isShown(path)) ? { action: 'files_added' } : undefined
     }
     case 'withdraw':
-      return read.mayLook(change.path) && !comesWith('add', 'publish') ? { action: 'files_removed' } : undefined
+      return isShown(change.path) && !comesWith('add', 'publish') ? { action: 'files_removed' } : undefined
     case 'tag':
       if (comesWith('publish', 'remove', 'restore')) return undefined
       return { action: change.version === null ? 'untagged' : 'tagged', tag: change.tag }

@@ -17,17 +17,29 @@ export const historyEntryShape = z
       'reinstated',
       'blocked',
       'unblocked',
+      'held',
+      'released',
+      'rejected',
       'removed',
       'restored',
     ]),
     at: time,
-    by: z.string().nullable().meta({ description: 'Null for changes of rules if you are not logged in' }),
+    by: z
+      .string()
+      .nullable()
+      .meta({ description: 'Null for changes of rules and for reviews if you are not logged in' }),
     repository: z.string().meta({ description: 'Where it happened; for a virtual repository, this may be a member' }),
     versions: z
-      .array(z.object({ version: z.string(), id: z.string() }))
-      .meta({ description: 'As people know them, and as they are recorded. A block may concern several' }),
+      .array(z.object({ version: z.string(), id: z.string(), is_listed: z.boolean() }))
+      .meta({
+        description:
+          'As people know them, and as they are recorded. A block may concern several. Removed ones are not listed',
+      }),
     tag: z.string().nullable(),
-    reason: z.string().nullable().meta({ description: 'Why the versions were deprecated, withdrawn or blocked' }),
+    reason: z
+      .string()
+      .nullable()
+      .meta({ description: 'Why the versions were deprecated, withdrawn, blocked, held or rejected' }),
   })
   .meta({ id: 'PackageHistoryEntry' })
 
