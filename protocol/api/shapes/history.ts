@@ -29,12 +29,10 @@ export const historyEntryShape = z
       .nullable()
       .meta({ description: 'Null for changes of rules and for reviews if you are not logged in' }),
     repository: z.string().meta({ description: 'Where it happened; for a virtual repository, this may be a member' }),
-    versions: z
-      .array(z.object({ version: z.string(), id: z.string(), is_listed: z.boolean() }))
-      .meta({
-        description:
-          'As people know them, and as they are recorded. A block may concern several. Removed ones are not listed',
-      }),
+    versions: z.array(z.object({ version: z.string(), id: z.string(), is_listed: z.boolean() })).meta({
+      description:
+        'As people know them, and as they are recorded. A block may concern several. Removed ones are not listed',
+    }),
     tag: z.string().nullable(),
     reason: z
       .string()
