@@ -9,7 +9,6 @@ import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata, OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
 import { urlsElsewhere } from './addresses.js'
-import { Catalogues } from './catalogues.js'
 import { type Documents, documentOf } from './documents.js'
 import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
@@ -17,6 +16,7 @@ import { checkListing, type ListingCheck } from './listing.js'
 import { lookUp } from './lookup.js'
 import { UpstreamRequests, type UpstreamRequestsParts } from './requests.js'
 import { SideDocuments } from './side-documents.js'
+import { Catalogues } from './whole-documents.js'
 
 export interface UpstreamOriginParts extends UpstreamRequestsParts {
   documents: Documents
