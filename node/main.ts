@@ -255,7 +255,7 @@ async function compose(
     },
     count: ({ scope, format }, path, times) => {
       downloads.add(scope, path, times)
-      if (indexed.has(format)) prefetch.follow(scope, path)
+      if (indexed.has(format)) prefetch.noteIndexRead(scope, path)
     },
     holders: async (digest) => [...pending.holders(digest), ...(await replica.holders(digest))],
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),

@@ -46,7 +46,7 @@ export function removedWith(repository: PackageRecords, file: FileRecord): Promi
 export async function restoredWith(repository: Repository, file: FileRecord): Promise<Step[]> {
   const at = artifactAt(file.path)
   const jar = at && (await repository.target?.restorable(`${at.path.slice(0, -at.rest.length)}.jar`))
-  const plugin = jar && (await readDescriptor(repository, jar, at).catch(ifMalformed))
+  const plugin = jar && (await readDescriptor(repository, jar, at).catch(ignoreMalformed))
   return plugin ? pluginSteps(repository, at, plugin, jar.publishedAt) : []
 }
 
@@ -60,6 +60,6 @@ async function forgetPlugin(repository: PackageRecords, name: string, versions: 
 }
 
 /** A jar that nobody can read was accepted as it is, unless its POM said that it is a plugin. */
-function ifMalformed(error: unknown): undefined {
+function ignoreMalformed(error: unknown): undefined {
   if (!(error instanceof RegistryError && error.kind === 'invalid')) throw error
 }

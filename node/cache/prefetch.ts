@@ -103,8 +103,8 @@ export class Prefetch {
     }
   }
 
-  /** To be called when a client has read a file of an index set. */
-  follow(scope: string, path: string): void {
+  /** Notes that a client has read a file of an index set. Nothing is fetched before that file changes. */
+  noteIndexRead(scope: string, path: string): void {
     this.#followed.set(`${scope}\0${path}`, true)
   }
 

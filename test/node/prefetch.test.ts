@@ -112,7 +112,7 @@ describe('an index over a whole repository', () => {
       onError: () => undefined,
     })
     fleet.ledger.state.onChange((change) => prefetch.apply(change))
-    prefetch.follow(scope, 'lists/used')
+    prefetch.noteIndexRead(scope, 'lists/used')
     const steps = ['lists/used', 'lists/unused'].map((path) => publish(path, '1', [path], [], path))
     await fleet.ledger.commit({ scope, steps, by: 'test' })
     await new Promise((resolve) => setImmediate(resolve))

@@ -16,7 +16,7 @@ import { checkListing, type ListingCheck } from './listing.js'
 import { lookUp } from './lookup.js'
 import { UpstreamRequests, type UpstreamRequestsParts } from './requests.js'
 import { SideDocuments } from './side-documents.js'
-import { Catalogues } from './whole-documents.js'
+import { WholeDocuments } from './whole-documents.js'
 
 export interface UpstreamOriginParts extends UpstreamRequestsParts {
   documents: Documents
@@ -41,7 +41,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
   readonly #sideDocuments: SideDocuments
   readonly #files: UpstreamFiles
   readonly #indexSets: UpstreamIndexSets
-  readonly #catalogues: Catalogues
+  readonly #wholeDocuments: WholeDocuments
 
   constructor(given: UpstreamOriginParts) {
     const parts = { maxDocumentBytes: MAX_DOCUMENT_BYTES, ...given, by: BY }
@@ -51,7 +51,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
     this.#sideDocuments = new SideDocuments({ ...parts, requests, nowMs: () => Date.parse(parts.now()) })
     this.#files = new UpstreamFiles({ ...parts, requests, sideDocuments: this.#sideDocuments })
     this.#indexSets = new UpstreamIndexSets({ ...parts, requests })
-    this.#catalogues = new Catalogues(parts)
+    this.#wholeDocuments = new WholeDocuments(parts)
   }
 
   check(repository: RepositoryRecord, name: string, reference?: string): Promise<OriginCheck> {
@@ -89,7 +89,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
       contextOf: (reply, headers) => this.#sideDocuments.contextOf(repository, name, reply, headers),
       elsewhere: (urls) => urlsElsewhere(urls, base),
     }
-    return listing.parts ? this.#catalogues.check(check) : checkListing(check, this.#parts)
+    return listing.parts ? this.#wholeDocuments.check(check) : checkListing(check, this.#parts)
   }
 
   async #lookUp(repository: RepositoryRecord, name: string, reference: string): Promise<OriginCheck> {

@@ -17,7 +17,7 @@ const REMEMBERED = 100_000
 /** Steps that are committed together. */
 const AT_ONCE = 500
 
-export class Catalogues {
+export class WholeDocuments {
   readonly #parts: ListingParts
   /** Digests of the parts that were last recorded, by upstream, scope and package. */
   readonly #recorded = lru<string>(REMEMBERED)
