@@ -4,9 +4,10 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type RigProcess, start } from './child.js'
+import { untilMeshed, untilSettled } from './fleet-state.js'
 import { freeBase } from './ports.js'
 import { killFamily } from './proc.js'
-import { get, metric, type Rest, signIn } from './rest.js'
+import { get, type Rest, signIn } from './rest.js'
 import type { Rig } from './rig.js'
 import { untilReady } from './served.js'
 import { until } from './until.js'
@@ -85,8 +86,8 @@ export async function startCairn(rig: Rig, options: CairnOptions): Promise<Cairn
     rest,
     nodePid: (i) => pidFrom(join(place.dir, `node-${i + 1}.pid`)),
     primaryPid: () => pidFrom(join(place.dir, 'primary.pid')),
-    settled: (deadlineMs = 60_000) => settled(place, deadlineMs),
-    meshed: () => meshed(place),
+    settled: (deadlineMs) => untilSettled(place.primary, place.edges, deadlineMs),
+    meshed: () => untilMeshed(place.edges),
   }
   await rest.onDemand()
   await cairn.settled()
@@ -100,21 +101,6 @@ async function repositoriesExist({ primary }: CairnSite): Promise<void> {
     return listed.includes('"npm-local"') && listed.includes('"generic-local"')
   }
   await until(present, { what: 'the quickstart repositories existing', deadlineMs: 30_000 })
-}
-
-async function settled({ primary, edges }: CairnSite, deadlineMs: number): Promise<void> {
-  const number = (await metric(primary, 'cairn_log_number')) ?? Number.NaN
-  for (const edge of edges) {
-    const caughtUp = async () => ((await metric(edge, 'cairn_log_number')) ?? 0) >= number
-    await until(caughtUp, { what: `${edge} reaching change ${number}`, deadlineMs })
-  }
-}
-
-async function meshed({ edges }: CairnSite): Promise<void> {
-  for (const edge of edges) {
-    const all = async () => ((await metric(edge, 'cairn_peers')) ?? 0) >= edges.length - 1
-    await until(all, { what: `${edge} meeting ${edges.length - 1} peers`, deadlineMs: 60_000, everyMs: 200 })
-  }
 }
 
 async function pidFrom(path: string): Promise<number> {

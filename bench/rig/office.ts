@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { ALLOCATOR } from '../../deploy/allocator.js'
 import { PROGRAM } from './cairn.js'
 import { type RigProcess, start } from './child.js'
+import { untilMeshed, untilSettled } from './fleet-state.js'
 import type { NetworkHost } from './network.js'
 import { freeBase } from './ports.js'
 import { killFamily } from './proc.js'
@@ -70,12 +71,13 @@ export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOp
     const args = ['node', '--join', await rest.invite(name), '--mesh-host', host?.address ?? '127.0.0.1']
     parts.push(await run(name, port + at, host, args))
   }
+  const urlsOf = (some: readonly OfficeProcess[]) => some.map(({ url }) => url)
   const made = {
     primary,
     nodes: parts,
     rest,
     base: `/repository/${REPOSITORY}`,
-    settled: (some: readonly OfficeProcess[] = parts) => settled(primary, some),
+    settled: (some: readonly OfficeProcess[] = parts) => untilSettled(primary.url, urlsOf(some)),
     cutOff: async () => {
       process.kill(primary.process.pid, 'SIGKILL')
       await primary.process.ended
@@ -87,19 +89,8 @@ export async function office(rig: Rig, { nodes, hosts = [], env = {} }: OfficeOp
     },
   }
   await made.settled()
-  for (const { url } of parts) {
-    const all = async () => ((await metric(url, 'cairn_peers')) ?? 0) >= nodes - 1
-    await until(all, { what: `${url} meeting ${nodes - 1} peers`, deadlineMs: 60_000, everyMs: 200 })
-  }
+  await untilMeshed(urlsOf(parts))
   return made
-}
-
-async function settled(primary: OfficeProcess, nodes: readonly OfficeProcess[]): Promise<void> {
-  const number = (await metric(primary.url, 'cairn_log_number')) ?? Number.NaN
-  for (const { url } of nodes) {
-    const caughtUp = async () => ((await metric(url, 'cairn_log_number')) ?? 0) >= number
-    await until(caughtUp, { what: `${url} reaching change ${number}`, deadlineMs: 60_000 })
-  }
 }
 
 async function noticed(nodes: readonly OfficeProcess[], isReachable: boolean): Promise<void> {
