@@ -16,8 +16,8 @@ import type { ScimValues } from './evaluate.js'
 import type { ScimGroups } from './groups.js'
 import { listJson, listQuery, listRequest, searchBody, selectionOf, selectionQuery } from './list.js'
 import { SCIM } from './provider.js'
-import { tagOf, type VersionedResource } from './provisioning.js'
 import { group, user } from './schema.js'
+import { type ScimCall, tagOf, type VersionedResource } from './table.js'
 import type { ScimUsers } from './users.js'
 
 export interface ScimParts {
@@ -33,7 +33,7 @@ const MAX_BODY_BYTES = 8 * 1024 * 1024
 const body = z.record(z.string(), z.unknown())
 
 type ScimRequest = Pick<
-  EndpointCall<unknown, { provider?: string | undefined }, unknown>,
+  EndpointCall<unknown, z.output<typeof selectionQuery>, unknown>,
   'principal' | 'request' | 'query' | 'note'
 >
 
@@ -63,8 +63,8 @@ function resources(parts: ScimParts, resource: typeof user, store: Store): ApiEn
       query: listQuery,
       reply: 'raw',
       handle: async (ask) => {
-        const request = listRequest(ask.query, selectionOf(ask.query), resource)
-        return scimReply(listJson(await store.list(providerOf(ask, parts), baseOf(ask), request), request))
+        const request = listRequest(ask.query, resource)
+        return scimReply(listJson(await store.list(callOf(ask, parts), request), request))
       },
     }),
     endpoint({
@@ -79,8 +79,9 @@ function resources(parts: ScimParts, resource: typeof user, store: Store): ApiEn
       reply: 'raw',
       handle: async (ask) => {
         const sent = validate(await bodyOf(ask.request), searchBody, 'body')
-        const request = listRequest(sent, selectionOf(sent), resource)
-        return scimReply(listJson(await store.list(providerOf(ask, parts), baseOf(ask), request), request))
+        const request = listRequest(sent, resource)
+        const call = { ...callOf(ask, parts), selection: selectionOf(sent) }
+        return scimReply(listJson(await store.list(call, request), request))
       },
     }),
     endpoint({
@@ -91,8 +92,7 @@ function resources(parts: ScimParts, resource: typeof user, store: Store): ApiEn
       access: 'provisioner',
       query: selectionQuery,
       reply: 'raw',
-      handle: async (ask) =>
-        resourceReply(await store.get(providerOf(ask, parts), ask.params.id, baseOf(ask), selectionOf(ask.query))),
+      handle: async (ask) => resourceReply(await store.get(callOf(ask, parts), ask.params.id)),
     }),
     endpoint({
       name: `${name}.create`,
@@ -104,8 +104,7 @@ function resources(parts: ScimParts, resource: typeof user, store: Store): ApiEn
       body: 'stream',
       reply: 'raw',
       handle: async (ask) => {
-        const provider = providerOf(ask, parts)
-        const made = await store.create(provider, await bodyOf(ask.request), baseOf(ask), selectionOf(ask.query))
+        const made = await store.create(callOf(ask, parts), await bodyOf(ask.request))
         ask.note.created = String(made.json.id)
         return resourceReply(made, 201, { location: `${baseOf(ask)}${resource.endpoint}/${made.json.id}` })
       },
@@ -119,12 +118,8 @@ function resources(parts: ScimParts, resource: typeof user, store: Store): ApiEn
       query: selectionQuery,
       body: 'stream',
       reply: 'raw',
-      handle: async (ask) => {
-        const provider = providerOf(ask, parts)
-        const sent = await bodyOf(ask.request)
-        const { id } = ask.params
-        return resourceReply(await store.replace(provider, id, sent, matchOf(ask), baseOf(ask), selectionOf(ask.query)))
-      },
+      handle: async (ask) =>
+        resourceReply(await store.replace(callOf(ask, parts), ask.params.id, await bodyOf(ask.request))),
     }),
     endpoint({
       name: `${name}.delete`,
@@ -138,7 +133,7 @@ function resources(parts: ScimParts, resource: typeof user, store: Store): ApiEn
       query: selectionQuery,
       reply: 'raw',
       handle: async (ask) => {
-        await store.remove(providerOf(ask, parts), ask.params.id, matchOf(ask))
+        await store.remove(callOf(ask, parts), ask.params.id)
         return empty()
       },
     }),
@@ -157,14 +152,8 @@ function patches(parts: ScimParts): ApiEndpoint[] {
       query: selectionQuery,
       body: 'stream',
       reply: 'raw',
-      handle: async (ask) => {
-        const provider = providerOf(ask, parts)
-        const sent = await bodyOf(ask.request)
-        const { id } = ask.params
-        return resourceReply(
-          await parts.users.patch(provider, id, sent, matchOf(ask), baseOf(ask), selectionOf(ask.query)),
-        )
-      },
+      handle: async (ask) =>
+        resourceReply(await parts.users.patch(callOf(ask, parts), ask.params.id, await bodyOf(ask.request))),
     }),
     endpoint({
       name: 'scim_groups.patch',
@@ -176,8 +165,7 @@ function patches(parts: ScimParts): ApiEndpoint[] {
       body: 'stream',
       reply: 'raw',
       handle: async (ask) => {
-        const provider = providerOf(ask, parts)
-        const version = await parts.groups.patch(provider, ask.params.id, await bodyOf(ask.request), matchOf(ask))
+        const version = await parts.groups.patch(callOf(ask, parts), ask.params.id, await bodyOf(ask.request))
         return empty(204, { etag: tagOf(version) })
       },
     }),
@@ -242,6 +230,11 @@ function unsupported(): ApiEndpoint[] {
   return [not('Bulk', 'POST'), not('Me', 'GET'), not('.search', 'POST')]
 }
 
+function callOf(ask: ScimRequest, parts: ScimParts): ScimCall {
+  const ifMatch = ask.request.headers.get('if-match')
+  return { provider: providerOf(ask, parts), base: baseOf(ask), selection: selectionOf(ask.query), ifMatch }
+}
+
 /** Administrators belong to no provider. If there are several SCIM providers, they name one in the query. */
 function providerOf({ principal, query, note }: ScimRequest, { gate, providers }: ScimParts): string {
   const own = gate.provisionsFor(principal)
@@ -265,10 +258,6 @@ async function bodyOf(request: HttpRequest): Promise<ScimValues> {
 
 function baseOf({ request }: Pick<ScimRequest, 'request'>): string {
   return siteUrl(request) + ROOT
-}
-
-function matchOf({ request }: Pick<ScimRequest, 'request'>): string | undefined {
-  return request.headers.get('if-match')
 }
 
 function resourceReply(

@@ -4,32 +4,20 @@
  */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
 import { invalid } from './error.js'
 import type { ScimValues } from './evaluate.js'
-import { clausesOf, type ListRequest, type ResourceList } from './list.js'
+import type { ListRequest, ResourceList } from './list.js'
 import { MemberChanges } from './member-changes.js'
 import { nameKey } from './name-key.js'
 import { operationsOf } from './patch.js'
-import {
-  demandVersion,
-  metaOf,
-  type ProvisioningParts,
-  transact,
-  updateAccounts,
-  type VersionedResource,
-} from './provisioning.js'
-import { entryOf, readText, type Selection, select, wants } from './resource.js'
+import { type ProvisioningParts, transact, updateAccounts } from './provisioning.js'
+import { entryOf, readText, wants } from './resource.js'
 import { group as resource } from './schema.js'
+import { type ResourceRow, type ScimCall, ScimTable, type VersionedResource } from './table.js'
 import { externalIdOf } from './users.js'
 
-export interface GroupRow {
-  id: string
+export interface GroupRow extends ResourceRow {
   display_name: string
-  external_id: string | null
-  version: string
-  created_at: Date
-  modified_at: Date
 }
 
 interface Draft {
@@ -37,6 +25,7 @@ interface Draft {
   externalId: string | undefined
 }
 
+const TABLE = new ScimTable<GroupRow>('scim_group', resource)
 const MAX_DISPLAY_NAME = 128
 /** Maximum number of members on one page of groups. A single group is always returned completely. */
 const MAX_MEMBERS_SHOWN = 20_000
@@ -54,31 +43,22 @@ export class ScimGroups {
   }
 
   /** Returns groups with their members. The page is shortened if it would contain too many members. */
-  async list(provider: string, base: string, ask: ListRequest): Promise<ResourceList> {
+  async list(call: ScimCall, ask: ListRequest): Promise<ResourceList> {
     const { pool } = this.#parts
-    const values: unknown[] = [provider]
-    const { where, order } = clausesOf(ask, resource, values)
-    const from = `from scim_group r where r.provider = $1${where}`
-    const total = Number((await pool.query(`select count(*) as total ${from}`, values)).rows[0].total)
-    const size = '(select count(*) from scim_member m where m.group_id = r.id) as size'
-    const page = `select r.*, ${size} ${from} order by ${order} offset ${ask.offset} limit ${ask.limit}`
-    const { rows } = ask.limit > 0 ? await pool.query<GroupRow & { size: string }>(page, values) : { rows: [] }
-    const shown = wants(ask.selection, 'members') ? withinMemberLimit(rows) : rows
-    const found = await this.#resources(pool, shown, base, ask.selection)
-    return { total, items: found.map(({ json }) => select(json, ask.selection, resource)) }
+    const columns = 'r.*, (select count(*) from scim_member m where m.group_id = r.id) as size'
+    const { total, rows } = await TABLE.page<{ size: string }>(pool, call.provider, ask, columns)
+    const shown = wants(call.selection, 'members') ? withinMemberLimit(rows) : rows
+    return { total, items: (await this.#resources(pool, call, shown)).map(({ json }) => json) }
   }
 
   /** Throws `missing`. */
-  async get(provider: string, id: string, base: string, selection: Selection): Promise<VersionedResource> {
+  async get(call: ScimCall, id: string): Promise<VersionedResource> {
     const { pool } = this.#parts
-    const { rows } = await pool.query<GroupRow>('select * from scim_group where provider = $1 and id = $2', [
-      provider,
-      id,
-    ])
-    return this.#shown(pool, rows, id, base, selection)
+    return this.#shown(pool, call, [await TABLE.row(pool, call.provider, id)], id)
   }
 
-  create(provider: string, sent: ScimValues, base: string, selection: Selection): Promise<VersionedResource> {
+  create(call: ScimCall, sent: ScimValues): Promise<VersionedResource> {
+    const { provider } = call
     const draft = draftOf(sent)
     const members = new MemberChanges().set(entryOf(sent, 'members'))
     return transact(this.#parts, async (client) => {
@@ -90,44 +70,38 @@ export class ScimGroups {
       )
       await this.#parts.refuseForeignGroup(provider, draft.displayName, client)
       await this.#updateMembers(client, provider, await members.write(client, provider, id))
-      return this.#shown(client, rows, id, base, selection)
+      return this.#shown(client, call, rows, id)
     })
   }
 
-  replace(
-    provider: string,
-    id: string,
-    sent: ScimValues,
-    ifMatch: string | undefined,
-    base: string,
-    selection: Selection,
-  ): Promise<VersionedResource> {
+  replace(call: ScimCall, id: string, sent: ScimValues): Promise<VersionedResource> {
     const draft = draftOf(sent)
     const members = new MemberChanges().set(entryOf(sent, 'members'))
     return transact(this.#parts, async (client) => {
-      const before = await this.#locked(client, provider, id, ifMatch)
-      const after = await this.#write(client, provider, before, draft, members)
-      return this.#shown(client, [after], id, base, selection)
+      const before = await TABLE.locked(client, call, id)
+      const after = await this.#write(client, call.provider, before, draft, members)
+      return this.#shown(client, call, [after], id)
     })
   }
 
-  patch(provider: string, id: string, sent: ScimValues, ifMatch: string | undefined): Promise<string> {
+  patch(call: ScimCall, id: string, sent: ScimValues): Promise<string> {
     const operations = operationsOf(sent, resource)
     return transact(this.#parts, async (client) => {
-      const before = await this.#locked(client, provider, id, ifMatch)
+      const before = await TABLE.locked(client, call, id)
       const members = new MemberChanges()
       const values: ScimValues = { displayName: before.display_name, externalId: before.external_id }
       for (const { kind, target, value } of operations) {
         if (target.attribute.name === 'members') await members.apply(client, id, kind, target, value)
         else values[target.attribute.name] = kind === 'remove' ? undefined : value
       }
-      return (await this.#write(client, provider, before, draftOf(values), members)).version
+      return (await this.#write(client, call.provider, before, draftOf(values), members)).version
     })
   }
 
-  remove(provider: string, id: string, ifMatch: string | undefined): Promise<void> {
+  remove(call: ScimCall, id: string): Promise<void> {
+    const { provider } = call
     return transact(this.#parts, async (client) => {
-      await this.#locked(client, provider, id, ifMatch)
+      await TABLE.locked(client, call, id)
       const left = await new MemberChanges().set([]).write(client, provider, id)
       await client.query('delete from scim_group where id = $1', [id])
       await this.#updateMembers(client, provider, left)
@@ -165,52 +139,24 @@ export class ScimGroups {
     await updateAccounts(this.#parts, client, provider, users, false)
   }
 
-  async #locked(client: pg.PoolClient, provider: string, id: string, ifMatch: string | undefined): Promise<GroupRow> {
-    const { rows } = await client.query<GroupRow>(
-      'select * from scim_group where provider = $1 and id = $2 for update',
-      [provider, id],
-    )
-    const [row] = rows
-    if (!row) throw noGroup(id)
-    demandVersion(ifMatch, row.version)
-    return row
-  }
-
   async #shown(
     client: Pick<pg.Pool, 'query'>,
+    call: ScimCall,
     rows: GroupRow[],
     id: string,
-    base: string,
-    selection: Selection,
   ): Promise<VersionedResource> {
-    const [found] = await this.#resources(client, rows, base, selection)
-    if (!found) throw noGroup(id)
-    return { ...found, json: select(found.json, selection, resource) }
+    return TABLE.first(await this.#resources(client, call, rows), id)
   }
 
-  async #resources(
-    client: Pick<pg.Pool, 'query'>,
-    rows: GroupRow[],
-    base: string,
-    selection: Selection,
-  ): Promise<VersionedResource[]> {
+  async #resources(client: Pick<pg.Pool, 'query'>, call: ScimCall, rows: GroupRow[]): Promise<VersionedResource[]> {
     const ids = rows.map(({ id }) => id)
     const members = new Map(ids.map((id): [string, ScimValues[]] => [id, []]))
-    if (wants(selection, 'members'))
+    if (wants(call.selection, 'members'))
       for (const { group_id, user_id } of await membersOf(client, ids))
-        members.get(group_id)?.push({ value: user_id, $ref: `${base}/Users/${user_id}`, type: 'User' })
-    return rows.map((row) => {
-      const version = { version: row.version, createdAt: row.created_at, modifiedAt: row.modified_at }
-      const json = {
-        schemas: [resource.schema],
-        id: row.id,
-        ...(row.external_id === null ? {} : { externalId: row.external_id }),
-        displayName: row.display_name,
-        members: members.get(row.id) ?? [],
-        meta: metaOf(resource.name, version, `${base}/Groups/${row.id}`),
-      }
-      return { ...version, json }
-    })
+        members.get(group_id)?.push({ value: user_id, $ref: `${call.base}/Users/${user_id}`, type: 'User' })
+    return rows.map((row) =>
+      TABLE.shown(call, row, { displayName: row.display_name, members: members.get(row.id) ?? [] }),
+    )
   }
 
   #now(): string {
@@ -249,8 +195,4 @@ async function membersOf(
     [groups],
   )
   return rows
-}
-
-function noGroup(id: string): RegistryError {
-  return new RegistryError('missing', `There is no group ${id.slice(0, 100)}`)
 }

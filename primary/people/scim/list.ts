@@ -1,4 +1,4 @@
-/** A list request: filter, page, order and selected attributes, from the query or from the body of `/.search`. */
+/** A list request: filter, page and order, and the selected attributes, from the query or from the body of `/.search`. */
 import { z } from 'zod'
 import type { ScimValues } from './evaluate.js'
 import { type Filter, parseFilter } from './filter.js'
@@ -42,7 +42,6 @@ export interface ListRequest {
   limit: number
   sortBy: string | undefined
   descending: boolean
-  selection: Selection
 }
 
 export interface ResourceList {
@@ -59,14 +58,13 @@ export function selectionOf(query: {
   return { attributes: lowered(query.attributes), excluded: lowered(query.excludedAttributes) }
 }
 
-export function listRequest(query: Paging, selection: Selection, resource: ResourceType): ListRequest {
+export function listRequest(query: Paging, resource: ResourceType): ListRequest {
   return {
     filter: query.filter === undefined || query.filter === '' ? undefined : parseFilter(query.filter, resource),
     offset: Math.max(1, query.startIndex) - 1,
     limit: Math.min(MAX_PAGE, Math.max(0, query.count)),
     sortBy: query.sortBy,
     descending: query.sortOrder === 'descending',
-    selection,
   }
 }
 

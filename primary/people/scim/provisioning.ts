@@ -20,17 +20,6 @@ export interface ProvisioningParts {
   nowMs: () => number
 }
 
-/** Version and times of a resource. */
-export interface ResourceVersion {
-  version: string
-  createdAt: Date
-  modifiedAt: Date
-}
-
-export interface VersionedResource extends ResourceVersion {
-  json: ScimValues
-}
-
 /**
  * Runs one transaction. Names that are taken cause a `conflict`. The lock is taken first: a transaction that waited for it
  * with locked rows could deadlock with another that holds it and waits for those rows, which Postgres cannot detect.
@@ -82,32 +71,6 @@ export function managedIdentityOf(
     admin: undefined,
     active: attributes.active !== false,
   }
-}
-
-/** Checks If-Match (RFC 7644, section 3.14), for weak and strong tags, since clients send both. Throws `precondition`. */
-export function demandVersion(ifMatch: string | undefined, version: string): void {
-  if (ifMatch === undefined || ifMatch.trim() === '*') return
-  const tags = [...ifMatch.matchAll(/"([^"]*)"/g)].map(([, tag]) => tag)
-  if (!tags.includes(version))
-    throw new RegistryError('precondition', 'The resource has changed since it was read; read it again')
-}
-
-export function metaOf(
-  resourceType: string,
-  { createdAt, modifiedAt, version }: ResourceVersion,
-  location: string,
-): Record<string, string> {
-  return {
-    resourceType,
-    created: createdAt.toISOString(),
-    lastModified: modifiedAt.toISOString(),
-    location,
-    version: tagOf(version),
-  }
-}
-
-export function tagOf(version: string): string {
-  return `W/"${version}"`
 }
 
 const EMAIL = /^[^\s@\p{Cc}]{1,64}@[^\s@\p{Cc}]{1,189}$/u

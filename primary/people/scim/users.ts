@@ -5,32 +5,19 @@
  */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
-import { RegistryError } from '../../../protocol/errors.js'
 import { invalid } from './error.js'
 import type { ScimValues } from './evaluate.js'
-import { clausesOf, type ListRequest, type ResourceList } from './list.js'
+import type { ListRequest, ResourceList } from './list.js'
 import { nameKey } from './name-key.js'
 import { operationsOf, patched } from './patch.js'
 import type { ProvisionedAccounts } from './provisioned-accounts.js'
-import {
-  demandVersion,
-  managedIdentityOf,
-  metaOf,
-  type ProvisioningParts,
-  transact,
-  updateAccounts,
-  type VersionedResource,
-} from './provisioning.js'
-import { entryOf, read, readText, type Selection, select, wants } from './resource.js'
+import { managedIdentityOf, type ProvisioningParts, transact, updateAccounts } from './provisioning.js'
+import { entryOf, read, readText, wants } from './resource.js'
 import { user as resource } from './schema.js'
+import { type ResourceRow, type ScimCall, ScimTable, type VersionedResource } from './table.js'
 
-interface Row {
-  id: string
-  external_id: string | null
+interface Row extends ResourceRow {
   attributes: ScimValues
-  version: string
-  created_at: Date
-  modified_at: Date
 }
 
 interface Draft {
@@ -44,6 +31,7 @@ interface GroupRow {
   display_name: string
 }
 
+const TABLE = new ScimTable<Row>('scim_user', resource)
 const MAX_USER_NAME = 256
 const MAX_EXTERNAL_ID = 512
 
@@ -56,28 +44,20 @@ export class ScimUsers {
     this.#provisionedAccounts = provisionedAccounts
   }
 
-  async list(provider: string, base: string, ask: ListRequest): Promise<ResourceList> {
+  async list(call: ScimCall, ask: ListRequest): Promise<ResourceList> {
     const { pool } = this.#parts
-    const values: unknown[] = [provider]
-    const { where, order } = clausesOf(ask, resource, values)
-    const from = `from scim_user r where r.provider = $1${where}`
-    const total = Number((await pool.query(`select count(*) as total ${from}`, values)).rows[0].total)
-    const page = `select r.* ${from} order by ${order} offset ${ask.offset} limit ${ask.limit}`
-    const { rows } = ask.limit > 0 ? await pool.query<Row>(page, values) : { rows: [] }
-    const found = await this.#resources(pool, rows, base, ask.selection)
-    return { total, items: found.map(({ json }) => select(json, ask.selection, resource)) }
+    const { total, rows } = await TABLE.page(pool, call.provider, ask)
+    return { total, items: (await this.#resources(pool, call, rows)).map(({ json }) => json) }
   }
 
   /** Throws `missing`. */
-  async get(provider: string, id: string, base: string, selection: Selection): Promise<VersionedResource> {
-    const { rows } = await this.#parts.pool.query<Row>('select * from scim_user where provider = $1 and id = $2', [
-      provider,
-      id,
-    ])
-    return this.#shown(this.#parts.pool, rows, id, base, selection)
+  async get(call: ScimCall, id: string): Promise<VersionedResource> {
+    const { pool } = this.#parts
+    return this.#shown(pool, call, [await TABLE.row(pool, call.provider, id)], id)
   }
 
-  create(provider: string, sent: ScimValues, base: string, selection: Selection): Promise<VersionedResource> {
+  create(call: ScimCall, sent: ScimValues): Promise<VersionedResource> {
+    const { provider } = call
     const draft = draftOf(sent)
     draft.attributes.active ??= true
     return transact(this.#parts, async (client) => {
@@ -90,36 +70,22 @@ export class ScimUsers {
       await this.#provisionedAccounts.adopt(provider, id, String(draft.attributes.userName), draft.externalId)
       await updateAccounts(this.#parts, client, provider, [id], true)
       await client.query('delete from scim_promise where id = $1', [id])
-      return this.#shown(client, rows, id, base, selection)
+      return this.#shown(client, call, rows, id)
     })
   }
 
   /** Replaces all attributes. If `active` is missing, it keeps its value. */
-  replace(
-    provider: string,
-    id: string,
-    sent: ScimValues,
-    ifMatch: string | undefined,
-    base: string,
-    selection: Selection,
-  ): Promise<VersionedResource> {
+  replace(call: ScimCall, id: string, sent: ScimValues): Promise<VersionedResource> {
     const draft = draftOf(sent)
-    return this.#change(provider, id, ifMatch, base, selection, ({ attributes: { active } }) => {
+    return this.#change(call, id, ({ attributes: { active } }) => {
       draft.attributes.active ??= active ?? true
       return draft
     })
   }
 
-  patch(
-    provider: string,
-    id: string,
-    sent: ScimValues,
-    ifMatch: string | undefined,
-    base: string,
-    selection: Selection,
-  ): Promise<VersionedResource> {
+  patch(call: ScimCall, id: string, sent: ScimValues): Promise<VersionedResource> {
     const operations = operationsOf(sent, resource)
-    return this.#change(provider, id, ifMatch, base, selection, ({ attributes, external_id }) => {
+    return this.#change(call, id, ({ attributes, external_id }) => {
       const { externalId, ...rest } = patched(
         { ...attributes, ...(external_id === null ? {} : { externalId: external_id }) },
         operations,
@@ -129,10 +95,11 @@ export class ScimUsers {
     })
   }
 
-  remove(provider: string, id: string, ifMatch: string | undefined): Promise<void> {
+  remove(call: ScimCall, id: string): Promise<void> {
+    const { provider } = call
     const { federation } = this.#parts
     return transact(this.#parts, async (client) => {
-      const row = await this.#locked(client, provider, id, ifMatch)
+      const row = await TABLE.locked(client, call, id)
       await client.query(
         'update scim_group set version = version + 1 where id in (select group_id from scim_member where user_id = $1)',
         [id],
@@ -156,16 +123,9 @@ export class ScimUsers {
     return rows[0]?.id ?? ''
   }
 
-  #change(
-    provider: string,
-    id: string,
-    ifMatch: string | undefined,
-    base: string,
-    selection: Selection,
-    next: (before: Row) => Draft,
-  ): Promise<VersionedResource> {
+  #change(call: ScimCall, id: string, next: (before: Row) => Draft): Promise<VersionedResource> {
     return transact(this.#parts, async (client) => {
-      const before = await this.#locked(client, provider, id, ifMatch)
+      const before = await TABLE.locked(client, call, id)
       const draft = next(before)
       const { rows } = await client.query<Row>(
         `update scim_user set user_key = $2, external_id = $3, attributes = $4, version = version + 1, modified_at = $5
@@ -173,62 +133,27 @@ export class ScimUsers {
         [id, ...columnsOf(draft), this.#now()],
       )
       // Runs even if nothing changes here, so that an account that someone else changed is updated again.
-      await updateAccounts(this.#parts, client, provider, [id], true)
-      return this.#shown(client, rows.length > 0 ? rows : [before], id, base, selection)
+      await updateAccounts(this.#parts, client, call.provider, [id], true)
+      return this.#shown(client, call, rows.length > 0 ? rows : [before], id)
     })
   }
 
-  async #locked(client: pg.PoolClient, provider: string, id: string, ifMatch: string | undefined): Promise<Row> {
-    const { rows } = await client.query<Row>('select * from scim_user where provider = $1 and id = $2 for update', [
-      provider,
-      id,
-    ])
-    const [row] = rows
-    if (!row) throw noUser(id)
-    demandVersion(ifMatch, row.version)
-    return row
+  async #shown(client: Pick<pg.Pool, 'query'>, call: ScimCall, rows: Row[], id: string): Promise<VersionedResource> {
+    return TABLE.first(await this.#resources(client, call, rows), id)
   }
 
-  async #shown(
-    client: Pick<pg.Pool, 'query'>,
-    rows: Row[],
-    id: string,
-    base: string,
-    selection: Selection,
-  ): Promise<VersionedResource> {
-    const [found] = await this.#resources(client, rows, base, selection)
-    if (!found) throw noUser(id)
-    return { ...found, json: select(found.json, selection, resource) }
-  }
-
-  async #resources(
-    client: Pick<pg.Pool, 'query'>,
-    rows: Row[],
-    base: string,
-    selection: Selection,
-  ): Promise<VersionedResource[]> {
-    const groups = wants(selection, 'groups') ? await groupsOf(client, rows) : []
+  async #resources(client: Pick<pg.Pool, 'query'>, call: ScimCall, rows: Row[]): Promise<VersionedResource[]> {
+    const groups = wants(call.selection, 'groups') ? await groupsOf(client, rows) : []
     return rows.map((row) => {
-      const version = { version: row.version, createdAt: row.created_at, modifiedAt: row.modified_at }
       const within = groups
         .filter(({ user_id }) => user_id === row.id)
         .map(({ id, display_name }) => ({
           value: id,
-          $ref: `${base}/Groups/${id}`,
+          $ref: `${call.base}/Groups/${id}`,
           display: display_name,
           type: 'direct',
         }))
-      const { schema, extension } = resource
-      const schemas = extension && row.attributes[extension.schema] ? [schema, extension.schema] : [schema]
-      const json = {
-        schemas,
-        id: row.id,
-        ...(row.external_id === null ? {} : { externalId: row.external_id }),
-        ...row.attributes,
-        groups: within,
-        meta: metaOf(resource.name, version, `${base}/Users/${row.id}`),
-      }
-      return { ...version, json }
+      return TABLE.shown(call, row, { ...row.attributes, groups: within })
     })
   }
 
@@ -263,8 +188,4 @@ async function groupsOf(client: Pick<pg.Pool, 'query'>, users: readonly Row[]): 
     [users.map(({ id }) => id)],
   )
   return rows
-}
-
-function noUser(id: string): RegistryError {
-  return new RegistryError('missing', `There is no user ${id.slice(0, 100)}`)
 }
