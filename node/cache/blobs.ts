@@ -34,8 +34,6 @@ export interface NodeBlobsOptions {
   /** True if the certificate's owner may hold the content of the scope. */
   covers: (certificate: NodeCertificate, scope: string) => boolean
   limits?: BandwidthLimits
-  /** Memory for incoming pieces, over all transfers. Default 16 MiB. */
-  budgetBytes?: number
   clock?: TimerClock
   random?: () => number
   /** Simulations replace this, since many of their nodes verify the same memory. */
@@ -70,7 +68,7 @@ export class NodeBlobs implements Blobs {
     const limits = options.limits ?? new BandwidthLimits({}, now)
     this.#swarm = new MeshSwarm(options.mesh, options.covers, now, limits)
     this.#primary = new LimitedPrimary(options.primary, limits)
-    this.#budget = new MemoryBudget(options.budgetBytes ?? BUDGET_BYTES)
+    this.#budget = new MemoryBudget(BUDGET_BYTES)
     this.#arrivingSmall = new SmallBlobs({
       has: (digest) => this.#cache.has(digest),
       keep: (stored, bytes) => this.#cache.keep(stored, bytes),

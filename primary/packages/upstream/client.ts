@@ -20,8 +20,6 @@ export interface UpstreamClientOptions extends Omit<EgressOptions, 'connectMs' |
   firstByteMs?: number
   /** Longest wait between two chunks of a body. */
   idleMs?: number
-  /** A body that arrives more slowly on average is given up, once `idleMs` have passed. */
-  minBytesPerSecond?: number
   budget?: Partial<BudgetOptions>
 }
 
@@ -68,6 +66,8 @@ const REDIRECTS_OF_POST = new Set([307, 308])
 /** Statuses that are worth another try at once. */
 const PASSING = new Set([500, 502, 504])
 const HOSTS_REMEMBERED = 1000
+/** A body that arrives more slowly on average is given up, once `idleMs` have passed. */
+const MIN_BYTES_PER_SECOND = 512
 
 export class UpstreamClient {
   readonly #options: UpstreamClientOptions
@@ -211,7 +211,6 @@ export class UpstreamClient {
     leave: () => void,
     cancel: () => void,
   ): AsyncGenerator<Uint8Array, void, undefined> {
-    const { minBytesPerSecond = 512 } = this.#options
     const startMs = this.#nowMs()
     let bytes = 0
     try {
@@ -219,7 +218,7 @@ export class UpstreamClient {
         bytes += chunk.length
         yield chunk
         const ms = this.#nowMs() - startMs
-        if (ms > this.#idleMs && (bytes * 1000) / ms < minBytesPerSecond) throw tooSlow(url)
+        if (ms > this.#idleMs && (bytes * 1000) / ms < MIN_BYTES_PER_SECOND) throw tooSlow(url)
       }
       leave()
     } catch (cause) {
