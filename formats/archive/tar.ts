@@ -2,6 +2,8 @@
  * Reads a tar archive as it arrives: checks every entry, delivers the few files that the visitor wants, and skips the rest. It never writes
  * to disk. It refuses anything that could be used to attack those who unpack the archive, and its memory use is bounded.
  */
+
+import { quoted } from '../text/quoted.js'
 import {
   BLOCK,
   brokenArchive,
@@ -191,10 +193,9 @@ export class TarReader {
   #checkName(path: string): void {
     if (Buffer.byteLength(path) > this.#limits.name) throw brokenArchive('has an entry whose name is too long')
     if (this.#limits.isOnlyRead) return
-    if (!isPlainPath(path))
-      throw brokenArchive(`has an entry that would be unpacked elsewhere: ${JSON.stringify(path.slice(0, 200))}`)
+    if (!isPlainPath(path)) throw brokenArchive(`has an entry that would be unpacked elsewhere: ${quoted(path)}`)
     if (this.#links.size > 0 && foldersTo(path).some((folder) => this.#links.has(folder)))
-      throw brokenArchive(`has an entry that would be unpacked through a link: ${JSON.stringify(path.slice(0, 200))}`)
+      throw brokenArchive(`has an entry that would be unpacked through a link: ${quoted(path)}`)
   }
 
   #checkLink(path: string, target: string, isHard: boolean): void {
@@ -202,7 +203,7 @@ export class TarReader {
     if (this.#limits.links === 'anywhere' && !isHard) return
     // The target of a hard link is a path in the archive. The target of a symbolic link is relative to the link's folder.
     if (!(isHard ? isPlainPath(target) : isInside(path, target, this.#limits.links === 'inside' ? 0 : 1)))
-      throw brokenArchive(`has a link that leads out of it: ${JSON.stringify(path.slice(0, 200))}`)
+      throw brokenArchive(`has a link that leads out of it: ${quoted(path)}`)
   }
 
   #rememberLink(path: string): void {

@@ -6,6 +6,7 @@ import { pipeline, Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { crc32, createInflateRaw, type InflateRaw, inflateRawSync } from 'node:zlib'
 import type { Bytes } from '../../protocol/ports.js'
+import { quoted } from '../text/quoted.js'
 import { ByteCursor } from './byte-cursor.js'
 import type { ZipEntry } from './zip.js'
 import { brokenZip } from './zip-range.js'
@@ -159,12 +160,12 @@ async function checkHeader(cursor: ByteCursor, entry: ZipEntry): Promise<void> {
   const flags = header.readUInt16LE(6)
   const isDeflated = header.readUInt16LE(8) === 8
   if (!name.equals(Buffer.from(entry.name)) || isDeflated !== entry.isDeflated || (flags & ENCRYPTED) !== 0)
-    throw brokenZip(`has an entry that is another one in the directory: ${JSON.stringify(entry.name.slice(0, 200))}`)
+    throw brokenZip(`has an entry that is another one in the directory: ${quoted(entry.name)}`)
   if ((flags & DESCRIBED_LATER) !== 0) return
   const said = [header.readUInt32LE(18), header.readUInt32LE(22)]
   const isWide = said.every((size) => size === 0xffff_ffff)
   if (header.readUInt32LE(14) !== entry.crc || !(isWide || (said[0] === entry.compressed && said[1] === entry.size)))
-    throw brokenZip(`has an entry of another size in the directory: ${JSON.stringify(entry.name.slice(0, 200))}`)
+    throw brokenZip(`has an entry of another size in the directory: ${quoted(entry.name)}`)
 }
 
 async function* unpacked(cursor: ByteCursor, entry: ZipEntry): AsyncGenerator<Uint8Array, void, undefined> {
@@ -219,11 +220,9 @@ function toRegistryError(cause: unknown, entry: ZipEntry): unknown {
 }
 
 function mismatch(entry: ZipEntry): Error {
-  return brokenZip(
-    `has an entry with another size or checksum than it says: ${JSON.stringify(entry.name.slice(0, 200))}`,
-  )
+  return brokenZip(`has an entry with another size or checksum than it says: ${quoted(entry.name)}`)
 }
 
 function trailingData(entry: ZipEntry): Error {
-  return brokenZip(`has an entry that goes on behind its end: ${JSON.stringify(entry.name.slice(0, 200))}`)
+  return brokenZip(`has an entry that goes on behind its end: ${quoted(entry.name)}`)
 }

@@ -8,6 +8,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
+import { quoted } from '../text/quoted.js'
 import { isPlainPath } from './tar.js'
 import { findEnd } from './zip-end.js'
 import { type Extra, parseExtra } from './zip-extra.js'
@@ -94,7 +95,7 @@ function parseHeader(directory: Buffer, limits: ZipLimits): { entry: ZipEntry; l
   if (directory.readUInt16LE(34) !== 0) throw brokenZip('has more than one part')
   const kind = kindOf(name, directory.readUInt16LE(4) >> 8, directory.readUInt32LE(38))
   if (kind.isIrregular && !limits.irregular)
-    throw brokenZip(`holds an entry that is neither file nor folder: ${JSON.stringify(name.slice(0, 200))}`)
+    throw brokenZip(`holds an entry that is neither file nor folder: ${quoted(name)}`)
   const isDeflated = checkMethod(directory.readUInt16LE(10), extra, kind.isFolder)
   return { entry: { name, ...kind, isDeflated, crc: directory.readUInt32LE(16), ...extra, limit: 0 }, length }
 }
@@ -107,8 +108,7 @@ function nameOf(bytes: Buffer, limit: number): string {
   } catch (cause) {
     throw brokenZip('has an entry whose name is not UTF-8', cause)
   }
-  if (!isPlainPath(name))
-    throw brokenZip(`has an entry that would be unpacked elsewhere: ${JSON.stringify(name.slice(0, 200))}`)
+  if (!isPlainPath(name)) throw brokenZip(`has an entry that would be unpacked elsewhere: ${quoted(name)}`)
   return name
 }
 
@@ -125,7 +125,7 @@ function kindOf(name: string, host: number, attributes: number): Pick<ZipEntry, 
   const isIrregular = type !== 0 && type !== FILE && type !== FOLDER
   const saysFolder = type === FOLDER || (attributes & DOS_FOLDER) !== 0
   if (isFolder ? type === FILE || isIrregular : saysFolder)
-    throw brokenZip(`has an entry that is file and folder: ${JSON.stringify(name.slice(0, 200))}`)
+    throw brokenZip(`has an entry that is file and folder: ${quoted(name)}`)
   return { isFolder, isIrregular }
 }
 
@@ -142,7 +142,7 @@ function checkNames(entries: ZipEntry[]): void {
   const files = new Set<string>()
   for (const { name, isFolder } of entries) {
     if (isFolder) continue
-    if (files.has(name)) throw brokenZip(`has two entries of one name: ${JSON.stringify(name.slice(0, 200))}`)
+    if (files.has(name)) throw brokenZip(`has two entries of one name: ${quoted(name)}`)
     files.add(name)
   }
 }

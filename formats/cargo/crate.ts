@@ -6,6 +6,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'
+import { quoted } from '../text/quoted.js'
 import { type CargoManifest, parseManifest } from './manifest.js'
 
 const MANIFEST_BYTES = 4 * 1024 * 1024
@@ -32,7 +33,7 @@ export class CrateReader {
         this.#bytes = bytes
       },
       link: (path) => {
-        throw invalid(`holds a link, ${JSON.stringify(path.slice(0, 200))}`)
+        throw invalid(`holds a link, ${quoted(path)}`)
       },
     })
     this.#manifest = this.#conclude()
@@ -45,8 +46,7 @@ export class CrateReader {
   }
 
   #file({ path, size }: TarFile): number | undefined {
-    if (!path.startsWith(this.#folder))
-      throw invalid(`holds a file outside of ${this.#folder}: ${JSON.stringify(path.slice(0, 200))}`)
+    if (!path.startsWith(this.#folder)) throw invalid(`holds a file outside of ${this.#folder}: ${quoted(path)}`)
     const name = normalPath(path.slice(this.#folder.length))
     if (name.toLowerCase() !== 'cargo.toml') return undefined
     // Which of two Cargo.toml files wins, or of two that differ only in case, would depend on the program that unpacks the crate.
@@ -75,7 +75,7 @@ function normalPath(path: string): string {
 function mismatch(field: string, inside: string, published: string): RegistryError {
   return new RegistryError(
     'invalid',
-    `The crate contradicts itself: ${field} is ${JSON.stringify(inside.slice(0, 200))} in its Cargo.toml and ${JSON.stringify(published)} in what was published with it`,
+    `The crate contradicts itself: ${field} is ${quoted(inside)} in its Cargo.toml and ${JSON.stringify(published)} in what was published with it`,
     { code: 'manifest_mismatch' },
   )
 }

@@ -4,6 +4,7 @@
  * the crate as `package`.
  */
 import { isObject, type JsonObject } from '../text/json.js'
+import { quoted } from '../text/quoted.js'
 import { checkFeatureValue } from './features.js'
 import { flagOf, invalidMetadata, textOf, textsOf } from './fields.js'
 
@@ -47,8 +48,7 @@ const KINDS = ['normal', 'build', 'dev']
 
 function nameIn(sent: JsonObject, field: string): string | undefined {
   const name = textOf(sent, field)
-  if (name !== undefined && !NAME.test(name))
-    throw invalidMetadata(`${JSON.stringify(name.slice(0, 100))} is not a crate name`)
+  if (name !== undefined && !NAME.test(name)) throw invalidMetadata(`${quoted(name)} is not a crate name`)
   return name
 }
 
@@ -62,8 +62,7 @@ function kindOf(sent: JsonObject): string {
 function requirement(sent: JsonObject, crate: string): string {
   const req = textOf(sent, 'version_req') ?? '*'
   const isOne = req.trim() === '*' || req.split(',').every((part) => COMPARATOR.test(part.trim()))
-  if (!isOne)
-    throw invalidMetadata(`${JSON.stringify(req.slice(0, 100))}, asked of ${crate}, is not a version requirement`)
+  if (!isOne) throw invalidMetadata(`${quoted(req)}, asked of ${crate}, is not a version requirement`)
   return req
 }
 

@@ -3,6 +3,7 @@
  * field, and would fail on such values in `features`.
  */
 import { isObject, type JsonObject } from '../text/json.js'
+import { quoted } from '../text/quoted.js'
 import { invalidMetadata, textsOf } from './fields.js'
 
 export interface Features {
@@ -29,7 +30,7 @@ export function parseFeatures(sent: unknown): Features {
 /** Throws `invalid` unless the value is "feature", "dep:crate", "crate/feature" or "crate?/feature". */
 export function checkFeatureValue(value: string): void {
   const names = value.startsWith('dep:') ? [value.slice('dep:'.length)] : value.split(/\??\//)
-  if (names.length > 2) throw invalidMetadata(`${JSON.stringify(value.slice(0, 100))} is not the name of a feature`)
+  if (names.length > 2) throw invalidMetadata(`${quoted(value)} is not the name of a feature`)
   for (const name of names) checkFeatureName(name)
 }
 
@@ -43,6 +44,5 @@ function add({ features, features2 }: Features, sent: JsonObject, name: string):
 }
 
 function checkFeatureName(name: string): void {
-  if (name.length > MAX_NAME || !NAME.test(name))
-    throw invalidMetadata(`${JSON.stringify(name.slice(0, 100))} is not the name of a feature`)
+  if (name.length > MAX_NAME || !NAME.test(name)) throw invalidMetadata(`${quoted(name)} is not the name of a feature`)
 }

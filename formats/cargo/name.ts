@@ -3,6 +3,7 @@
  * see the spelling of the first publish. The rules are those of the Cargo book (chapter "Index Format").
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 
 const NAME = /^[A-Za-z][A-Za-z0-9_-]{0,63}$/
 /** Names that Windows does not allow for folders, and crates that come with the compiler. */
@@ -13,7 +14,7 @@ export function checkName(name: string): void {
   if (!NAME.test(name))
     throw new RegistryError(
       'invalid',
-      `${JSON.stringify(name.slice(0, 100))} is not a crate name: a letter, then at most 63 letters, digits, "-" and "_"`,
+      `${quoted(name)} is not a crate name: a letter, then at most 63 letters, digits, "-" and "_"`,
     )
   if (RESERVED.test(idOf(name))) throw new RegistryError('invalid', `${name} is a reserved name`)
 }

@@ -1,6 +1,7 @@
 /** Crate versions. Two versions that differ only in build metadata (1.0.0+a and 1.0.0+b) are the same version, so records leave it out. */
 import semver from 'semver'
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 
 const MAX_VERSION = 150
 
@@ -9,7 +10,7 @@ export function checkVersion(version: string): void {
   const parsed = version.length > MAX_VERSION ? null : semver.parse(version)
   const spelled = parsed && [parsed.version, ...(parsed.build.length > 0 ? [parsed.build.join('.')] : [])].join('+')
   if (spelled !== version)
-    throw new RegistryError('invalid', `${JSON.stringify(version.slice(0, MAX_VERSION))} is not a semantic version`)
+    throw new RegistryError('invalid', `${quoted(version, MAX_VERSION)} is not a semantic version`)
 }
 
 /** The version as records have it, without build metadata. */

@@ -12,6 +12,7 @@ import type {
 } from '../../protocol/lock-files/lock-file.js'
 import type { Repository } from '../../protocol/repository.js'
 import { isObject, parseJson } from '../text/json.js'
+import { quoted } from '../text/quoted.js'
 import { binariesOf, binaryRevisions } from './binaries.js'
 import { fileNames } from './files.js'
 import { suits } from './platform.js'
@@ -46,8 +47,7 @@ function readEntry(entry: unknown): LockedVersion {
   const text = String(Array.isArray(entry) ? entry[0] : entry)
   const [, name = '', revision = LATEST] = /^([^#%]+)(?:#([^%]+))?(?:%.*)?$/.exec(text) ?? []
   const reference = parseReference(name)
-  if (!reference)
-    throw new RegistryError('invalid', `${JSON.stringify(text.slice(0, 200))} in the lock file is no recipe`)
+  if (!reference) throw new RegistryError('invalid', `${quoted(text)} in the lock file is no recipe`)
   return { package: textOf(reference), version: revision, files: [] }
 }
 

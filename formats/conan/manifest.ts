@@ -6,6 +6,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import { isPlainPath } from '../archive/tar.js'
+import { quoted } from '../text/quoted.js'
 
 export const MANIFEST = 'conanmanifest.txt'
 /** In bytes. Enough for 150,000 files. */
@@ -22,9 +23,9 @@ export function parseManifest(bytes: Uint8Array): Sums {
     if (line === '') continue
     const at = line.lastIndexOf(': ')
     const [path, sum] = [line.slice(0, at), line.slice(at + 2)]
-    if (at < 0 || !/^[0-9a-f]{32}$/.test(sum)) throw invalid(`has a line without an MD5: ${shown(line)}`)
-    if (!isPlainPath(path)) throw invalid(`names a file outside of the package: ${shown(path)}`)
-    if (sums.has(path)) throw invalid(`names a file twice: ${shown(path)}`)
+    if (at < 0 || !/^[0-9a-f]{32}$/.test(sum)) throw invalid(`has a line without an MD5: ${quoted(line)}`)
+    if (!isPlainPath(path)) throw invalid(`names a file outside of the package: ${quoted(path)}`)
+    if (sums.has(path)) throw invalid(`names a file twice: ${quoted(path)}`)
     sums.set(path, sum)
   }
   if (sums.size === 0) throw invalid('names no files')
@@ -42,10 +43,6 @@ function decode(bytes: Uint8Array): string {
   } catch (cause) {
     throw new RegistryError('invalid', `${MANIFEST} is not UTF-8`, { cause, code: 'invalid_manifest' })
   }
-}
-
-function shown(text: string): string {
-  return JSON.stringify(text.slice(0, 200))
 }
 
 function invalid(how: string): RegistryError {

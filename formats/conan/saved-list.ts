@@ -1,6 +1,7 @@
 /** The list in an archive of `conan cache save`: which folder holds which part of which revision. */
 import { RegistryError } from '../../protocol/errors.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
+import { quoted } from '../text/quoted.js'
 import { checkRevision, parseReference, type Reference, type Revision } from './reference.js'
 
 export const SAVED_LIST = 'pkglist.json'
@@ -25,7 +26,7 @@ export function parseSavedList(bytes: Uint8Array): SavedList {
   const found: SavedList = { recipes: [], binaries: [], folders: [] }
   for (const [text, recipe] of Object.entries(isObject(list) ? list : {})) {
     const reference = parseReference(text)
-    if (!reference) throw notSaved(`${SAVED_LIST} names no recipe: ${JSON.stringify(text.slice(0, 200))}`)
+    if (!reference) throw notSaved(`${SAVED_LIST} names no recipe: ${quoted(text)}`)
     for (const [id, about] of revisionsIn(recipe)) addRecipe(found, reference, id, about)
   }
   if (found.recipes.length === 0) throw notSaved(`${SAVED_LIST} names no packages`)

@@ -1,5 +1,6 @@
 /** The control file of a binary package (deb-control(5)). */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 import { checkName, checkVersion } from './name.js'
 import { Paragraph } from './paragraph.js'
 import { withoutEpoch } from './version.js'
@@ -27,12 +28,8 @@ export function parseControl(bytes: Uint8Array): DebControl {
   const version = checkVersion(paragraph.get('Version'))
   const architecture = paragraph.get('Architecture') ?? ''
   if (!ARCHITECTURE.test(architecture))
-    throw new RegistryError(
-      'invalid',
-      `${JSON.stringify(architecture.slice(0, 100))} is not the name of an architecture`,
-      {
-        code: 'invalid_control',
-      },
-    )
+    throw new RegistryError('invalid', `${quoted(architecture)} is not the name of an architecture`, {
+      code: 'invalid_control',
+    })
   return { package: name, version, architecture, text: paragraph.without(OF_INDEX).toString() }
 }

@@ -1,5 +1,6 @@
 /** Names of packages, and the paths of their files: pool/{package}/{version}/{file}. */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 import { isVersion } from './version.js'
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9.+-]{0,127}$/
@@ -27,7 +28,7 @@ export function packageIn(file: string): string {
 /** Throws `invalid`. */
 export function checkName(name = ''): string {
   if (NAME.test(name)) return name
-  throw new RegistryError('invalid', `${JSON.stringify(name.slice(0, 100))} is not the name of a Debian package`, {
+  throw new RegistryError('invalid', `${quoted(name)} is not the name of a Debian package`, {
     code: 'invalid_control',
   })
 }
@@ -35,11 +36,7 @@ export function checkName(name = ''): string {
 /** Throws `invalid`. */
 export function checkVersion(version = ''): string {
   if (isVersion(version)) return version
-  throw new RegistryError(
-    'invalid',
-    `${JSON.stringify(version.slice(0, 100))} is not the version of a Debian package`,
-    {
-      code: 'invalid_control',
-    },
-  )
+  throw new RegistryError('invalid', `${quoted(version)} is not the version of a Debian package`, {
+    code: 'invalid_control',
+  })
 }

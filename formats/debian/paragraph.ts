@@ -3,6 +3,7 @@
  * because it is later copied into the index of a whole repository.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 
 export interface Field {
   name: string
@@ -73,7 +74,7 @@ export function signedText(bytes: Uint8Array): { content: Uint8Array; signatures
 
 function parseField(line: string, what: string): Field {
   const [, name, value = ''] = FIELD.exec(line) ?? []
-  if (name === undefined) throw invalid(`${what} has a line that is no field: ${JSON.stringify(line.slice(0, 100))}`)
+  if (name === undefined) throw invalid(`${what} has a line that is no field: ${quoted(line)}`)
   return { name, value: value.trimEnd() }
 }
 

@@ -1,5 +1,6 @@
 /** The path of a module's version: {module}/@v/{version}.{zip, mod or info}, with both names escaped. */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 import { escapeCase, unescapeCase } from './escape.js'
 import { faultOfMajor, faultOfModule } from './path.js'
 import { faultOfPseudo, type GoVersion, parseVersion } from './version.js'
@@ -31,9 +32,9 @@ export function pathOf(module: string, version: string, kind: ModuleFile['kind']
 /** Throws `invalid` unless the module may be published with this version. */
 export function checkPublishable({ module, version: text }: ModuleFile): GoVersion {
   const fault = faultOfModule(module)
-  if (fault !== undefined) throw invalid(`The module path ${JSON.stringify(module.slice(0, 200))} ${fault}`)
+  if (fault !== undefined) throw invalid(`The module path ${quoted(module)} ${fault}`)
   const version = parseVersion(text)
-  if (!version) throw invalid(`${JSON.stringify(text.slice(0, 100))} is not a version as Go writes it, such as v1.2.3`)
+  if (!version) throw invalid(`${quoted(text)} is not a version as Go writes it, such as v1.2.3`)
   const wrong = faultOfMajor(module, version) ?? faultOfPseudo(version)
   if (wrong !== undefined) throw invalid(`${module} cannot have the version ${text}: ${wrong}`)
   if (pathOf(module, text, 'info').length > MAX_PATH) throw invalid(`The path is longer than ${MAX_PATH} bytes`)

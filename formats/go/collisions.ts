@@ -1,4 +1,5 @@
 /** Finds files that would be the same file, or a file and a folder at once, on a file system that ignores case (golang.org/x/mod/zip). */
+import { quoted } from '../text/quoted.js'
 
 export class Collisions {
   readonly #known = new Map<string, { path: string; isFolder: boolean }>()
@@ -8,9 +9,9 @@ export class Collisions {
     const folded = foldCase(path)
     const other = this.#known.get(folded)
     if (!other) this.#known.set(folded, { path, isFolder })
-    else if (other.path !== path) return `has files that differ only by case: ${shown(other.path)} and ${shown(path)}`
-    else if (other.isFolder !== isFolder) return `has an entry that is file and folder: ${shown(path)}`
-    else if (!isFolder) return `has two files of one name: ${shown(path)}`
+    else if (other.path !== path) return `has files that differ only by case: ${quoted(other.path)} and ${quoted(path)}`
+    else if (other.isFolder !== isFolder) return `has an entry that is file and folder: ${quoted(path)}`
+    else if (!isFolder) return `has two files of one name: ${quoted(path)}`
     // The parents of a known folder have already been checked.
     else return undefined
     const slash = path.lastIndexOf('/')
@@ -38,8 +39,4 @@ function foldCharacter(character: string): string {
 /** Simple case mappings are those to a single character. */
 function simpleMapping(character: string, mapped: string): string {
   return Array.from(mapped).length === 1 ? mapped : character
-}
-
-function shown(path: string): string {
-  return JSON.stringify(path.slice(0, 200))
 }

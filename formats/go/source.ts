@@ -9,6 +9,7 @@ import type { Bytes } from '../../protocol/ports.js'
 import { checkTotals, readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntry } from '../archive/zip-content.js'
 import type { ZipCopy } from '../archive/zip-copy.js'
+import { quoted } from '../text/quoted.js'
 import { Collisions } from './collisions.js'
 import { type GoMod, parseGoMod } from './go-mod.js'
 import { faultOfFile, foldersOf } from './path.js'
@@ -62,7 +63,7 @@ const TURN = 1000
 
 function filesBelow(prefix: string, entries: readonly ZipEntry[]): SourceFile[] {
   return entries.flatMap((entry) => {
-    if (!entry.name.startsWith(prefix)) throw invalid(`has an entry that is not below ${prefix}: ${shown(entry.name)}`)
+    if (!entry.name.startsWith(prefix)) throw invalid(`has an entry that is not below ${prefix}: ${quoted(entry.name)}`)
     return entry.isFolder ? [] : [{ path: entry.name.slice(prefix.length), entry }]
   })
 }
@@ -136,8 +137,8 @@ async function choose(files: readonly SourceFile[], goMod: Buffer | undefined): 
     const { path, entry } = file
     if (isVendored(path) || isWithin(path, nested) || path === '.hg_archival.txt') continue
     const fault = faultOfFile(path)
-    if (fault !== undefined) throw invalid(`has a file whose path ${fault}: ${shown(path)}`)
-    if (/^go\.mod$/i.test(path) && path !== 'go.mod') throw invalid(`has a go.mod in capitals: ${shown(path)}`)
+    if (fault !== undefined) throw invalid(`has a file whose path ${fault}: ${quoted(path)}`)
+    if (/^go\.mod$/i.test(path) && path !== 'go.mod') throw invalid(`has a go.mod in capitals: ${quoted(path)}`)
     const collision = collisions.fault(path, false)
     if (collision !== undefined) throw invalid(collision)
     if (entry.isIrregular) continue
@@ -175,10 +176,6 @@ function isWithin(path: string, folders: ReadonlySet<string>): boolean {
 function parentOf(path: string): string[] {
   const slash = path.lastIndexOf('/')
   return slash < 0 ? [] : [path.slice(0, slash)]
-}
-
-function shown(name: string): string {
-  return JSON.stringify(name.slice(0, 200))
 }
 
 function invalid(how: string): RegistryError {

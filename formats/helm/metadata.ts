@@ -3,6 +3,7 @@
  * index.yaml. Fields that Helm does not know are left out. Texts stay as they were written, also where YAML would see a number.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 import { isYamlObject, parseYaml, type YamlObject, type YamlValue } from '../text/yaml.js'
 import { isVersion } from './version.js'
 
@@ -155,10 +156,6 @@ function json(value: YamlValue): Json {
 /** Helm replaces white space by spaces, and leaves out what cannot be printed. */
 function printable(value: string): string {
   return value.replace(/\p{White_Space}/gu, ' ').replace(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, '')
-}
-
-function quoted(value: string): string {
-  return JSON.stringify(value.slice(0, 100))
 }
 
 function invalid(how: string): RegistryError {

@@ -9,6 +9,7 @@ import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { readEntry, unpackOne } from '../archive/zip-content.js'
 import { encodePath } from '../generic/record.js'
+import { quoted } from '../text/quoted.js'
 import { child, childText, escapeXml } from '../text/xml.js'
 import { artifactAt, checksumOf, isSnapshot, METADATA, parseArtifact, splitRest } from './layout.js'
 import { POM_LIMIT, readProject } from './pom.js'
@@ -84,7 +85,7 @@ function typedCoordinates(file: BareFile): Coordinates | undefined {
   if (typed === undefined) return undefined
   const [group = '', artifact = '', version = '', ...more] = typed.split(':')
   if ([group, artifact, version].includes('') || more.length > 0)
-    throw invalid(`${JSON.stringify(typed.slice(0, 200))} is not of the form group:artifact:version`)
+    throw invalid(`${quoted(typed)} is not of the form group:artifact:version`)
   return { group, artifact, version }
 }
 

@@ -7,6 +7,7 @@ import type { HeldFile, Step } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
+import { quoted } from '../text/quoted.js'
 import { childText, parseXml } from '../text/xml.js'
 import { type PluginEntry, pluginVersion, readPlugin } from './entry.js'
 import { type ArtifactPath, packageOfGroup } from './layout.js'
@@ -48,7 +49,7 @@ export async function readDescriptor(
       throw invalid(`The jar's ${DESCRIPTOR} names the ${field} ${said.slice(0, 200)}, and its path ${expected}`)
   }
   const prefix = childText(plugin, 'goalPrefix') ?? usualPrefix(artifact)
-  if (!/^[\w.-]{1,100}$/.test(prefix)) throw invalid(`${JSON.stringify(prefix.slice(0, 100))} is no plugin prefix`)
+  if (!/^[\w.-]{1,100}$/.test(prefix)) throw invalid(`${quoted(prefix)} is no plugin prefix`)
   return { prefix, artifactId: artifact, name: (childText(plugin, 'name') ?? artifact).slice(0, 500) }
 }
 

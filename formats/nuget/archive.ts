@@ -4,6 +4,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry, unpackOne } from '../archive/zip-content.js'
+import { quoted } from '../text/quoted.js'
 import { NUSPEC_LIMIT, type Nuspec, parseNuspec } from './nuspec.js'
 
 export interface PackageArchive {
@@ -66,10 +67,6 @@ async function digestOf(bytes: Bytes, entry: ZipEntry, signal?: AbortSignal): Pr
   const hash = createHash('sha256')
   for await (const chunk of unpackOne(bytes, entry, signal)) hash.update(chunk)
   return hash.digest('hex')
-}
-
-function quoted(name: string): string {
-  return JSON.stringify(name.slice(0, 200))
 }
 
 function partName(path: string): string {

@@ -1,5 +1,6 @@
 /** Package ids, and the paths of a version's files. Ids that differ only in case mean the same package; records have them in lowercase. */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 
 const MAX_ID = 100
 const ID = /^[A-Za-z0-9_]+(?:[.-][A-Za-z0-9_]+)*$/
@@ -13,7 +14,7 @@ export function checkId(text: string): void {
   if (!isId(text))
     throw new RegistryError(
       'invalid',
-      `${JSON.stringify(text.slice(0, MAX_ID))} is not a package id: at most ${MAX_ID} letters, digits and "_", with single "." and "-" between them`,
+      `${quoted(text, MAX_ID)} is not a package id: at most ${MAX_ID} letters, digits and "_", with single "." and "-" between them`,
       { code: 'invalid_id' },
     )
 }

@@ -3,6 +3,7 @@
  * registration documents, so that it can be shown as it is.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import type { DependencyGroup, PackageEntry } from './entry.js'
 import { checkId, isId } from './name.js'
@@ -30,7 +31,7 @@ export function parseNuspec(bytes: Uint8Array): Nuspec {
   checkId(id)
   const written = childText(metadata, 'version') ?? ''
   const parsed = parseVersion(written)
-  if (!parsed) throw invalidNuspec(`names the version ${JSON.stringify(written.slice(0, 100))}, which is none`)
+  if (!parsed) throw invalidNuspec(`names the version ${quoted(written)}, which is none`)
   const license = child(metadata, 'license')
   const licenseType = license?.attributes.get('type')
   const minClientVersion = metadata.attributes.get('minClientVersion')
@@ -86,8 +87,7 @@ function dependencyIn({ name, attributes }: XmlNode): { id: string; range: strin
   const written = attributes.get('version') ?? ''
   if (name !== 'dependency' || !isId(id)) throw invalidNuspec(`has a dependency without a package id`)
   const range = normalRange(written)
-  if (range === undefined)
-    throw invalidNuspec(`wants ${id} in ${JSON.stringify(written.slice(0, 100))}, which is no range of versions`)
+  if (range === undefined) throw invalidNuspec(`wants ${id} in ${quoted(written)}, which is no range of versions`)
   return { id, range }
 }
 

@@ -1,5 +1,6 @@
 /** Parses the file names of distributions (PEP 427 and 625, and the older conventions that installers still accept). */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 import { checkName, filePath, normalName } from './name.js'
 import { normalVersion } from './version.js'
 
@@ -18,7 +19,7 @@ export interface PythonDistribution {
 
 /** Throws `invalid`, with the reason, unless the name is that of a wheel or a source archive. */
 export function parseFilename(file: string): PythonDistribution {
-  if (!isFileName(file)) throw invalid(`${JSON.stringify(file.slice(0, 100))} is no file name`)
+  if (!isFileName(file)) throw invalid(`${quoted(file)} is no file name`)
   if (file.endsWith('.whl')) return parseWheel(file)
   for (const ending of ['.tar.gz', '.zip'] as const) if (file.endsWith(ending)) return parseSource(file, ending)
   throw invalid(`${file} is neither a wheel (.whl) nor a source archive (.tar.gz)`)
@@ -65,8 +66,7 @@ function distribution(
   checkName(written)
   const name = normalName(written)
   const version = normalVersion(writtenVersion)
-  if (version === undefined)
-    throw invalid(`${file} is of a version that is none: ${JSON.stringify(writtenVersion.slice(0, 50))}`)
+  if (version === undefined) throw invalid(`${file} is of a version that is none: ${quoted(writtenVersion, 50)}`)
   return { file, kind, name, version, python, archive, path: filePath(name, version, file) }
 }
 

@@ -2,6 +2,7 @@
  * Parses core metadata: METADATA in a wheel, PKG-INFO in a source archive. The format is that of mail headers followed by a description.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 import type { PythonDistribution } from './filename.js'
 import { normalName } from './name.js'
 import { normalVersion } from './version.js'
@@ -42,10 +43,8 @@ export function checkMetadata(metadata: CoreMetadata, { file, name, version }: P
   for (const field of ['metadata-version', 'name', 'version'])
     if (metadata.fields.get(field)?.length !== 1) throw invalid(`of ${file} has not exactly one ${field}`)
   const own = { name: first(metadata, 'name') ?? '', version: first(metadata, 'version') ?? '' }
-  if (normalName(own.name) !== name)
-    throw invalid(`of ${file} names the project ${JSON.stringify(own.name.slice(0, 100))}`)
-  if (normalVersion(own.version) !== version)
-    throw invalid(`of ${file} names the version ${JSON.stringify(own.version.slice(0, 100))}`)
+  if (normalName(own.name) !== name) throw invalid(`of ${file} names the project ${quoted(own.name)}`)
+  if (normalVersion(own.version) !== version) throw invalid(`of ${file} names the version ${quoted(own.version)}`)
 }
 
 /** The range of Python versions that installers check. Throws `invalid` for text that could break an HTML page or a header. */

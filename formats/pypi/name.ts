@@ -1,5 +1,6 @@
 /** Project names (PEP 503, PEP 508) and the paths of their files. Records always use the normalised name. */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 
 /** 'Zope.Interface' and 'zope_interface' become 'zope-interface'. */
 export function normalName(name: string): string {
@@ -11,7 +12,7 @@ export function checkName(name: string): void {
   if (name.length > MAX_NAME || !NAME.test(name))
     throw new RegistryError(
       'invalid',
-      `${JSON.stringify(name.slice(0, 100))} is no name of a project: letters, digits and single signs of ".", "_" and "-" between them`,
+      `${quoted(name)} is no name of a project: letters, digits and single signs of ".", "_" and "-" between them`,
       { code: 'invalid_name' },
     )
 }

@@ -11,6 +11,7 @@ import type { HeldFile, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { type FormFields, readForm, single } from '../text/form.js'
+import { quoted } from '../text/quoted.js'
 import { parseAttestations } from './attestations.js'
 import { checkDigests, hashed, watchBlake2 } from './digests.js'
 import { factsOfMetadata } from './facts.js'
@@ -121,7 +122,7 @@ async function withCompanionFiles(
 function checkAction(fields: FormFields): void {
   const action = single(fields, ':action')
   if (action !== undefined && action !== 'file_upload')
-    throw invalid(`The :action ${JSON.stringify(action.slice(0, 50))} is not offered here, only file_upload`)
+    throw invalid(`The :action ${quoted(action, 50)} is not offered here, only file_upload`)
   const version = single(fields, 'protocol_version')
   if (version !== undefined && version !== '1') throw invalid('The protocol_version must be 1')
 }

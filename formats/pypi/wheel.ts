@@ -3,6 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
+import { quoted } from '../text/quoted.js'
 import type { PythonDistribution } from './filename.js'
 import { METADATA_LIMIT } from './metadata.js'
 import { normalName } from './name.js'
@@ -52,7 +53,7 @@ function checkFolder(path: string, entries: readonly ZipEntry[], { name, version
   const stem = path.slice(0, path.lastIndexOf('.dist-info/'))
   const dash = stem.indexOf('-')
   if (normalName(stem.slice(0, dash)) !== name || normalVersion(stem.slice(dash + 1)) !== version)
-    throw invalid(`has the metadata of something else: ${JSON.stringify(path.slice(0, 200))}`)
+    throw invalid(`has the metadata of something else: ${quoted(path)}`)
   const names = new Set(entries.map((entry) => entry.name))
   for (const file of INSTALLER_FILES)
     if (!names.has(`${stem}.dist-info/${file}`)) throw invalid(`has no ${stem.slice(0, 200)}.dist-info/${file}`)

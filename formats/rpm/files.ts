@@ -1,4 +1,6 @@
 /** The paths that a package installs, grouped by folder, since most of a long list are the folders' names. */
+
+import { quoted } from '../text/quoted.js'
 import { invalidRpm, type RpmHeader } from './header.js'
 
 /** A folder with its slash at the end, and names in it. */
@@ -23,7 +25,7 @@ export function readFiles(header: RpmHeader): FileList {
   let characters = 0
   for (const [i, name] of names.entries()) {
     const folder = folders[indexes[i] ?? -1]
-    if (folder === undefined) throw invalidRpm(`has no folder for its file ${JSON.stringify(name.slice(0, 100))}`)
+    if (folder === undefined) throw invalidRpm(`has no folder for its file ${quoted(name)}`)
     characters += folder.length + name.length
     if (characters > MAX_CHARACTERS) throw invalidRpm(`has paths of more than ${MAX_CHARACTERS} characters`)
     const isFolder = ((modes[i] ?? 0) & TYPE_BITS) === FOLDER_TYPE

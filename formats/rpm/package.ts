@@ -2,6 +2,8 @@
  * What the indexes of a repository say about a package, as read from its header. It is stored as the version's entry, so that the indexes
  * can be written again at any time without the package.
  */
+
+import { quoted } from '../text/quoted.js'
 import { type Dependencies, readDependencies } from './dependencies.js'
 import { type FileList, readFiles } from './files.js'
 import { invalidRpm, type RpmHeader } from './header.js'
@@ -73,9 +75,9 @@ export function describePackage(header: RpmHeader, signature: RpmHeader, place: 
   const [name, version, release] = [header.text(Tag.Name), header.text(Tag.Version), header.text(Tag.Release)]
   const isSource = isSourcePackage(header)
   const arch = isSource ? 'src' : header.text(Tag.Arch)
-  if (!isName(name)) throw invalidRpm(`has the name ${quote(name)}`)
-  for (const part of [version, release]) if (!isPartOfVersion(part)) throw invalidRpm(`has the version ${quote(part)}`)
-  if (!/^\w{1,64}$/.test(arch)) throw invalidRpm(`is for the architecture ${quote(arch)}`)
+  if (!isName(name)) throw invalidRpm(`has the name ${quoted(name)}`)
+  for (const part of [version, release]) if (!isPartOfVersion(part)) throw invalidRpm(`has the version ${quoted(part)}`)
+  if (!/^\w{1,64}$/.test(arch)) throw invalidRpm(`is for the architecture ${quoted(arch)}`)
   const files = readFiles(header)
   return {
     name,
@@ -129,8 +131,4 @@ function readChanges(header: RpmHeader): RpmPackage['changes'] {
     before = { said, at }
   }
   return changes
-}
-
-function quote(text: string): string {
-  return JSON.stringify(text.slice(0, 100))
 }

@@ -6,6 +6,7 @@ import { createHash, type Hash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import { type InflateLimits, Inflater } from '../archive/gunzip.js'
 import { type TarFile, TarReader } from '../archive/tar.js'
+import { quoted } from '../text/quoted.js'
 import { type GemSpec, readSpec } from './gemspec.js'
 import { parseSpecYaml } from './yaml.js'
 
@@ -72,7 +73,7 @@ export class GemReader {
   }
 
   #member({ path, size }: TarFile): number | undefined {
-    if (!MEMBERS.has(path)) throw invalid(`holds ${JSON.stringify(path.slice(0, 100))}, which is not part of a gem`)
+    if (!MEMBERS.has(path)) throw invalid(`holds ${quoted(path)}, which is not part of a gem`)
     if (this.#hashes.has(path)) throw invalid(`has more than one ${path}`)
     this.#hashes.set(path, { SHA256: createHash('sha256'), SHA512: createHash('sha512') })
     if (path !== SPEC && path !== CHECKSUMS) return undefined

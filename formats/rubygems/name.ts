@@ -3,6 +3,7 @@
  * platforms may contain dashes. A file name is read in one way only, and a gem that would be found under another name is not accepted.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 
 /** A version of a gem for one platform. Records name it 'VERSION' or 'VERSION-PLATFORM', as the compact index does. */
 export interface GemId {
@@ -27,7 +28,7 @@ export function checkName(name: string): void {
   if (!isName(name))
     throw new RegistryError(
       'invalid',
-      `${JSON.stringify(name.slice(0, MAX_NAME))} is not a name for a gem: it consists of letters, digits, dots, dashes and underscores, and has at least one letter`,
+      `${quoted(name, MAX_NAME)} is not a name for a gem: it consists of letters, digits, dots, dashes and underscores, and has at least one letter`,
     )
 }
 

@@ -1,5 +1,6 @@
 /** Versions of gems, in the order of RubyGems' own Gem::Version: 1.0.0.rc1 < 1.0 = 1.0.0 < 1.0.1. */
 import { RegistryError } from '../../protocol/errors.js'
+import { quoted } from '../text/quoted.js'
 
 const VERSION = /^\d+(?:\.[0-9A-Za-z]+)*$/
 const MAX_VERSION = 100
@@ -7,7 +8,7 @@ const MAX_VERSION = 100
 /** Throws `invalid`. */
 export function checkVersion(version: string): void {
   if (!isVersion(version))
-    throw new RegistryError('invalid', `${JSON.stringify(version.slice(0, MAX_VERSION))} is not a version of a gem`)
+    throw new RegistryError('invalid', `${quoted(version, MAX_VERSION)} is not a version of a gem`)
 }
 
 export function isVersion(version: string): boolean {
