@@ -6,6 +6,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { BareFile, BareFileSupport } from '../../protocol/format/bare-file.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { JsonObject } from '../text/json.js'
+import { stringsIn } from '../text/json.js'
 import { parseToml, type TomlTable, type TomlValue, tableAt, tablesAt, textAt } from '../text/toml.js'
 
 export const bareFiles: BareFileSupport = {
@@ -83,7 +84,7 @@ function metadataOf(manifest: TomlTable, registries: ReadonlyMap<string, string>
         ...{ target, kind, registry: registryOf(name, table) },
       }
     }),
-    features: Object.fromEntries([...tableAt(manifest, 'features')].map(([name, values]) => [name, textsIn(values)])),
+    features: Object.fromEntries([...tableAt(manifest, 'features')].map(([name, values]) => [name, stringsIn(values)])),
     ...{ authors: textsAt(about, 'authors'), keywords: textsAt(about, 'keywords') },
     ...{ categories: textsAt(about, 'categories'), description: text('description'), license: text('license') },
     ...{ documentation: text('documentation'), homepage: text('homepage'), repository: text('repository') },
@@ -119,11 +120,7 @@ function requirement(written = '*'): string {
 }
 
 function textsAt(table: TomlTable, key: string): string[] {
-  return textsIn(table.get(key))
-}
-
-function textsIn(value: TomlValue | undefined): string[] {
-  return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
+  return stringsIn(table.get(key))
 }
 
 async function* framed(

@@ -1,6 +1,6 @@
 /** Notes on a crate as a whole: the spelling of its name, its owners, and the description from its newest version. */
 import type { Package } from '../../protocol/records.js'
-import { isObject, type JsonObject, parseJson } from '../text/json.js'
+import { isObject, type JsonObject, parseJson, stringIn, stringsIn } from '../text/json.js'
 import type { CrateDescription, CrateDraft } from './draft.js'
 import { isNewer } from './version.js'
 
@@ -18,7 +18,7 @@ export function readNotes(entry: Pick<Package, 'meta' | 'versions'> | undefined)
   const kept = parseJson(entry.meta, 'A stored entry')
   if (!isObject(kept) || typeof kept.name !== 'string') return undefined
   const { name, owners, newest, about } = kept
-  return { name, owners: texts(owners), newest: text(newest), about: readAbout(isObject(about) ? about : {}) }
+  return { name, owners: stringsIn(owners), newest: stringIn(newest), about: readAbout(isObject(about) ? about : {}) }
 }
 
 export function writeNotes(notes: CrateNotes): string {
@@ -34,20 +34,12 @@ export function notesAfter(before: CrateNotes | undefined, draft: CrateDraft, pu
 
 function readAbout(about: JsonObject): CrateDescription {
   return {
-    description: text(about.description),
-    license: text(about.license),
-    homepage: text(about.homepage),
-    documentation: text(about.documentation),
-    repository: text(about.repository),
-    keywords: texts(about.keywords),
-    categories: texts(about.categories),
+    description: stringIn(about.description),
+    license: stringIn(about.license),
+    homepage: stringIn(about.homepage),
+    documentation: stringIn(about.documentation),
+    repository: stringIn(about.repository),
+    keywords: stringsIn(about.keywords),
+    categories: stringsIn(about.categories),
   }
-}
-
-function text(value: unknown): string {
-  return typeof value === 'string' ? value : ''
-}
-
-function texts(value: unknown): string[] {
-  return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
 }

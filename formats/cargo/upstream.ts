@@ -5,7 +5,8 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { isObject, type JsonObject, parseJson } from '../text/json.js'
+import { fieldsIn } from '../text/facts.js'
+import { isObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { isoTime } from '../text/time.js'
 import { cratePath, idOf, indexFolder, indexPath } from './name.js'
@@ -72,22 +73,13 @@ interface Entry extends Crate {
 }
 
 function readEntry(expected: string, line: string): Entry | undefined {
-  const { name, vers: version, cksum: checksum, pubtime } = fieldsOf(line)
+  const { name, vers: version, cksum: checksum, pubtime } = fieldsIn(line)
   if (typeof name !== 'string' || name.toLowerCase() !== expected) return undefined
   if (typeof version !== 'string' || !VERSION.test(version)) return undefined
   if (typeof checksum !== 'string' || !CHECKSUM.test(checksum)) return undefined
   const path = cratePath(name, version)
   const files = [{ path, offered: true as const, promised: { sha256: checksum } }]
   return { name, version, checksum, path, offer: { version, publishedAt: isoTime(pubtime) ?? '', files, meta: line } }
-}
-
-function fieldsOf(line: string): JsonObject {
-  try {
-    const fields = parseJson(line)
-    return isObject(fields) ? fields : {}
-  } catch {
-    return {}
-  }
 }
 
 /**

@@ -3,6 +3,7 @@ import type { VersionDependency, VersionFacts } from '../../protocol/format/fact
 import type { Manifest } from '../../protocol/records.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import type { XmlNode } from '../text/xml.js'
+import { childrenNamed } from '../text/xml.js'
 
 export function facts({ meta }: Manifest): VersionFacts {
   return decodeFacts(fieldsIn(meta))
@@ -13,8 +14,10 @@ export function factsOfPom(project: XmlNode): VersionFacts {
   const filled = filler(project)
   const text = (element: XmlNode | undefined, name: string) => textOr(filled(textIn(element, name)))
   const scm = first(project, 'scm')
-  const licences = all(first(project, 'licenses'), 'license').map((one) => text(one, 'name'))
-  const people = all(first(project, 'developers'), 'developer').map((one) => text(one, 'name') ?? text(one, 'id'))
+  const licences = childrenNamed(first(project, 'licenses'), 'license').map((one) => text(one, 'name'))
+  const people = childrenNamed(first(project, 'developers'), 'developer').map(
+    (one) => text(one, 'name') ?? text(one, 'id'),
+  )
   return factsOf({
     description: text(project, 'description')?.replace(/\s+/g, ' ') ?? text(project, 'name'),
     licence: textOr(licences.filter((one) => one !== undefined).join(' OR ')),
@@ -24,7 +27,7 @@ export function factsOfPom(project: XmlNode): VersionFacts {
       source: text(scm, 'url') ?? text(scm, 'connection'),
       issues: text(first(project, 'issueManagement'), 'url'),
     }),
-    dependencies: all(first(project, 'dependencies'), 'dependency').flatMap((one) => {
+    dependencies: childrenNamed(first(project, 'dependencies'), 'dependency').flatMap((one) => {
       const [group, artifact] = [text(one, 'groupId'), text(one, 'artifactId')]
       if (group === undefined || artifact === undefined) return []
       const kind = kindOf(text(one, 'scope'), text(one, 'optional'))
@@ -58,10 +61,6 @@ function filler(project: XmlNode): (value: string | undefined) => string | undef
 
 function first(element: XmlNode | undefined, name: string): XmlNode | undefined {
   return element?.children.find((one) => one.name === name)
-}
-
-function all(element: XmlNode | undefined, name: string): XmlNode[] {
-  return element?.children.filter((one) => one.name === name) ?? []
 }
 
 function textIn(element: XmlNode | undefined, name: string): string | undefined {

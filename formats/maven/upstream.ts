@@ -7,7 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion, PackageListing } from '../../protocol/kinds/listing.js'
 import { isoTime } from '../text/time.js'
-import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
+import { child, childrenNamed, childText, parseXml, type XmlNode } from '../text/xml.js'
 import { pluginVersion, writeListed, writeVersioning } from './entry.js'
 import {
   artifactAt,
@@ -84,10 +84,6 @@ function fileAt(path: string): { package: string; version: string } | undefined 
   if (folder === undefined) return artifactAt(path)
   const snapshot = snapshotAt(folder)
   return snapshot && { package: packageAt(snapshot.folder), version: snapshot.base }
-}
-
-function childrenNamed(element: XmlNode | undefined, name: string): XmlNode[] {
-  return element?.children.filter((one) => one.name === name) ?? []
 }
 
 /** Converts yyyyMMddHHmmss, in UTC. */

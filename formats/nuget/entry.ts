@@ -2,7 +2,7 @@
  * The record (`meta`) of a version: the fields of its catalog entry in the registration documents, without URLs of this registry. The same
  * form is used for versions that were published here and for those of an upstream.
  */
-import { isObject, type JsonObject, parseJson } from '../text/json.js'
+import { isObject, type JsonObject, parseJson, stringIn, stringsIn } from '../text/json.js'
 import { versionsIn } from './range.js'
 import { isPrerelease, needsSemver2, type ParsedVersion, parseVersion } from './version.js'
 
@@ -41,18 +41,23 @@ export function writeEntry(entry: PackageEntry): string {
 export function readEntry(meta: string): PackageEntry {
   const kept = parseJson(meta, 'A stored entry')
   const fields = isObject(kept) ? kept : {}
-  return { ...readFields(fields), id: text(fields.id), version: text(fields.version), listed: fields.listed !== false }
+  return {
+    ...readFields(fields),
+    id: stringIn(fields.id),
+    version: stringIn(fields.version),
+    listed: fields.listed !== false,
+  }
 }
 
 /** Copies the fields, with those that are read here in their right form. */
 export function readFields(fields: JsonObject): EntryFields {
   return {
     ...fields,
-    tags: typeof fields.tags === 'string' ? fields.tags.split(/\s+/).filter(Boolean) : texts(fields.tags),
-    packageTypes: objects(fields.packageTypes).map(({ name }) => ({ name: text(name) })),
+    tags: typeof fields.tags === 'string' ? fields.tags.split(/\s+/).filter(Boolean) : stringsIn(fields.tags),
+    packageTypes: objects(fields.packageTypes).map(({ name }) => ({ name: stringIn(name) })),
     dependencyGroups: objects(fields.dependencyGroups).map(({ targetFramework, dependencies }) => ({
       ...(typeof targetFramework === 'string' && targetFramework !== '' ? { targetFramework } : {}),
-      dependencies: objects(dependencies).map(({ id, range }) => ({ id: text(id), range: text(range) })),
+      dependencies: objects(dependencies).map(({ id, range }) => ({ id: stringIn(id), range: stringIn(range) })),
     })),
   }
 }
@@ -88,9 +93,9 @@ export function licenceOf(meta: string): string {
 }
 
 export function licenceIn({ licenseExpression, licenseUrl }: JsonObject): string {
-  const url = text(licenseUrl)
+  const url = stringIn(licenseUrl)
   const expression = SPDX.exec(url)?.[1]
-  if (text(licenseExpression) !== '' || DEPRECATED.test(url)) return text(licenseExpression)
+  if (stringIn(licenseExpression) !== '' || DEPRECATED.test(url)) return stringIn(licenseExpression)
   return expression === undefined ? url : decodeURIComponent(expression)
 }
 
@@ -98,14 +103,6 @@ export function licenceIn({ licenseExpression, licenseUrl }: JsonObject): string
 const DEPRECATED = /^https:\/\/aka\.ms\/deprecateLicenseUrl$/i
 /** Packages with a licence expression have such a URL, for older clients. */
 const SPDX = /^https:\/\/licenses\.[a-z.]+\/((?:[\w.+()-]|%[2-7][\da-f])+)$/i
-
-export function text(value: unknown): string {
-  return typeof value === 'string' ? value : ''
-}
-
-export function texts(value: unknown): string[] {
-  return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
-}
 
 function objects(value: unknown): JsonObject[] {
   return Array.isArray(value) ? value.filter(isObject) : []

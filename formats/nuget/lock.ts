@@ -19,9 +19,8 @@ import type { Repository } from '../../protocol/repository.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { findEnd } from '../archive/zip-end.js'
 import { readRange } from '../archive/zip-range.js'
-import { isObject, parseJson } from '../text/json.js'
+import { isObject, parseJson, stringIn } from '../text/json.js'
 import { PACKAGE_LIMITS } from './archive.js'
-import { text } from './entry.js'
 import { idOf, packagePath } from './name.js'
 import { keyOf } from './version.js'
 
@@ -45,8 +44,8 @@ function readLockFile(source: string): LockContent {
   for (const packages of Object.values(document.dependencies))
     for (const [id, entry] of Object.entries(isObject(packages) ? packages : {})) {
       const { type, resolved, contentHash: hash } = isObject(entry) ? entry : {}
-      const version = keyOf(text(resolved))
-      if (text(type).toLowerCase() === 'project') continue
+      const version = keyOf(stringIn(resolved))
+      if (stringIn(type).toLowerCase() === 'project') continue
       if (version === undefined) {
         unchecked.push(withoutVersion(id))
         continue

@@ -1,8 +1,8 @@
 /** Notes on a package as a whole, for searches: what its newest listed version says, and which clients can use any of its versions. */
 import type { Package, Step, VersionRecord } from '../../protocol/records.js'
 import type { PackageRecords } from '../../protocol/repository.js'
-import { isObject, parseJson } from '../text/json.js'
-import { isKind, kindOf, type PackageEntry, readEntry, text, texts, type VersionKind } from './entry.js'
+import { isObject, parseJson, stringIn, stringsIn } from '../text/json.js'
+import { isKind, kindOf, type PackageEntry, readEntry, type VersionKind } from './entry.js'
 import { compareVersions } from './version.js'
 
 export interface PackageNotes {
@@ -23,14 +23,14 @@ export function readNotes({ meta, versions }: Pick<Package, 'meta' | 'versions'>
   const kept = meta === '' || versions === 0 ? undefined : parseJson(meta, 'A stored entry')
   if (!isObject(kept)) return undefined
   return {
-    id: text(kept.id),
-    newest: text(kept.newest),
-    title: text(kept.title),
-    authors: text(kept.authors),
-    description: text(kept.description),
-    tags: texts(kept.tags),
-    types: texts(kept.types),
-    kinds: texts(kept.kinds).filter(isKind),
+    id: stringIn(kept.id),
+    newest: stringIn(kept.newest),
+    title: stringIn(kept.title),
+    authors: stringIn(kept.authors),
+    description: stringIn(kept.description),
+    tags: stringsIn(kept.tags),
+    types: stringsIn(kept.types),
+    kinds: stringsIn(kept.kinds).filter(isKind),
   }
 }
 
@@ -48,9 +48,9 @@ export function notesAfter(before: PackageNotes | undefined, entry: PackageEntry
   return {
     id,
     newest: version,
-    title: text(entry.title),
-    authors: text(entry.authors),
-    description: text(entry.description).slice(0, MAX_DESCRIPTION),
+    title: stringIn(entry.title),
+    authors: stringIn(entry.authors),
+    description: stringIn(entry.description).slice(0, MAX_DESCRIPTION),
     tags,
     types: packageTypes.map(({ name }) => name),
     kinds,

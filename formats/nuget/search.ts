@@ -7,9 +7,9 @@ import { fold, hasLabel } from '../../protocol/catalogue/match.js'
 import { MAX_MATCHES } from '../../protocol/format/client-search.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { countOf, searchFor, type UpstreamMatches } from '../search/client-search.js'
-import { isObject, type JsonObject } from '../text/json.js'
+import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
-import { type ClientView, isKind, isVisible, type PackageEntry, readFields, sees, text } from './entry.js'
+import { type ClientView, isKind, isVisible, type PackageEntry, readFields, sees } from './entry.js'
 import { type KnownVersion, knownVersions } from './known.js'
 import { idOf } from './name.js'
 import { askServiceIndex, resourceAt } from './resources.js'
@@ -86,9 +86,15 @@ async function searchAt(
 
 function foundElsewhere({ versions, ...object }: JsonObject): FoundPackage {
   const { registration: _, ...fields } = readFields(object)
-  const authors = Array.isArray(fields.authors) ? fields.authors.join(', ') : text(fields.authors)
-  const entry = { ...fields, authors, id: text(fields.id), version: text(fields.version), listed: true } as PackageEntry
-  const all = Array.isArray(versions) ? versions.filter(isObject).map(({ version }) => text(version)) : []
+  const authors = Array.isArray(fields.authors) ? fields.authors.join(', ') : stringIn(fields.authors)
+  const entry = {
+    ...fields,
+    authors,
+    id: stringIn(fields.id),
+    version: stringIn(fields.version),
+    listed: true,
+  } as PackageEntry
+  const all = Array.isArray(versions) ? versions.filter(isObject).map(({ version }) => stringIn(version)) : []
   return { entry, versions: all.length > 0 ? all : [entry.version], known: [] }
 }
 

@@ -6,10 +6,10 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import type { UpstreamFile } from '../../protocol/records.js'
-import { isObject, type JsonObject, parseJson } from '../text/json.js'
+import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { isoTime } from '../text/time.js'
-import { readFields, text, writeEntry } from './entry.js'
+import { readFields, writeEntry } from './entry.js'
 import { idOf, isId, nuspecPath, packagePath } from './name.js'
 import { type Resources, readResources, resourceAt, SERVICE_INDEX } from './resources.js'
 import { keyOf } from './version.js'
@@ -76,29 +76,29 @@ async function* leavesIn(document: Uint8Array, source: DocumentSource): AsyncGen
   if (!isObject(index) || !Array.isArray(index.items))
     throw new RegistryError('invalid', 'The registration has no items')
   for (const page of index.items.filter(isObject)) {
-    const whole = Array.isArray(page.items) ? page : parseJson(await source.part(text(page['@id'])), 'A page of it')
+    const whole = Array.isArray(page.items) ? page : parseJson(await source.part(stringIn(page['@id'])), 'A page of it')
     if (isObject(whole) && Array.isArray(whole.items)) yield* whole.items.filter(isObject)
   }
 }
 
 function offerOf(id: string, leaf: JsonObject): Omit<OfferedVersion, 'files'> | undefined {
   const entry = isObject(leaf.catalogEntry) ? leaf.catalogEntry : {}
-  const version = keyOf(text(entry.version))
-  if (version === undefined || idOf(text(entry.id)) !== id) return undefined
+  const version = keyOf(stringIn(entry.version))
+  if (version === undefined || idOf(stringIn(entry.id)) !== id) return undefined
   const { packageContent: _, published, packageHash: _hash, packageHashAlgorithm: _name, ...fields } = readFields(entry)
-  const isHidden = UNLISTED.test(text(published))
+  const isHidden = UNLISTED.test(stringIn(published))
   const listed = typeof entry.listed === 'boolean' ? entry.listed : !isHidden
   return {
     version,
     // The time of an unlisted version's newest change is the best that is known about its age.
     publishedAt: isoTime(isHidden ? leaf.commitTimeStamp : published) ?? '',
-    meta: writeEntry({ ...fields, id: text(entry.id), version: text(entry.version), listed }),
+    meta: writeEntry({ ...fields, id: stringIn(entry.id), version: stringIn(entry.version), listed }),
   }
 }
 
 function filesOf(id: string, version: string, { catalogEntry }: JsonObject, hasNuspec: boolean): UpstreamFile[] {
   const { packageHash, packageHashAlgorithm } = isObject(catalogEntry) ? catalogEntry : {}
-  const sha512 = packageHashAlgorithm === 'SHA512' ? Buffer.from(text(packageHash), 'base64').toString('hex') : ''
+  const sha512 = packageHashAlgorithm === 'SHA512' ? Buffer.from(stringIn(packageHash), 'base64').toString('hex') : ''
   return [
     { path: packagePath(id, version), offered: true, ...(sha512.length === 128 ? { promised: { sha512 } } : {}) },
     ...(hasNuspec ? [{ path: nuspecPath(id, version), offered: true as const }] : []),

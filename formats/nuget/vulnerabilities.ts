@@ -9,10 +9,9 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
-import { isObject, type JsonObject } from '../text/json.js'
+import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
 import { AT } from './address.js'
-import { text } from './entry.js'
 import { askServiceIndex, readResources, resourceAt, SERVICE_INDEX, UPSTREAM } from './resources.js'
 
 /** Clients read no more pages than this. */
@@ -50,7 +49,7 @@ export async function hasVulnerabilities(
 /** The index names one page, with the vulnerabilities that all upstreams know. */
 export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<Reply> {
   const known = someKnown(call, await call.consult([], askPages))
-  const times = known.map((page) => text(page['@updated'])).sort()
+  const times = known.map((page) => stringIn(page['@updated'])).sort()
   const page = {
     '@name': PAGE,
     '@id': `${call.base}${AT.vulnerabilities}/${PAGE}.json`,
@@ -62,7 +61,7 @@ export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<
 export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Reply> {
   const known = await call.consult([], async (ask) => {
     const pages = await askPages(ask)
-    return pages && Promise.all(pages.map(async (page) => parseAnswer(await ask({ path: text(page['@id']) }))))
+    return pages && Promise.all(pages.map(async (page) => parseAnswer(await ask({ path: stringIn(page['@id']) }))))
   })
   const all = new Map<string, unknown[]>()
   for (const page of someKnown(call, known))

@@ -22,6 +22,16 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
+/** The value if it is a string, and else ''. */
+export function stringIn(value: unknown): string {
+  return typeof value === 'string' ? value : ''
+}
+
+/** The strings in a list, as they are; none for other values. */
+export function stringsIn(value: unknown): string[] {
+  return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
+}
+
 /** A field of the object itself, not of its prototype. */
 export function own<T>(object: Readonly<Record<string, T>>, key: string): T | undefined {
   return Object.hasOwn(object, key) ? object[key] : undefined

@@ -25,9 +25,13 @@ export function parseXml(source: Uint8Array, limits: XmlLimits, what = 'The docu
   return new XmlReader(decode(source, what), limits, what).document()
 }
 
+export function childrenNamed(element: XmlNode | undefined, name: string): XmlNode[] {
+  return element?.children.filter((one) => one.name === name) ?? []
+}
+
 /** The only child with this name, or undefined. Throws `invalid` when there are several. */
 export function child(element: XmlNode | undefined, name: string): XmlNode | undefined {
-  const found = element?.children.filter((one) => one.name === name) ?? []
+  const found = childrenNamed(element, name)
   if (found.length > 1) throw new RegistryError('invalid', `<${name}> stands there more than once`, { code: CODE })
   return found[0]
 }

@@ -1,9 +1,9 @@
 /** Writes feeds and entries as Atom with the properties of OData. */
 import { setImmediate } from 'node:timers/promises'
 import type { RouteCall } from '../../../protocol/format/route.js'
+import { stringIn } from '../../text/json.js'
 import { escapeXml } from '../../text/xml.js'
 import { AT } from '../address.js'
-import { text } from '../entry.js'
 import { idOf } from '../name.js'
 import { type FeedVersion, PROPERTIES } from './properties.js'
 import { XML } from './service.js'
@@ -58,8 +58,8 @@ function entryOf({ base }: Base, version: FeedVersion, namespaces: string): stri
     `<entry${namespaces}><id>${address}</id>`,
     '<category term="NuGetGallery.V2FeedPackage" scheme="http://schemas.microsoft.com/ado/2007/08/dataservices/scheme"/>',
     `<link rel="edit" title="V2FeedPackage" href="${address}"/><title type="text">${escapeXml(id)}</title>`,
-    `<summary type="text">${escapeXml(text(summary))}</summary><updated>${newest([version])}</updated>`,
-    `<author><name>${escapeXml(text(authors))}</name></author>`,
+    `<summary type="text">${escapeXml(stringIn(summary))}</summary><updated>${newest([version])}</updated>`,
+    `<author><name>${escapeXml(stringIn(authors))}</name></author>`,
     `<content type="application/zip" src="${escapeXml(`${base}${AT.v2}/package/${idOf(id)}/${key}`)}"/>`,
     `<m:properties>${propertiesOf(version)}</m:properties></entry>`,
   ].join('')

@@ -1,5 +1,7 @@
 /** What version 2 says about one version of a package. The same table makes the entries of feeds, `$metadata`, and the names in filters. */
-import { licenceOf, type PackageEntry, text, writeEntry } from '../entry.js'
+
+import { stringIn } from '../../text/json.js'
+import { licenceOf, type PackageEntry, writeEntry } from '../entry.js'
 import { isPrerelease, parseVersion } from '../version.js'
 
 export interface FeedVersion {
@@ -25,7 +27,7 @@ interface Property {
 /** Clients take versions of this year for unlisted ones. */
 const UNLISTED = '1900-01-01T00:00:00'
 
-const stated = (name: string): Property => ({ type: 'String', of: ({ entry }) => text(entry[name]) || undefined })
+const stated = (name: string): Property => ({ type: 'String', of: ({ entry }) => stringIn(entry[name]) || undefined })
 const flag = (of: (version: FeedVersion) => boolean): Property => ({ type: 'Boolean', of })
 const time = (of: (version: FeedVersion) => string | undefined): Property => ({
   type: 'DateTime',
@@ -37,7 +39,7 @@ export const PROPERTIES: ReadonlyMap<string, Property> = new Map(
     Id: stated('id'),
     Version: stated('version'),
     NormalizedVersion: { type: 'String', of: ({ key }) => key },
-    Title: { type: 'String', of: ({ entry }) => text(entry.title) || entry.id },
+    Title: { type: 'String', of: ({ entry }) => stringIn(entry.title) || entry.id },
     Authors: stated('authors'),
     Copyright: stated('copyright'),
     Created: time(({ publishedAt }) => publishedAt),
