@@ -10,7 +10,6 @@ export const REPOSITORIES = `
 @keyframes more-tabs { 0%, 90% { opacity: 1; } }
 .about { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 26rem), 1fr)); gap: 0 2rem; }
 .about p { margin: 0 0 .4rem; overflow-wrap: break-word; }
-.brief { overflow: hidden; max-height: 3em; }
 .sentences { list-style: none; padding: 0; max-width: 60rem; background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); }
 .sentences > li { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: .4rem 1rem; padding: .6rem .9rem; overflow-wrap: break-word; }
 .sentences > li + li { border-top: 1px solid var(--line); }
@@ -31,7 +30,7 @@ details.change > form.fields { margin: .6rem 0 1.25rem; }
 .draft > form.fields[method=get] { display: grid; flex: 0 1 24rem; }
 .draft > form.fields[method=get] .field { width: 100%; }
 .draft > form[method=get] > details.more { order: 0; }
-.draft > section { flex: 1 1 30rem; min-width: 0; margin-top: 0; }
+.draft > #preview { flex: 1 1 30rem; min-width: 0; margin-top: 0; }
 .tree .folder > a.access { grid-area: 1 / 3 / 2 / 4; justify-self: end; font-size: .875rem; font-weight: 400; }
 .tree .folder:has(> .access) > a:not(.access) { grid-column-end: 3; }
 .actions + section { margin-top: 2.25rem; }

@@ -31,7 +31,7 @@ describe('the field for a quota', () => {
   it('the quota field shows a value that stays the same when it is saved again', () => {
     const visitor = { principal: { name: 'x', user: undefined, token: undefined }, session: undefined }
     const forms = new Forms('/', visitor, undefined)
-    for (const bytes of [0, 1, 1023, 5000, 1024 ** 2, 3 * 1024 ** 4, 1024 ** 3 + 1]) {
+    for (const bytes of [0, 1, 1023, 5000, 50e6, 2e12, 1024 ** 2, 3 * 1024 ** 4, 1024 ** 3 + 1]) {
       const { text } = forms.form('x', { button: 'x' }, (fields) => quotaField(fields, bytes))
       assert.equal(typed(/name="quota"[^>]* value="([^"]*)"/.exec(text)?.[1] ?? ''), bytes)
     }

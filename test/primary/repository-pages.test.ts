@@ -150,6 +150,14 @@ describe('the pages about repositories', () => {
     assert.deepEqual((await known('two')).blocked, [{ name: 'voilet', reason: 'Leaks' }])
   })
 
+  it('a block that names the tag of an image refuses that image', async () => {
+    const block = { do: 'create', name: 'violet', reason: 'Leaks' }
+    const refused = await admin.post('/browse/images/rules', { ...block, versions: '1.*' })
+    assert.match(wordsOf(refused.text), /An image is blocked by its name, and one of its tags or its digest/)
+    assert.equal((await admin.post('/browse/images/rules', { ...block, versions: '1.9' })).status, 303)
+    assert.equal((await client('/repository/images/v2/violet/manifests/1.9')).ok, false)
+  })
+
   it('the waiting time and the reserved names are told in a sentence while somebody types', async () => {
     const effect = async (fields: Record<string, string>) =>
       (await admin.post('/browse/away/rules?effect=yes', fields)).text

@@ -1,12 +1,12 @@
 /** Blocks: rules that refuse versions to everybody. They are shown as sentences, also while somebody types one. */
-import { packageShape } from '../../../protocol/api/shapes/packages.js'
+import { packageShape, versionShape } from '../../../protocol/api/shapes/packages.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
 import type { FormResult, FormSubmission, PageContext } from '../page.js'
-import { type RepositoryJson, repositoryOf } from './kinds.js'
+import { formatIn, type RepositoryJson, repositoryOf } from './kinds.js'
 import { sentences } from './sections.js'
 
 type Block = NonNullable<RepositoryJson['blocked']>[number]
@@ -50,11 +50,13 @@ export function blockEffect(form: URLSearchParams): Content {
 }
 
 export async function block({ rest, params, form }: FormSubmission): Promise<FormResult> {
-  const { key, blocked = [] } = await repositoryOf(rest, params)
+  const known = await repositoryOf(rest, params)
+  const { key, blocked = [] } = known
   const added = blockOf(form)
   if (added.name !== undefined && !added.name.includes('*') && !form.has('anyway'))
     await refuseUnknown(rest, key, added.name)
-  await rest.send('PATCH', api`/repositories/${key}`, { blocked: [...blocked, added] })
+  const versions = await recordedVersions(rest, known, added)
+  await rest.send('PATCH', api`/repositories/${key}`, { blocked: [...blocked, { ...added, versions }] })
   return { redirect: `${address.repository(key)}/rules`, notice: `Blocked ${blockedInWords(added)}.` }
 }
 
@@ -76,6 +78,20 @@ async function refuseUnknown(rest: RestReader, key: string, name: string): Promi
   }
 }
 
+/** Tags move, so rules know an image by its digest alone. A rule with a tag would block nothing. */
+async function recordedVersions(
+  rest: RestReader,
+  known: RepositoryJson,
+  { name, versions }: Block,
+): Promise<string | undefined> {
+  if (versions === undefined || versions === '*' || /^sha\d+:/.test(versions)) return versions
+  if ((await formatIn(rest, known))?.versioning !== 'tags') return versions
+  const query = { package: name, version: versions }
+  const image = name && (await rest.find(api`/repositories/${known.key}/version`, versionShape, query))
+  if (!image) throw new RegistryError('invalid', 'An image is blocked by its name, and one of its tags or its digest')
+  return image.id
+}
+
 function blockOf(form: URLSearchParams): Block {
   const [name, versions, digest, licence, reason = ''] = ['name', 'versions', 'digest', 'licence', 'reason'].map(
     (field) => filledValue(form, field),
@@ -85,7 +101,8 @@ function blockOf(form: URLSearchParams): Block {
 
 /** For example 'left-pad 1.4.1', or 'any package under the licence AGPL-*'. */
 function blockedInWords({ name, versions, licence, digest }: Omit<Block, 'reason'>): string {
-  const named = versions === undefined ? `any version of ${name}` : `${name} ${versions}`
+  const named =
+    versions === undefined ? `any version of ${name}` : `${name} ${versions.replace(/(sha\d+:\w{12})\w+/g, '$1…')}`
   const unnamed = versions === undefined ? 'any package' : `version ${versions} of any package`
   return [
     name === undefined ? unnamed : named,

@@ -10,6 +10,7 @@ import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { byTitle, KINDS, type RepositoryJson } from './kinds.js'
 import { NEW_REPOSITORY } from './new-repository.js'
+import { brief } from './sections.js'
 
 export const repositoryListPages: readonly AdminPage[] = [
   {
@@ -59,7 +60,7 @@ async function repositoryTable(
   const hasProjects = items.some(({ project }) => project !== undefined)
   const rows = items.map(({ key, description, format, repo_type, is_public, project }) =>
     row(
-      html`<a href="${address.repository(key)}">${key}</a>${!is_public && html` <span class="tag">private</span>`}${description !== '' && html` <small>${description}</small>`}`,
+      html`<a href="${address.repository(key)}">${key}</a>${!is_public && html` <span class="tag">private</span>`}${brief(description)}`,
       context.formatOf(format),
       KINDS[repo_type],
       ...(hasProjects ? [project ?? '—'] : []),

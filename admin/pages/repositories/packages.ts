@@ -12,6 +12,7 @@ import { nameOf, unlessRefused } from '../packages/version.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { folderContent } from './files.js'
 import { holdsPlainFiles, type RepositoryJson, repositoryOf } from './kinds.js'
+import { brief } from './sections.js'
 
 type ListedPackage = z.output<typeof packageList>['items'][number]
 
@@ -107,7 +108,7 @@ function nothingYet({ key }: RepositoryJson): Html {
 }
 
 function named(key: string, { package: name, description }: ListedPackage): Html {
-  return html`<a href="${address.package(key, name)}">${name}</a>${description !== '' && html` <small class="brief">${description}</small>`}`
+  return html`<a href="${address.package(key, name)}">${name}</a>${brief(description)}`
 }
 
 /** The package's tags stand below its newest version. `latest` alone tells nothing. */

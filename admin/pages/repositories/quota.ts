@@ -11,8 +11,11 @@ const FIELD = 'quota'
 const NEARLY_FULL = 0.9
 const UNITS: [name: string, bytes: number][] = [
   ['TiB', 1024 ** 4],
+  ['TB', 1e12],
   ['GiB', 1024 ** 3],
+  ['GB', 1e9],
   ['MiB', 1024 ** 2],
+  ['MB', 1e6],
   ['KiB', 1024],
 ]
 

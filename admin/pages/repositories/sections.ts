@@ -33,3 +33,13 @@ export function shareBar(part: number, whole: number, look: 'share' | 'share ful
 export function inWords(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 }
+
+const BRIEF_CHARACTERS = 140
+
+/** A description below a name in a list. A long one ends after a whole word. */
+export function brief(description: string): Content {
+  if (description === '') return undefined
+  const isLong = description.length > BRIEF_CHARACTERS
+  const text = isLong ? `${description.slice(0, BRIEF_CHARACTERS).replace(/\s+\S*$/, '')} …` : description
+  return html` <small>${text}</small>`
+}
