@@ -64,7 +64,9 @@ it('a page of the console has no way to anything but REST, and describes no repl
   const own = ['console-accounts', 'copy', 'fields', 'form', 'html', 'markdown', 'rest', 'table', 'units'].map(
     (name) => `admin/${name}.ts`,
   )
-  const pure = ['access/path', 'api/shapes', 'errors', 'runtime/shell-command'].map((name) => `protocol/${name}.ts`)
+  const pure = ['access/path', 'api/shapes', 'errors', 'rules/tag-range', 'runtime/shell-command'].map(
+    (name) => `protocol/${name}.ts`,
+  )
   const allowed = new Set([...own, ...pure, 'diff'])
   const isReply = (target: string) => target.startsWith('protocol/api/shapes/')
   // This page parses a file of an image, which is no reply of REST.

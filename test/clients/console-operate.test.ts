@@ -101,7 +101,7 @@ describe('operation in a browser', missing(CHROMIUM), () => {
     assert.equal(await admin.getByRole('row', { name: /2\.0\.0/ }).count(), 0)
     await press(admin, 'Save these rules')
     await told('own now has 1 rule')
-    await admin.getByText('but keeps the newest one of each package').waitFor()
+    await admin.getByText('Removes all versions, but keeps the newest one of each package').waitFor()
   })
 
   it('shows a version in its cooldown, and allows it by one click', async () => {
