@@ -3,12 +3,15 @@
  * A visitor without a session is redirected to the log-in page. When REST refuses a form, the page shows the reason and keeps
  * the input.
  */
+
 import { readForm } from '../protocol/api/body.js'
 import { endpointMatcher } from '../protocol/api/match.js'
+import { heldList } from '../protocol/api/shapes/held.js'
 import { RegistryError } from '../protocol/errors.js'
 import { parsePath } from '../protocol/http/path.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
+import { hasReviews } from '../protocol/rules/review.js'
 import { questionBefore } from './confirmation.js'
 import type { Visitor } from './console-accounts.js'
 import { handleFileForm } from './file-form.js'
@@ -22,7 +25,7 @@ import { headed } from './page-head.js'
 import { pages } from './pages/index.js'
 import type { AdminPage, FormResult, FormSubmission, LiveContext } from './pages/page.js'
 import type { RepositoryStanding } from './pages/repositories/tabs.js'
-import { relay, restClient, restReader } from './rest.js'
+import { api, relay, restClient, restReader } from './rest.js'
 import type { ConsoleSiteSource } from './site.js'
 
 export interface PageContent {
@@ -220,6 +223,7 @@ async function renderPage(
       publishes: changes(key, 'write'),
       removes: changes(key, 'delete'),
       configures: isLoggedIn && mayConfigure,
+      isReviewing: record?.rules?.holdsNew === true || page.tab === 'review',
     }
   }
   const areas = navigationOf(source, visitor, page)
@@ -239,11 +243,16 @@ async function renderPage(
       navigation: areas.flatMap(({ links }) => links),
     })
     if ('download' in shown) return shown.download
+    const isWaiting = isLoggedIn && page.tab !== undefined && (await hasHeldVersions(source, context))
     const { title, head, content } = headed(shown, {
       ...{ page, params, areas, path: request.path, query: context.query, isRefused: forms.wasRefused('create') },
       formatOf: context.formatOf,
       // Auditors see how everything works.
-      standingIn: (key) => ({ ...standingIn(key), ...(audits && { configures: true }) }),
+      standingIn: (key) => ({
+        ...standingIn(key),
+        ...(audits && { configures: true }),
+        ...(isWaiting && { isReviewing: true }),
+      }),
     })
     const whole = html`${head}${!after && noticeIn(context.query, visitor)}${forms.unshownProblem}${content}`
     if (!after) return frame.page({ title, content: whole, status: shown.status, areas })
@@ -267,6 +276,13 @@ const NOTICES: Record<string, string | undefined> = {
   restored: 'Restored.',
   started: 'Started.',
   done: 'Done.',
+}
+
+/** Validators hold versions also where the repository itself does not. */
+async function hasHeldVersions({ metadata }: PageSource, { rest, params }: LiveContext): Promise<boolean> {
+  const record = metadata.repository(params.repository ?? '')
+  if (!record || !hasReviews(record) || record.rules?.holdsNew) return false
+  return ((await rest.find(api`/repositories/${record.key}/held`, heldList, { limit: '1' }))?.total ?? 0) > 0
 }
 
 function problemPage(title: string, problem: string): Content {

@@ -66,8 +66,8 @@ export interface VersionRecord extends Manifest {
 /** Why a version waits for a reviewer, and what was decided. It is stored as a mark among the files (metadata/review-mark.ts). */
 export interface VersionReview {
   /**
-   * `released` is recorded only for versions of upstreams. `follows`: the record has no files, and only lists a version whose revisions are
-   * all held or rejected (`Grammar.release`).
+   * `released` is recorded only for versions of upstreams. `follows`: the record is no version itself, and is withheld while
+   * only withheld versions need it, such as a layer of an image.
    */
   state: 'held' | 'rejected' | 'released' | 'follows'
   reasons: ReviewReason[]
@@ -81,6 +81,8 @@ export interface VersionReview {
   tags?: string[]
   /** Held versions of the same package that this one consists of, such as the images of an index. They are released with it. */
   needs?: string[]
+  /** Its layers, or other parts that it shares with other versions. */
+  parts?: VersionKey[]
   /** The version as it could be used before it got other files. A rejection brings that back. */
   before?: Manifest
   /** What webhooks have allowed so far: the name of one and the digest of a file, with a space between. */
@@ -444,8 +446,8 @@ export type Step =
   /** With `version: null`, amends the package. */
   | { kind: 'amend'; package: string; version: string | null; meta: string }
   | { kind: 'remove'; package: string; version: string }
-  /** Removes one file of a version that has others. Only the same bytes may be stored under its path again. */
-  | { kind: 'withdraw'; package: string; version: string; path: string; note?: ReviewNote }
+  /** Removes one file of a version that has others. Only the same bytes may be stored under its path again. `freed`: files that may be used from now on. */
+  | { kind: 'withdraw'; package: string; version: string; path: string; note?: ReviewNote; freed?: HeldFile[] }
   | { kind: 'restore'; package: string; version: string }
   | { kind: 'tag'; package: string; tag: string; version: string | null }
   | { kind: 'hold'; package: string; version: string; file: HeldFile }

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from './deploy/scripted.js'
-import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { consoleSession } from './support/console-session.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
 import { packed, publishDocument } from './support/npm-package.js'
 import { openReceiver } from './support/receiver.js'
 
@@ -107,6 +108,31 @@ describe('a repository that holds every new version', () => {
     await publish('right', '2.0.0')
     await until(async () => (await labels('--rejected')).includes('right@2.0.0'))
     for (const name of ['quick', 'slow']) await run('webhook', 'delete', name)
+  })
+
+  it('the console has a tab while there is something to review, and decides about the chosen versions', async () => {
+    const visitor = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const hasTab = async () => (await visitor.get('/browse/shown/files')).text.includes('/browse/shown/review')
+    await run('repo', 'create', 'shown', '--format', 'generic')
+    assert.equal(await hasTab(), false)
+    assert.equal((await visitor.post('/browse/shown/rules', { do: 'hold', on: 'yes' })).status, 303)
+    for (const name of ['a', '<b>'])
+      await fleet.api('PUT', `/api/v1/repositories/shown/artifacts/${encodeURIComponent(name)}`, 'text')
+    await visitor.post('/browse/shown/rules', { do: 'hold' })
+    assert.equal(await hasTab(), true)
+    const { text } = await visitor.get('/browse/shown/review')
+    assert.ok(text.includes(WAITS) && text.includes('&#60;b') && !text.includes('<b>'))
+    const unescaped = (given = '') => given.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)))
+    const [first = '', second = ''] = [...text.matchAll(/name="of" value="([^"]+)"/g)].map(([, box]) => unescaped(box))
+    assert.equal((await visitor.get(unescaped(/href="([^"]+path=a)"/.exec(text)?.[1]))).text, '"text"')
+    assert.equal((await visitor.post('/browse/shown/review', { do: 'decide', of: 'nonsense' })).status, 400)
+    await visitor.post('/browse/shown/review', { do: 'decide', of: first, verdict: 'reject', reason: 'bold' })
+    await visitor.post('/browse/shown/review', { do: 'decide', of: second })
+    assert.match((await visitor.get('/browse/shown/review?state=rejected')).text, /bold/)
+    assert.equal((await json('explain', 'shown', 'a')).allowed, true)
+    assert.equal(await hasTab(), false)
+    await publish('left', '3.0.0')
+    assert.match((await visitor.get('/browse/own/package/left')).text, /3\.0\.0.*held for review/)
   })
 
   it('holding and leases exclude each other', async () => {

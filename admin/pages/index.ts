@@ -35,6 +35,7 @@ import { repositoryPages } from './repositories/packages.js'
 import { projectPages } from './repositories/projects.js'
 import { removedPages } from './repositories/removed.js'
 import { retentionPages } from './repositories/retention.js'
+import { reviewPages } from './repositories/review.js'
 import { rulePages } from './repositories/rules.js'
 import { settingsPages } from './repositories/settings.js'
 import { spacePages } from './repositories/space.js'
@@ -73,6 +74,7 @@ export const areas: readonly Area[] = [
       ...filePages,
       ...connectPages,
       ...uploadPages,
+      ...reviewPages,
       ...removedPages,
       ...rulePages,
       ...retentionPages,

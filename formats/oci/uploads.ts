@@ -2,10 +2,12 @@
  * POST /{name}/blobs/uploads/: begins an upload, stores a whole blob at once (?digest=), or mounts an existing blob (?mount=, with or
  * without ?from=).
  */
+
 import { randomBytes } from 'node:crypto'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import type { HeldFile } from '../../protocol/records.js'
+import { isReviewRefusal } from '../../protocol/rules/review.js'
 import { acceptBlob, BLOB_LIMIT, blobReply } from './accept.js'
 import { blobName, checkDigest, hashesFor } from './digest.js'
 import { blobPath, checkName, imageOf } from './name.js'
@@ -68,5 +70,11 @@ async function mountedFrom(call: ImageCall, digest: string, from: string): Promi
   const { before } = repositoryUrlOf(call)
   const slash = from.indexOf('/')
   const [key, name] = before === '' ? [call.repository.key, from] : [from.slice(0, slash), from.slice(slash + 1)]
-  return call.elsewhere(key, name)?.file(blobPath(name, digest))
+  try {
+    return await call.elsewhere(key, name)?.file(blobPath(name, digest))
+  } catch (error) {
+    // The client has the bytes of a layer that is held there, and uploads them.
+    if (isReviewRefusal(error)) return undefined
+    throw error
+  }
 }

@@ -209,7 +209,7 @@ function noRoom(path: string): RegistryError {
 /** The primary passes on the files of a held version only after its release. */
 function filesOf(change: Change): PackageFile[] {
   if (change.kind === 'hold') return [change.file]
-  if (change.kind === 'withdraw') return change.note?.files ?? []
+  if (change.kind === 'withdraw') return change.freed ?? []
   const files = change.kind === 'publish' ? change.manifest.files : change.kind === 'add' ? change.files : []
   return files.some(isMark) ? [] : files
 }

@@ -114,7 +114,10 @@ function fileEndpoint({ gate, blobs, admission }: HeldParts): ApiEndpoint {
         throw new RegistryError('missing', `The bytes of ${query.path} are no longer stored; the upstream has them`)
       const headers = {
         'content-type': 'application/octet-stream',
-        'content-disposition': 'attachment',
+        'content-disposition': `attachment; filename="${file.path
+          .split('/')
+          .at(-1)
+          ?.replace(/[^\w.+-]/g, '_')}"`,
         'cache-control': 'no-store',
         'x-checksum-sha256': file.digest,
       }

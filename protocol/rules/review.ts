@@ -6,6 +6,7 @@
  * has (metadata/review-mark.ts), and the repository has one rule that blocks this digest. The rule is added before the first version is
  * held, and stays. Newer programs do not show it, and take it as the sign that versions may have reviews.
  */
+import { RegistryError } from '../errors.js'
 import type { BlockRule, Digest, RepositoryRecord, RepositoryRules, VersionKey, VersionReview } from '../records.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from './reason.js'
 
@@ -57,4 +58,8 @@ export function reviewRefusal(key: string, shown: VersionKey, review: VersionRev
 
 export function reasonsOf({ reasons }: Pick<VersionReview, 'reasons'>): string {
   return reasons.map(({ validator, reason }) => (validator ? `${validator}: ${reason}` : reason)).join('; ')
+}
+
+export function isReviewRefusal(error: unknown): error is RegistryError {
+  return error instanceof RegistryError && (error.code === 'held' || error.code === 'rejected')
 }

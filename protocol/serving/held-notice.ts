@@ -1,11 +1,13 @@
 /** What the clients of publishers are told about versions that are held for review. */
 import { RegistryError } from '../errors.js'
+import type { RouteCall } from '../format/route.js'
 import type { Format } from '../format.js'
 import { reasonPhrase } from '../http/reason.js'
 import type { Reply } from '../http/reply.js'
-import type { HttpRequest } from '../http/request.js'
 import type { Metadata } from '../ports.js'
 import type { RequestTarget } from './resolver.js'
+
+type PublisherCall = Pick<RouteCall, 'request' | 'allowedPrefixes'>
 
 export const HELD_HEADER = 'x-cairn-held'
 
@@ -17,23 +19,29 @@ export function withHeldNotice(reply: Reply, sentence: string, format: Format): 
   return format.withNotice?.(told, line) ?? told
 }
 
-export function isReviewRefusal(error: unknown): error is RegistryError {
-  return error instanceof RegistryError && (error.code === 'held' || error.code === 'rejected')
-}
-
 /**
- * While they publish, clients ask which versions or revisions exist, and they give up if that is refused. So for a publisher, what is held
- * does not exist yet. The sentence is the same, and a download is still refused.
+ * While they publish, clients ask which versions or revisions exist, Maven even without credentials, and they give up if that is refused.
+ * These questions are therefore answered with "not found", as before the version came, and with the same sentence. Downloads are refused.
  */
-export async function forPublisher(
+export async function forPublishers(
   error: RegistryError,
-  { method }: HttpRequest,
+  call: PublisherCall,
   { record, format, path }: RequestTarget,
   metadata: Pick<Metadata, 'file'>,
 ): Promise<RegistryError> {
   const { message, code, about } = error
   if (record.type !== 'local' || !about) return error
   const isList = about.version === '' || format.grammar?.revisions !== undefined
-  const isQuestion = method === 'HEAD' || (isList && !(await metadata.file(record.scope, path.slice(1))))
+  const isQuestion = isProbe(call) || (isList && !(await metadata.file(record.scope, path.slice(1))))
   return isQuestion ? new RegistryError('missing', message, { code, about }) : error
+}
+
+/** After it has uploaded a layer, a client asks whether the layer is there. It must be told so, although nobody can download it yet. */
+export function asksForOwnPart({ about }: RegistryError, call: PublisherCall, { format }: RequestTarget): boolean {
+  const whole = about && format.parts?.packageOf(about.package)
+  return whole !== undefined && whole !== about?.package && isProbe(call)
+}
+
+function isProbe(call: PublisherCall): boolean {
+  return call.request.method === 'HEAD' && call.allowedPrefixes('write').length > 0
 }

@@ -20,11 +20,12 @@ import { type HttpRequest, isRead, withRequestView } from '../http/request.js'
 import type { Accounts, Metadata, Principal } from '../ports.js'
 import type { Digest, FileRecord, RepositoryRecord } from '../records.js'
 import type { Repository, SingleRepository } from '../repository.js'
+import { isReviewRefusal } from '../rules/review.js'
 import { Callers } from './callers.js'
 import { type FindForClient, RepositoryCall } from './calling.js'
 import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
-import { forPublisher, isReviewRefusal, withHeldNotice } from './held-notice.js'
+import { asksForOwnPart, forPublishers, withHeldNotice } from './held-notice.js'
 import { HotReplies } from './hot.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import {
@@ -219,9 +220,9 @@ export class Registry {
     try {
       reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     } catch (error) {
-      throw isReviewRefusal(error) && call.may('write', subject)
-        ? await forPublisher(error, request, target, metadata)
-        : error
+      if (!isReviewRefusal(error)) throw error
+      if (!route || !asksForOwnPart(error, call, target)) throw await forPublishers(error, call, target, metadata)
+      return route.handle(this.#call(request, target, principal, true))
     }
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
     if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
@@ -231,9 +232,13 @@ export class Registry {
     return reply
   }
 
-  #call(request: HttpRequest, { record, params, format, route }: RequestTarget, principal: Principal): RepositoryCall {
+  #call(
+    request: HttpRequest,
+    { record, params, format, route }: RequestTarget,
+    principal: Principal,
+    isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader,
+  ): RepositoryCall {
     const { access, accounts, count, metadata, holders, gateway, indexed } = this.#options
-    const isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader
     const repository = isWriter ? this.writable(record, principal) : this.repository(record, principal)
     return new RepositoryCall(
       { params, request, repository, principal, format },

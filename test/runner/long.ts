@@ -13,6 +13,7 @@ const LONG = [
   'faults/',
   'formats/leased.',
   'formats/matrix.',
+  'held.',
   'history.',
   'matrix.',
   'node/catch-up.',

@@ -23,6 +23,13 @@ const RULES: Record<string, string> = {
   rejected: 'a review',
 }
 
+/** The tab of the repository where a decision can be changed. Default: that of the rules. */
+const CHANGED_AT: Record<string, [tab: string, text: string]> = {
+  access: ['access', 'See who has access'],
+  held: ['review', 'Review it'],
+  rejected: ['review?state=rejected', 'See what was rejected'],
+}
+
 export const whyPages: readonly AdminPage[] = [
   {
     path: '/browse/{repository}/why/{name*}',
@@ -91,8 +98,9 @@ async function whoCanChange(
   const known =
     visitor.principal.user && (await rest.find(api`/repositories/${key}/access`, whoList, { action: 'admin' }))
   const names = known?.items.flatMap(({ username, partly }) => (partly ? [] : [username])).join(', ')
+  const [tab, text] = CHANGED_AT[rule ?? ''] ?? ['rules', 'See the rules']
   return html`<section><h2>Who can change that</h2>
-<p>${names ? html`These people administer <code>${key}</code>: ${names}. <a href="${address.repository(key)}/${rule === 'access' ? 'access' : 'rules'}">${rule === 'access' ? 'See who has access' : 'See the rules'}</a>` : html`The administrators of <code>${key}</code>, and of this registry.`}</p>
+<p>${names ? html`These people administer <code>${key}</code>: ${names}. <a href="${address.repository(key)}/${tab}">${text}</a>` : html`The administrators of <code>${key}</code>, and of this registry.`}</p>
 ${rule === 'access' && !visitor.principal.user && html`<p>A log-in may be enough.</p>`}</section>`
 }
 

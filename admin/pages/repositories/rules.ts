@@ -1,4 +1,4 @@
-/** Package rules of a repository: blocks, the waiting time, reserved names, and the versions that they withhold at the moment. */
+/** Package rules of a repository: blocks, the waiting time, reserved names, reviews, and the versions that they withhold at the moment. */
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -27,6 +27,7 @@ const rules: AdminPage = {
       ...(administers && { create: { text: 'Block a version', form: blockForm(known.key, context) } }),
       content: html`<section><h2>Blocks</h2>${blockList(known.blocked, context)}</section>
 ${known.repo_type !== 'local' && [waitingSection(known, context), nameSection(known, context)]}
+${known.repo_type !== 'virtual' && holdingSection(known, context)}
 ${await withheldSection(known.key, context)}`,
     }
   },
@@ -44,6 +45,8 @@ ${await withheldSection(known.key, context)}`,
       const body = { cooldown_days: daysOf(form), cooldown_exceptions: linesOf(form, 'exceptions') }
       return change(submission, 'the waiting time', body)
     },
+    hold: (submission) =>
+      change(submission, 'the review of new versions', { hold_new_versions: submission.form.has('on') }),
     names: (submission) => {
       const { form } = submission
       const merged = form.has('merged') ? { merged_names: linesOf(form, 'merged') } : {}
@@ -119,4 +122,12 @@ function nameSection(known: RepositoryJson, { administers, forms }: PageContext)
     ])
   return html`<section><h2>Reserved names</h2><p>${namesInWords(reserved, merged)}</p>
 ${administers && closed('Change the reserved names', form(), forms.wasRefused('names'))}</section>`
+}
+
+function holdingSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
+  const isOn = known.hold_new_versions === true
+  const button = isOn ? 'Stop holding new versions' : 'Hold every new version'
+  return html`<section><h2>Review</h2>
+<p>${isOn ? 'Nobody can download a new version until an administrator of this repository releases it.' : 'New versions need no review.'} <a href="${address.repository(known.key)}/review">Held and rejected versions</a></p>
+${administers && forms.form('hold', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
 }

@@ -7,6 +7,7 @@ export type RepositoryTab =
   | 'files'
   | 'connect'
   | 'upload'
+  | 'review'
   | 'removed'
   | 'upstream'
   | 'rules'
@@ -26,6 +27,8 @@ export interface RepositoryStanding {
   removes: boolean
   /** May see or change how the repository works. */
   configures: boolean
+  /** It holds every new version, or has versions that wait for a reviewer. */
+  isReviewing: boolean
 }
 
 interface Tab {
@@ -44,6 +47,7 @@ const TABS: readonly Tab[] = [
   { name: 'files', text: 'Files', isFor: everybody },
   { name: 'connect', text: 'Connect', isFor: everybody },
   { name: 'upload', text: 'Upload', isFor: ({ publishes }) => publishes },
+  { name: 'review', text: 'Review', isFor: ({ configures, isReviewing }) => configures && isReviewing },
   { name: 'removed', text: 'Removed', isFor: ({ removes }) => removes },
   { name: 'upstream', text: 'Upstream', isFor: ({ configures, type }) => configures && type === 'remote' },
   { name: 'rules', text: 'Rules', isFor: configuring },

@@ -1,4 +1,5 @@
 /** Releases and rejects held versions. Each decision is one proposal, which nodes follow like any other. */
+
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
@@ -6,6 +7,7 @@ import type { Manifest, Step, VersionKey, VersionRecord, VersionReview } from '.
 import { labelOf } from '../../../protocol/rules/reason.js'
 import type { AdmissionContext } from './context.js'
 import { oneLine } from './panel.js'
+import { freeingSteps } from './parts.js'
 import { listingSteps } from './revisions.js'
 import { tagMoves } from './tags.js'
 import { includesFile, noteOf, shownAs, storedFiles } from './versions.js'
@@ -83,8 +85,11 @@ export function decide(
 ): Promise<void> {
   const { repository, locks, ledger } = context
   return locks.run(repository.scope, [key], async () => {
-    const steps = await stepsFor(await current(context, key, decision))
-    if (steps.length > 0) await ledger.commit({ scope: repository.scope, steps, by: decision.by, redeploy: true })
+    const version = await current(context, key, decision)
+    await locks.run(repository.scope, version.review.parts ?? [], async () => {
+      const steps = await stepsFor(version)
+      if (steps.length > 0) await ledger.commit({ scope: repository.scope, steps, by: decision.by, redeploy: true })
+    })
   })
 }
 
@@ -99,18 +104,19 @@ export async function releaseSteps(
   // The release of an upstream's file must be known when the file is requested again.
   const isRecorded = review.arrived.every((file) => includesFile(version.files, file))
   const own: Step = isRecorded
-    ? { kind: 'withdraw', ...key, path: REVIEW_PATH, note }
+    ? { kind: 'withdraw', ...key, path: REVIEW_PATH, note, freed: note.files }
     : { kind: 'add', ...key, files: [markOf(review)], note }
-  return [own, ...(await tagMoves(context, version)), ...(await listingSteps(context, key))]
+  const parts = await freeingSteps(context, review.parts ?? [])
+  return [...parts, own, ...(await tagMoves(context, version)), ...(await listingSteps(context, key))]
 }
 
 function decided(
   { now }: AdmissionContext,
-  { review: { arrived, tags = [], needs = [] } }: ReviewedVersion,
+  { review: { arrived, tags = [], needs = [], parts = [] } }: ReviewedVersion,
   state: 'released' | 'rejected',
   { by, reason }: ReviewDecision,
 ): VersionReview {
-  return { state, reasons: [{ reason: oneLine(reason) }], since: now(), by, arrived, tags, needs }
+  return { state, reasons: [{ reason: oneLine(reason) }], since: now(), by, arrived, tags, needs, parts }
 }
 
 async function current(

@@ -2,6 +2,7 @@
  * Admits a proposal that publishes versions or adds files to them. The mark of a held version is part of the very step that brings its
  * files, so no machine ever has the files without the reason.
  */
+
 import { RegistryError } from '../../../protocol/errors.js'
 import { changeOf, type Proposal } from '../../../protocol/ledger.js'
 import { ChangeBatch } from '../../../protocol/metadata/batch.js'
@@ -22,6 +23,7 @@ import { reasonsOf, reviewRefusal, withholds } from '../../../protocol/rules/rev
 import type { CandidateDraft } from './candidate.js'
 import type { AdmissionContext } from './context.js'
 import { AWAITS_RELEASE, type PanelVerdict } from './panel.js'
+import { freeingSteps, partsIn, withholdingSteps, withNewPartsWithheld } from './parts.js'
 import { listingSteps, withListingHeld } from './revisions.js'
 import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
@@ -33,7 +35,8 @@ export function admitPublish(context: AdmissionContext, proposal: Proposal): Pro
     .flatMap((step) => versionOf(step) ?? [])
     .filter((key) => isAdmitted(context.format, key))
   const versions = [...new Map(touched.map((key) => [`${key.package}\0${key.version}`, key])).values()]
-  if (versions.length === 0) return context.ledger.commit(proposal)
+  if (versions.length === 0)
+    return context.ledger.commit({ ...proposal, steps: withNewPartsWithheld(context, proposal) })
   return context.locks.run(proposal.scope, versions, () => new PublishAdmission(context, proposal).run(versions))
 }
 
@@ -44,29 +47,40 @@ class PublishAdmission {
   readonly #after: ChangeBatch
   #steps: Step[]
   readonly #asked: [CandidateDraft, PanelVerdict][] = []
-  #notice: string | undefined
+  readonly #parts: VersionKey[]
+  #withheld: { name: string; review: VersionReview; notice: string } | undefined
 
   constructor(context: AdmissionContext, proposal: Proposal) {
     this.#context = context
     this.#proposal = proposal
     this.#after = new ChangeBatch(context.rows)
     this.#steps = proposal.steps
+    this.#parts = partsIn(context.format, proposal)
   }
 
   async run(versions: readonly VersionKey[]): Promise<Position> {
-    const { ledger, metadata, panel } = this.#context
+    const { locks, panel } = this.#context
     await this.#preview()
     for (const key of versions) await this.#admit(key)
     try {
-      const steps = this.#steps
-      const position = steps.length === 0 ? metadata.head : await ledger.commit({ ...this.#proposal, steps })
-      if (this.#notice !== undefined) this.#proposal.onHeld?.(this.#notice)
-      return position
+      return await locks.run(this.#proposal.scope, this.#parts, () => this.#commit())
     } catch (error) {
       if (error instanceof RegistryError && error.kind === 'conflict')
         for (const asked of this.#asked) panel.keepForRetry(...asked)
       throw error
     }
+  }
+
+  async #commit(): Promise<Position> {
+    const [context, withheld] = [this.#context, this.#withheld]
+    const parts = withheld
+      ? await withholdingSteps(context, withheld.name, { ...withheld.review, parts: this.#parts })
+      : await freeingSteps(context, this.#parts)
+    const steps = [...this.#steps, ...parts]
+    const position =
+      steps.length === 0 ? context.metadata.head : await context.ledger.commit({ ...this.#proposal, steps })
+    if (withheld) this.#proposal.onHeld?.(withheld.notice)
+    return position
   }
 
   /** Throws what the ledger would refuse the proposal with, so that validators are not asked in vain. */
@@ -99,13 +113,17 @@ class PublishAdmission {
       this.#steps = [...this.#steps, ...(await listingSteps(this.#context, key))]
       return
     }
-    const review = { ...judged, tags }
+    const review = { ...judged, tags, parts: this.#parts.length > 0 ? this.#parts : (earlier?.parts ?? []) }
     const isNews = judged.state !== earlier?.state || reasonsOf(judged) !== reasonsOf(earlier)
     this.#steps = await withoutTagMoves(this.#context, this.#steps, key)
     if (isChanged || isReplaced || tags.length !== earlier?.tags?.length)
       this.#mark(key, review, isNews ? noteOf(format, after, review) : undefined)
     this.#steps = withListingHeld(format, this.#steps, key, review)
-    this.#notice = reviewRefusal(repository.key, shownAs(format, after), review).reason
+    this.#withheld = {
+      name: key.package,
+      review,
+      notice: reviewRefusal(repository.key, shownAs(format, after), review).reason,
+    }
   }
 
   /** undefined: the version may be used. */

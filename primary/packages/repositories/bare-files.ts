@@ -13,11 +13,13 @@ import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { Digest, RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { HELD_HEADER } from '../../../protocol/serving/held-notice.js'
+import type { Registry } from '../../../protocol/serving/registry.js'
 
 export interface BareFilesOptions {
   formats: readonly Format[]
   metadata: Pick<Metadata, 'file' | 'version'>
   open: (record: RepositoryRecord, principal: Principal) => Repository
+  registry: Pick<Registry, 'writable'>
   /** Answers a request inside a repository on behalf of the principal (`Registry.handleFor`). */
   handleFor: (principal: Principal, request: HttpRequest) => Promise<Reply>
   /** Where a digest is recorded. */
@@ -63,7 +65,7 @@ export async function publishBareFile(
   const support = options.formats.find((format) => format.name === record.format)?.bareFiles
   if (!support) throw notPublishable(record)
   checkName(name, support.endings)
-  const repository = options.open(record, principal)
+  const repository = options.registry.writable(record, principal)
   const base = `/repository/${record.key}`
   const file: BareFile = {
     name,

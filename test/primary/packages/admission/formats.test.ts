@@ -1,8 +1,10 @@
 /** Validators and held versions in every format: all read routes and all files are asked, at the primary and at a node. */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { formats } from '../../../../formats/index.js'
+import { isPart } from '../../../../primary/packages/admission/parts.js'
 import { isAdmitted } from '../../../../primary/packages/admission/versions.js'
 import { isIndexSet } from '../../../../protocol/format/index-set.js'
 import type { Format } from '../../../../protocol/format.js'
@@ -15,8 +17,8 @@ import { admittingFleet, HOLDING, PASS } from './admitting-fleet.js'
 const NAME = 'violet'
 const NO_TAGS = JSON.stringify({ name: NAME, tags: [] })
 
-/** The requests whose replies show the package. Layers of images are uploaded before their image, and are no part of it. */
-async function sightings(fleet: MemoryFleet, format: Format, keys: string[]): Promise<string[]> {
+/** The requests whose replies show the package. Layers count as files of their image. */
+async function sightings(fleet: MemoryFleet, format: Format, keys: string[], withLayers = true): Promise<string[]> {
   await fleet.indexer.settled()
   await fleet.catalogue.settled()
   const routes = requestsFor(format).flatMap(({ method, writes, path, need }) =>
@@ -27,7 +29,9 @@ async function sightings(fleet: MemoryFleet, format: Format, keys: string[]): Pr
     const files = (
       await Promise.all(['own', key].map((one) => fleet.ledger.state.files(`scope-of-${one}`, { limit: 100 })))
     ).flat()
-    const own = files.filter((file) => isAdmitted(format, file)).map(({ path }) => `/${path}`)
+    const own = files
+      .filter((file) => isAdmitted(format, file) || (withLayers && isPart(format, file.package)))
+      .map(({ path }) => `/${path}`)
     const indexes = files.filter((file) => isIndexSet(file.package)).map(({ path }) => `/${path}`)
     for (const side of ['primary', 'node'] as const)
       for (const path of new Set([...routes, ...own, ...indexes])) {
@@ -80,7 +84,7 @@ for (const format of formats)
         asked.map(({ package: name, publisher }) => [name.includes(NAME), publisher]),
         [[true, 'ann']],
       )
-      assert.deepEqual(await sightings(fleet, format, ['own']), [])
+      assert.deepEqual(await sightings(fleet, format, ['own'], false), [])
     })
 
     const below = scripts.find((script) => script.format === format.name)?.upstream

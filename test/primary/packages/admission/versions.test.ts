@@ -236,7 +236,7 @@ describe('versions with several files', () => {
       [3],
     )
     const metadata = `${OWN}/org/example/app/maven-metadata.xml`
-    assert.deepEqual([(await ann(metadata)).status, (await fleet.client('node')(metadata)).status], [404, 403])
+    assert.deepEqual([(await ann(metadata)).status, (await fleet.client('node')(metadata)).status], [404, 404])
   })
 })
 
@@ -253,12 +253,12 @@ describe('held images', () => {
     assert.equal(reply.status, 201)
     return { mediaType, digest: digestOf(body), size: body.length }
   }
-  const image = async (send: Send, architecture: string, tag?: string) => {
+  const image = async (send: Send, architecture: string, tag?: string, layers: object[] = []) => {
     const body = JSON.stringify({ os: 'linux', architecture })
     await send(`${OWN}/v2/app/blobs/uploads/?digest=${digestOf(body)}`, { method: 'POST', body })
     return push(send, tag, 'manifest', {
       config: { mediaType: `${TYPE}config.v1+json`, digest: digestOf(body), size: body.length },
-      layers: [],
+      layers,
     })
   }
   const pull = async (send: Send, reference: string) => {
@@ -282,5 +282,24 @@ describe('held images', () => {
     assert.deepEqual(await pulled(), [old.digest, 403, 403])
     await decide('release', 'own', index.digest)
     assert.deepEqual(await pulled(), [index.digest, index.digest, arm.digest])
+  })
+
+  it('only those layers of a held image are withheld that no usable image has, and pushing clients still find them', async (t) => {
+    const { fleet, ann, validate, decide } = await admittingFleet(t)
+    await fleet.repository('own', 'oci')
+    const body = '{}'
+    const shared = { mediaType: `${TYPE}layer.v1.tar`, digest: digestOf(body), size: body.length }
+    await ann(`${OWN}/v2/app/blobs/uploads/?digest=${shared.digest}`, { method: 'POST', body })
+    await image(ann, 'amd64', 'old', [shared])
+    validate('own', () => HOLD)
+    await image(ann, 'arm64', 'new', [shared])
+    const own = digestOf(JSON.stringify({ os: 'linux', architecture: 'arm64' }))
+    const status = async (send: Send, digest: string, method = 'GET') =>
+      (await send(`${OWN}/v2/app/blobs/${digest}`, { method })).status
+    assert.deepEqual([await status(ann, shared.digest), await status(ann, own)], [200, 403])
+    assert.deepEqual([await status(ann, own, 'HEAD'), await status(fleet.client('node'), own, 'HEAD')], [200, 403])
+    assert.equal((await ann(`${OWN}/v2/other/blobs/uploads/?mount=${own}&from=app`, { method: 'POST' })).status, 202)
+    await decide('release', 'own')
+    assert.equal(await status(ann, own), 200)
   })
 })

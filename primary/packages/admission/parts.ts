@@ -1,0 +1,75 @@
+/**
+ * Parts that are uploaded before their version and shared with other versions, such as the layers of images (`Format.parts`). They are
+ * withheld as long as only withheld versions need them. In a repository that holds every new version, that begins when they arrive.
+ */
+import type { Format } from '../../../protocol/format.js'
+import type { Proposal } from '../../../protocol/ledger.js'
+import { isMark, markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
+import { rowKey } from '../../../protocol/metadata/rows.js'
+import type { Step, VersionKey, VersionReview } from '../../../protocol/records.js'
+import { withholds } from '../../../protocol/rules/review.js'
+import type { AdmissionContext } from './context.js'
+import { AWAITS_RELEASE } from './panel.js'
+import { storedFiles } from './versions.js'
+
+export function isPart({ parts }: Format, name: string): boolean {
+  return parts !== undefined && parts.packageOf(name) !== name
+}
+
+/** The parts that the versions of a proposal consist of. */
+export function partsIn(format: Format, { present = [], steps }: Proposal): VersionKey[] {
+  const restored = steps.filter((step) => step.kind === 'restore')
+  return [...present, ...restored]
+    .filter((key) => isPart(format, key.package))
+    .map((key) => ({ package: key.package, version: key.version }))
+}
+
+export function withNewPartsWithheld({ repository, format, now }: AdmissionContext, { steps, by }: Proposal): Step[] {
+  if (!repository.rules?.holdsNew || repository.type !== 'local') return steps
+  return steps.map((step) => {
+    if (step.kind !== 'publish' || !isPart(format, step.manifest.package)) return step
+    const mark = markOf({ state: 'follows', reasons: [AWAITS_RELEASE], since: now(), by, arrived: [] })
+    return { ...step, manifest: { ...step.manifest, files: [...step.manifest.files, mark] } }
+  })
+}
+
+/** Withholds the parts of a held version that no usable version of its package needs. The caller has locked the parts. */
+export async function withholdingSteps(
+  context: AdmissionContext,
+  name: string,
+  review: VersionReview,
+): Promise<Step[]> {
+  const { parts = [], reasons, since, by } = review
+  const open = (await rowsOf(context, parts)).filter(({ files }) => !files.some(isMark))
+  if (open.length === 0) return []
+  const needed = new Set<string>()
+  // The entry of a version names its parts by their digests.
+  for await (const usable of context.metadata.versions(context.repository.scope, name))
+    if (!withholds(usable.review))
+      for (const { version } of open) if (usable.meta.includes(version)) needed.add(version)
+  const files = [markOf({ state: 'follows', reasons, since, by, arrived: [] })]
+  return open
+    .filter(({ version }) => !needed.has(version))
+    .map((part) => ({ kind: 'add', package: part.package, version: part.version, files }))
+}
+
+/** Frees the parts of a version that may be used. The caller has locked them. */
+export async function freeingSteps(context: AdmissionContext, parts: readonly VersionKey[]): Promise<Step[]> {
+  return (await rowsOf(context, parts))
+    .filter(({ files }) => files.some(isMark))
+    .map(({ package: name, version, files }) => ({
+      kind: 'withdraw',
+      package: name,
+      version,
+      path: REVIEW_PATH,
+      freed: storedFiles(files),
+    }))
+}
+
+/** Includes removed parts, which the same proposal restores. */
+async function rowsOf({ rows, repository }: AdmissionContext, parts: readonly VersionKey[]) {
+  const found = await Promise.all(
+    parts.map((part) => rows.get(rowKey('version', repository.scope, part.package, part.version))),
+  )
+  return found.filter((row) => row !== undefined)
+}
