@@ -294,6 +294,7 @@ describe('publishing bare files', () => {
     const options = {
       ...{ formats, metadata: ledger.state, holders: (digest: typeof stored.digest) => fleet.holders(digest) },
       open: primary.repository.bind(primary),
+      registry: primary,
       handleFor: primary.handleFor.bind(primary),
     }
     return publishBareFile(
