@@ -200,7 +200,8 @@ function heldJson(format: Format, held: ReviewedVersion): z.input<typeof heldSha
 }
 
 function labelFor(format: Format, held: ReviewedVersion): string {
-  const shown = shownAs(format, held)
+  // The revisions of one version are told apart by their recorded names.
+  const shown = format.grammar?.release?.(held.package) ? held : shownAs(format, held)
   const tag = tagOf({ version: shown.version, tags: held.review.tags })
   return tag === undefined ? labelOf(shown) : `${shown.package}:${tag}`
 }
