@@ -6,10 +6,15 @@ export function copyable(text: string, label: string, isSecret = false): Html {
   return withButton(text, label, isSecret)
 }
 
-/** Commands or the lines of a file. They wrap at spaces only, never at the hyphen of an option or within an address. */
+/** Commands or the lines of a file. They wrap at spaces, never at the hyphen of an option. */
 export function copyableLines(text: string, label: string): Html {
-  const words = text.split(/(\s+)/).map((word) => (/^[\w\s]*$/.test(word) ? word : html`<span>${word}</span>`))
+  const words = text.split(/(\s+)/).map((word) => (/^[\w\s]*$/.test(word) ? word : unbroken(word)))
   return withButton(words, label, false)
+}
+
+/** An address that is wider than a whole line wraps after its slashes. */
+function unbroken(word: string): Html {
+  return html`<span>${word.split(/(?<=\/)(?!\/)/).map((part) => html`<span>${part}</span>`)}</span>`
 }
 
 function withButton(text: Content, label: string, isSecret: boolean): Html {

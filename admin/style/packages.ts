@@ -27,7 +27,8 @@ section.install { margin-bottom: 1.5rem; }
 .copyable { display: flex; align-items: start; margin: 0 0 1rem; background: var(--raised); border-radius: .4rem; }
 .copyable pre { flex: 1; min-width: 0; margin: 0; border: 0; white-space: pre-wrap; overflow-wrap: anywhere; user-select: all; }
 .copyable pre:has(span) { overflow-wrap: normal; }
-.copyable span { white-space: pre; }
+.copyable span { display: inline-block; }
+.copyable span span { white-space: pre; }
 .copy, td .copy { display: none; margin: .55rem .5rem 0 0; padding: .15rem .6rem; font-size: .8125rem; }
 @media (scripting: enabled) { .copy, td .copy { display: block; } }
 details > .copyable { margin: 0 .9rem .9rem; }
@@ -83,6 +84,7 @@ td .copy { margin: .2rem; }
   .version-menu > ul { left: -3.3rem; width: calc(100vw - 2rem); }
   .row-actions { justify-content: start; margin-top: .3rem; }
   .history li { flex-direction: column; }
+  .copyable pre { padding-right: .3rem; font-size: .8125rem; }
   .versions td:has(> time) { white-space: normal; }
   .versions .dense tbody td:has(.copyable) { padding: .3rem 0 0; }
   .versions .dense td:has(.copyable)::before { display: none; }
