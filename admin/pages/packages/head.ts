@@ -1,14 +1,13 @@
 /** What all pages about a package have in common: its sign and name, the menu of its versions, its description and its tabs. */
 import { versionList, versionShape } from '../../../protocol/api/shapes/packages.js'
 import { artifactDetailShape } from '../../../protocol/api/shapes.js'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { type Content, type Html, html } from '../../html.js'
-import { tabs } from '../../layout.js'
 import { api, apiBelow } from '../../rest.js'
 import { ago } from '../../table.js'
 import { address } from '../address.js'
 import type { PageContext, PageView } from '../page.js'
+import { ignoreRefusal } from './refusal.js'
 import { clipped, isImage, marked, nameOf, type PackageVersion, type VersionPage, type VersionRow } from './version.js'
 
 export type PackageTab = 'overview' | 'versions' | 'history' | 'dependencies' | 'files' | 'compare' | 'access'
@@ -139,6 +138,9 @@ function packageTabs({ version, asked }: OpenPackage, current: PackageTab): Html
     compare: hasVersions && { text: 'Compare', path: address.compare(repository, name, asked) },
     access: { text: 'Access', path: address.why(repository, name, asked) },
   }
-  const links = Object.values(all).filter((link) => link !== false)
-  return tabs(name, links, (all[current] || undefined)?.path)
+  const links = Object.entries(all).map(
+    ([tab, link]) =>
+      link && html`<a href="${link.path}"${tab === current && html` aria-current="page"`}>${link.text}</a>`,
+  )
+  return html`<nav class="tabs" aria-label="${name}">${links}</nav>`
 }

@@ -1,5 +1,5 @@
 /** What an image has in place of a README: its newest tags, its platforms, and the layers of one platform. */
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+
 import { type Content, type Html, html } from '../../html.js'
 import { numbers, row, table } from '../../table.js'
 import { bytes } from '../../units.js'
@@ -7,6 +7,7 @@ import { address } from '../address.js'
 import type { PageContext } from '../page.js'
 import type { OpenPackage } from './head.js'
 import { layerCommands } from './image-configuration.js'
+import { ignoreRefusal } from './refusal.js'
 import { clipped, type PackageVersion } from './version.js'
 import { newestTags } from './versions.js'
 

@@ -1,8 +1,6 @@
 /** What a package is and how to install it: README, commands, facts and downloads. */
 import { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { TOKEN } from '../../../protocol/format/client-guide.js'
-import { clientTabs } from '../../client-tabs.js'
 import { copyable, copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { renderMarkdown } from '../../markdown.js'
@@ -10,6 +8,7 @@ import { api } from '../../rest.js'
 import { ago, properties } from '../../table.js'
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
+import { clientTabs } from '../client-tabs.js'
 import type { PageContext } from '../page.js'
 import { downloadChart } from './downloads.js'
 import type { OpenPackage } from './head.js'
@@ -66,9 +65,8 @@ function installs({ installs: commands, installs_from: source, repository }: Pac
     client,
     content: copyableLines(text, `Install with ${client}`),
   }))
-  const needsToken = commands.some(({ text }) => text.includes(TOKEN))
   return html`<section class="install" aria-label="Install">${clientTabs(clients)}
-<p class="note">${source !== repository && html`From <a href="${address.repository(source)}">${source}</a>, which has this package and looks for its dependencies, too. `}<a href="${address.repository(source)}/connect">${needsToken ? 'Get a token and connect a client' : 'Connect a client for good'}</a></p></section>`
+<p class="note">${source !== repository && html`From <a href="${address.repository(source)}">${source}</a>, which has this package and looks for its dependencies, too. `}<a href="${address.repository(source)}/connect">Connect a client, or get a token</a></p></section>`
 }
 
 function about({ nowMs }: PageContext, { version, part }: OpenPackage): Html {

@@ -1,10 +1,10 @@
 /** Finds the README of a version, in its records or in its archive, and the files of the archive to which it links. */
 import type { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { ReadmeText } from '../../markdown.js'
 import { apiBelow, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
+import { ignoreRefusal } from './refusal.js'
 import type { PackageVersion } from './version.js'
 
 type Contents = z.output<typeof contentsShape>

@@ -2,11 +2,11 @@
 import type { z } from 'zod'
 import { newTokenShape } from '../../../protocol/api/shapes/new-token.js'
 import { guideShape, memberList, repositoryShape } from '../../../protocol/api/shapes.js'
-import { clientTabs } from '../../client-tabs.js'
 import { copyable, copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestReader } from '../../rest.js'
 import { moment } from '../../table.js'
+import { clientTabs } from '../client-tabs.js'
 import { type AdminPage, adminPath, type PageContext, type PageView } from '../page.js'
 
 type Repository = z.output<typeof repositoryShape>

@@ -2,7 +2,7 @@
  * A small tab for each client, with lines to copy. The tabs are radio buttons, so they work without scripts and without a request. With
  * scripts, the browser remembers which clients were used last, and opens that tab on every page.
  */
-import { type Content, type Html, html } from './html.js'
+import { type Content, type Html, html } from '../html.js'
 
 /** `asked`: the client that the address names. It is opened, whatever was used last. */
 export function clientTabs(clients: readonly { client: string; content: Content }[], asked?: string | null): Html {
