@@ -5,6 +5,7 @@
  *
  * A run is stopped, and counts as failed, if it passes its deadline, 64 MiB of memory, 1 MiB of output, 100 printed lines or 250 calls of
  * `host`, or if it uses a host or right that the manifest does not name. Calls of `host` are carried out one after the other.
+ * At most four runs of `validate` go on at a time. After three stops in a row, `validate` and `facts` fail at once for five seconds.
  */
 
 export interface Manifest {

@@ -21,6 +21,7 @@ export interface ShownOnPage {
 export interface PageFactsParts extends RunnerParts {
   findVersion: FindVersion
   onError: (error: unknown) => void
+  nowMs: () => number
 }
 
 const THREADS = 2
@@ -44,7 +45,7 @@ export class PageFacts {
   constructor(plugin: InstalledPlugin, parts: PageFactsParts, report: RunReport) {
     this.#parts = parts
     this.#report = report
-    this.#runner = new PluginRunner(plugin, parts, { mostThreads: THREADS, staysReady: true })
+    this.#runner = new PluginRunner(plugin, parts, { mostThreads: THREADS, staysReady: true, nowMs: parts.nowMs })
   }
 
   start(): Promise<void> {

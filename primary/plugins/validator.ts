@@ -13,9 +13,9 @@ export class PluginValidator {
   readonly #report: RunReport
   readonly #running = new Set<Promise<unknown>>()
 
-  constructor(plugin: InstalledPlugin, parts: RunnerParts, report: RunReport) {
+  constructor(plugin: InstalledPlugin, parts: RunnerParts & { nowMs: () => number }, report: RunReport) {
     this.#plugin = plugin
-    this.#runner = new PluginRunner(plugin, parts, { mostThreads: THREADS, staysReady: true })
+    this.#runner = new PluginRunner(plugin, parts, { mostThreads: THREADS, staysReady: true, nowMs: parts.nowMs })
     this.#report = report
   }
 

@@ -1,6 +1,7 @@
 /**
  * Runs the functions of one plugin in a few threads. Each run has a thread to itself, so ending it harms no other run. Threads are started
- * when runs have to wait, and end when they were not needed for a while.
+ * when runs have to wait, and end when they were not needed for a while. A start costs far more than a run, so a plugin that is
+ * stopped again and again gets no new thread for some seconds.
  */
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
@@ -12,6 +13,8 @@ export interface SandboxOptions {
   /** Keeps one thread loaded, so that no run has to wait for a start. */
   staysReady?: boolean
   loadMs?: number
+  /** The clock of its rests. Without one, a plugin never rests: for callers that back off or give up by themselves. */
+  nowMs?: () => number
 }
 
 /** What a function of the plugin is called with. */
@@ -25,6 +28,8 @@ export interface PluginCall {
 /** Most runs are over sooner than another thread has started. */
 const PATIENCE_MS = 50
 const IDLE_MS = 60_000
+const STOPS_BEFORE_REST = 3
+const REST_MS = 5000
 /** Code outside of the plugin's functions has no `host`, and what it prints is dropped. */
 const NO_HOST: RunHost = { log: () => undefined, answer: async () => undefined }
 
@@ -37,6 +42,8 @@ export class Sandbox {
   #starting: Promise<RunOutcome> | undefined
   /** Runs that were waiting for a thread fail with it. */
   #failedLoad: { failure: string } | undefined
+  #stopsInRow = 0
+  #rest: { untilMs: number; failure: string } | undefined
   #isOpen = true
 
   constructor(source: string, options: SandboxOptions) {
@@ -58,8 +65,15 @@ export class Sandbox {
     const thread = await this.#take(late)
     if (!(thread instanceof PluginThread)) return thread
     const outcome = await thread.run({ kind: 'call', text: JSON.stringify(call) }, host, late)
+    this.#stopsInRow = thread.isAlive ? 0 : this.#stopsInRow + 1
+    const { nowMs } = this.#options
+    if (nowMs && this.#stopsInRow >= STOPS_BEFORE_REST && 'failure' in outcome)
+      this.#rest = {
+        untilMs: nowMs() + REST_MS,
+        failure: `It rests, because it was stopped again and again. ${outcome.failure}`,
+      }
     this.#giveBack(thread)
-    if (this.#threads.size === 0 && this.#options.staysReady && this.#isOpen) void this.start()
+    if (this.#threads.size === 0 && this.#options.staysReady && this.#isOpen && !this.#resting()) void this.start()
     return outcome
   }
 
@@ -80,11 +94,18 @@ export class Sandbox {
         return idle.thread
       }
       if (this.#failedLoad && this.#failedLoad !== failedBefore) return this.#failedLoad
-      const mayStart = !this.#starting && this.#threads.size < this.#options.mostThreads
+      const resting = this.#resting()
+      if (resting && this.#threads.size === 0) return resting
+      const mayStart = !resting && !this.#starting && this.#threads.size < this.#options.mostThreads
       if (mayStart && (this.#threads.size === 0 || performance.now() - sinceMs >= PATIENCE_MS)) void this.start()
       await this.#changed.next({ signal: late, ...(mayStart ? { timeoutMs: PATIENCE_MS } : {}) })
     }
     return { failure: this.#isOpen ? LATE : 'It was stopped' }
+  }
+
+  #resting(): { failure: string } | undefined {
+    const nowMs = this.#options.nowMs?.() ?? 0
+    return this.#rest && nowMs < this.#rest.untilMs ? { failure: this.#rest.failure } : undefined
   }
 
   async #load(): Promise<RunOutcome> {

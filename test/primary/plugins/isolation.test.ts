@@ -194,6 +194,19 @@ describe('a plugin in its sandbox', () => {
   })
 })
 
+it('a plugin that was stopped three times in a row rests for some seconds, and then runs again', async (context) => {
+  let nowMs = 0
+  const source = 'export function validate(floods) { while (floods) console.log() }'
+  const sandbox = new Sandbox(source, { mostThreads: 1, loadMs: 120_000, nowMs: () => nowMs })
+  context.after(() => sandbox.close())
+  const host = { log: () => undefined, answer: async () => undefined }
+  const run = (input: boolean) => sandbox.run({ name: 'validate', input, settings: {}, secrets: {} }, host, NEVER)
+  for (let i = 0; i < 3; i++) assert.deepEqual(await run(true), { failure: 'It printed more than 100 lines' })
+  assert.match(JSON.stringify(await run(false)), /It rests.*printed more than 100 lines/)
+  nowMs += 5000
+  assert.deepEqual(await run(false), { value: undefined })
+})
+
 describe('loading a plugin', () => {
   it('ends a loop outside of its functions', async () => {
     const sandbox = new Sandbox('for (;;);', { mostThreads: 1, loadMs: 20 })
