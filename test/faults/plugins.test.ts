@@ -8,7 +8,8 @@ import { until } from '../support/fleet.js'
 import { installing, openPluginServer, type PluginServer, pluginSource } from '../support/plugin.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 
-const CHANGES = 10_000
+/** 10,000 take about two minutes of processor time. */
+const CHANGES = Number(process.env.CAIRN_PLUGIN_CHANGES ?? 1000)
 const KILLS = 5
 const CLIENTS = 16
 const HANG_MS = 1_800_000
