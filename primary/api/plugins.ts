@@ -48,9 +48,8 @@ const choices = z
   .partial()
 
 export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpointParts): ApiEndpoint[] {
-  const { installed, runtime, log, obtain } = plugins
   const json = (plugin: InstalledPlugin, principal: Principal): z.input<typeof pluginShape> => {
-    const failure = runtime.failureOf(plugin.name)
+    const failure = plugins.runtime.failureOf(plugin.name)
     return {
       ...described(plugin, plugin, gate.mayAdminister(principal)),
       is_enabled: plugin.isEnabled,
@@ -72,7 +71,7 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       query: pageQuery,
       reply: pluginList,
       handle: async ({ query, principal }) => {
-        const { items, next } = pageFrom(installed.list(), ({ name }) => name, query)
+        const { items, next } = pageFrom(plugins.installed.list(), ({ name }) => name, query)
         return { items: items.map((plugin) => json(plugin, principal)), next }
       },
     }),
@@ -85,8 +84,8 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       body: z.strictObject({ ...code, sha256: sha256.optional() }),
       reply: pluginPreviewShape,
       handle: async ({ body }) => {
-        const found = await obtain(body)
-        const before = installed.find(found.manifest.name)
+        const found = await plugins.obtain(body)
+        const before = plugins.installed.find(found.manifest.name)
         const granted = before ? wantsOf(before.manifest) : []
         return {
           ...described(found, before ?? { settings: {}, secrets: {} }, true),
@@ -105,9 +104,9 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       reply: pluginShape,
       status: 201,
       handle: async ({ body, note, response, principal }) => {
-        const found = await obtain(body)
+        const found = await plugins.obtain(body)
         Object.assign(note, { created: found.manifest.name, ...codeNote(found), ...choicesNote(body) })
-        const plugin = await installed.install(found, changesOf(body))
+        const plugin = await plugins.installed.install(found, changesOf(body))
         response.headers.location = `${PATH}/${plugin.name}`
         return json(plugin, principal)
       },
@@ -119,7 +118,7 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       summary: 'Returns a plugin',
       access: 'auditor',
       reply: pluginShape,
-      handle: async ({ params, principal }) => json(installed.get(params.name), principal),
+      handle: async ({ params, principal }) => json(plugins.installed.get(params.name), principal),
     }),
     endpoint({
       name: 'plugins.update',
@@ -130,10 +129,10 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       body: choices.extend({ ...code, sha256: agreed }),
       reply: pluginShape,
       handle: async ({ params, body, note, principal }) => {
-        const { name } = installed.get(params.name)
-        const found = await obtain(body)
+        const { name } = plugins.installed.get(params.name)
+        const found = await plugins.obtain(body)
         Object.assign(note, codeNote(found), choicesNote(body))
-        return json(await installed.update(name, found, changesOf(body)), principal)
+        return json(await plugins.installed.update(name, found, changesOf(body)), principal)
       },
     }),
     endpoint({
@@ -147,7 +146,7 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       reply: pluginShape,
       handle: async ({ params, body, note, principal }) => {
         Object.assign(note, choicesNote(body))
-        return json(await installed.configure(params.name, changesOf(body)), principal)
+        return json(await plugins.installed.configure(params.name, changesOf(body)), principal)
       },
     }),
     endpoint({
@@ -157,7 +156,7 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       summary: 'Removes a plugin with its settings, store and log',
       access: 'administrator',
       reply: 'empty',
-      handle: async ({ params }) => installed.remove(params.name),
+      handle: async ({ params }) => plugins.installed.remove(params.name),
     }),
     endpoint({
       name: 'plugin_logs.list',
@@ -168,8 +167,8 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       query: z.strictObject({ limit, after: afterNumber }),
       reply: pluginLogList,
       handle: async ({ params, query }) => {
-        const { name } = installed.get(params.name)
-        const { items, next } = await numberedPage(query, (page) => log.lines(name, page))
+        const { name } = plugins.installed.get(params.name)
+        const { items, next } = await numberedPage(query, (page) => plugins.log.lines(name, page))
         return { items: items.map(({ id, at, isFailure, text }) => ({ id, at, is_failure: isFailure, text })), next }
       },
     }),
@@ -186,7 +185,7 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       status: 202,
       handle: async ({ params, body, principal }) => {
         // A job that cannot begin would raise an alarm.
-        triedRepositories(installed.get(params.name), body.repository, metadata)
+        triedRepositories(plugins.installed.get(params.name), body.repository, metadata)
         return jobJson(await jobs.add(TRIAL_JOB, { plugin: params.name, ...body }, principal.name))
       },
     }),
