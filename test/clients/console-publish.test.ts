@@ -186,7 +186,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.getByRole('button', { name: 'Restore chosen' }).click()
     await page.getByText('Restored 2 items.').waitFor()
     await page.goto(`/browse/${key('npm')}/package/back?tab=versions`)
-    await page.getByRole('link', { name: '1.0.0' }).waitFor()
+    await page.getByRole('link', { name: '1.0.0', exact: true }).waitFor()
   })
 
   it('copies lines with the keyboard', async () => {
