@@ -5,6 +5,7 @@
 
 import { type ErrorKind, RegistryError } from '../protocol/errors.js'
 import { deadline } from '../protocol/runtime/deadline.js'
+import { jsonIn } from '../protocol/runtime/json-in.js'
 
 export interface ClientOptions {
   /** Scheme and authority, without a trailing slash. */
@@ -167,7 +168,7 @@ function bodyOf(body: Uint8Array | string | AsyncIterable<Uint8Array>): NonNulla
 
 async function refusal(reply: Response, url: string, mayLogIn: boolean): Promise<RegistryError> {
   const text = await readText(reply, MAX_ERROR_BYTES).catch(() => '')
-  const document = parsed(text)
+  const document = record(jsonIn(text))
   const said = [document.detail, document.error, document.title].find((text) => typeof text === 'string' && text !== '')
   const answer = typeof said === 'string' ? printable(said) : `${url} answered ${reply.status}`
   const sentence = reply.status === 401 && mayLogIn ? `${answer}. \`cairn login --url ${url}\` stores some` : answer
@@ -180,14 +181,6 @@ async function refusal(reply: Response, url: string, mayLogIn: boolean): Promise
     ...(typeof code === 'string' ? { code } : {}),
     ...(retryAfter > 0 ? { retryAfter } : {}),
   })
-}
-
-function parsed(text: string): Record<string, unknown> {
-  try {
-    return record(JSON.parse(text))
-  } catch {
-    return {}
-  }
 }
 
 /** Shortens a server's text and replaces its control characters, so that it can be shown in a terminal. */

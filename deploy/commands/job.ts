@@ -1,6 +1,7 @@
 /** `cairn job …`: shows what runs in the background of the primary, and starts, cancels and plans it. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import {
@@ -154,11 +155,7 @@ function intervalText(seconds: number): string {
 }
 
 function jsonObject(text: string): object {
-  try {
-    const value: unknown = JSON.parse(text)
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
-  } catch {
-    // Answered below.
-  }
+  const value = jsonIn(text)
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   throw new InvalidArgumentError('It must be a JSON object.')
 }

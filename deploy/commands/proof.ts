@@ -13,6 +13,7 @@ import { parseVerifierKey, verifierKey } from '../../protocol/log/checkpoint.js'
 import { parseWitnessKey, requireWitnesses } from '../../protocol/log/cosignature.js'
 import { LogKeys } from '../../protocol/log/keys.js'
 import { type ProvedFile, proofShape, verifyProof } from '../../protocol/log/proof.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { type Client, record } from '../client.js'
 import { usageError } from '../exit-code.js'
@@ -94,7 +95,7 @@ export async function readProof(proof: string, terminal: Terminal): Promise<unkn
   const bytes = await readFile(resolve(terminal.folder, proof)).catch((cause: unknown) => {
     throw new RegistryError('missing', `${proof} cannot be read`, { cause })
   })
-  return json(decodeSavedText(bytes, proof))
+  return jsonIn(decodeSavedText(bytes, proof))
 }
 
 export function provedText({ repository, path, at, by, checkpoint }: ProvedFile): string {
@@ -115,12 +116,4 @@ function parse(value: unknown): z.infer<typeof savedShape> {
   const parsed = savedShape.safeParse(value)
   if (parsed.success) return parsed.data
   throw new RegistryError('invalid', 'This is not a proof', { code: 'proof_invalid' })
-}
-
-function json(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { type Client, readText, record } from '../client.js'
 import {
   type ClientFlags,
@@ -100,12 +101,8 @@ async function notReady(client: Client): Promise<string | undefined> {
   const reply = await client.raw('GET', '/ready', { accept: [503], signal: deadline(30_000) })
   const text = await readText(reply, MAX_BYTES)
   if (reply.status === 200) return undefined
-  try {
-    const { detail, missing, reason } = record(JSON.parse(text))
-    return String(missing ?? reason ?? detail ?? 'no reason given')
-  } catch {
-    return 'no reason given'
-  }
+  const { detail, missing, reason } = record(jsonIn(text))
+  return String(missing ?? reason ?? detail ?? 'no reason given')
 }
 
 /** undefined: this user may not see it. */

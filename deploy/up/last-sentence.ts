@@ -1,4 +1,6 @@
 /** Finds the last message in the log of a part that has ended: a plain line, or the newest error among the JSON lines. */
+
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { printable, record } from '../client.js'
 
 const ERROR_LEVEL = 50
@@ -15,11 +17,7 @@ function sentenceOf(line: string): string | undefined {
   // Skips the lines of a stack trace; its message is above them.
   if (line === '' || /^(at |Node\.js v|\^|node:|\})/.test(line)) return undefined
   if (!line.startsWith('{')) return line.replace(/^cairn: /, '')
-  try {
-    const entry = record(JSON.parse(line))
-    if (typeof entry.level !== 'number' || entry.level < ERROR_LEVEL) return undefined
-    return [entry.error, entry.msg].find((text) => typeof text === 'string')
-  } catch {
-    return undefined
-  }
+  const entry = record(jsonIn(line))
+  if (typeof entry.level !== 'number' || entry.level < ERROR_LEVEL) return undefined
+  return [entry.error, entry.msg].find((text) => typeof text === 'string')
 }

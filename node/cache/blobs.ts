@@ -42,6 +42,7 @@ export interface NodeBlobsOptions {
   lingerMs?: number
 }
 
+/** Memory for incoming pieces, over all transfers. */
 const BUDGET_BYTES = 16_777_216
 const EMPTY_ROOT = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
 

@@ -8,6 +8,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { decodeHeaderValue, encodeHeaderValue, refuseUnsendable } from '../../protocol/http/outgoing.js'
 import { kindOf } from '../../protocol/http/status.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { pinned } from '../../protocol/trust/pinned.js'
 import { NODE_HEADER, nodeIdentity } from '../../protocol/wire/identity.js'
 
@@ -228,14 +229,9 @@ export async function limited(body: AsyncIterable<Uint8Array>, limit: number): P
 /** Creates an error of the kind that the status stands for, with the primary's own message. */
 export function refusal({ status, headers }: Pick<LinkReply, 'status' | 'headers'>, text: string): RegistryError {
   const kind = kindOf(status) ?? (status < 500 ? 'invalid' : 'unavailable')
-  let detail = `The primary answered ${status}`
-  try {
-    const problem: unknown = JSON.parse(text)
-    if (typeof problem === 'object' && problem !== null && 'detail' in problem && typeof problem.detail === 'string')
-      detail = problem.detail
-  } catch {
-    // The reply is not a problem document, so the message only has the status.
-  }
+  const problem = jsonIn(text)
+  const said = typeof problem === 'object' && problem !== null && 'detail' in problem ? problem.detail : undefined
+  const detail = typeof said === 'string' ? said : `The primary answered ${status}`
   const retryAfter = Number(headers['retry-after'])
   return new RegistryError(kind, detail, Number.isFinite(retryAfter) ? { retryAfter } : {})
 }

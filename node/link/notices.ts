@@ -5,7 +5,7 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
-import { parseJson } from '../../protocol/wire/peer.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import type { ConnectedPeer, Mesh } from '../mesh/mesh.js'
 
 export type Notice = Record<string, unknown>
@@ -49,7 +49,7 @@ export class Notices {
 
   async *#told({ peer }: ConnectedPeer, payload: Buffer): AsyncGenerator<Uint8Array, void, undefined> {
     if (!this.#options.mesh.hubs().includes(peer)) throw new RegistryError('forbidden', 'Only hubs pass on notices')
-    this.#options.hear(parseJson(payload) as Notice)
+    this.#options.hear(jsonIn(payload) as Notice)
     yield Uint8Array.of(1)
   }
 }

@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { DownloadTally } from '../../protocol/observe/tally.js'
+import { jsonIn } from '../../protocol/runtime/json-in.js'
 import type { Disk } from '../disk/disk.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 
@@ -24,7 +25,7 @@ export class KeptDownloads {
 
   async load(): Promise<void> {
     this.#kept = (await this.#disk.read(this.#path)) ?? ''
-    const known = keptSchema.safeParse(parsed(this.#kept))
+    const known = keptSchema.safeParse(jsonIn(this.#kept))
     if (known.success) for (const [scope, path, count] of known.data) this.#tally.add(scope, path, count)
   }
 
@@ -33,13 +34,5 @@ export class KeptDownloads {
     const text = counts.length === 0 && this.#kept === '' ? '' : JSON.stringify(counts)
     if (text === this.#kept) return
     if (await this.#disk.replace(this.#path, text).then(() => true, ifRefused)) this.#kept = text
-  }
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
   }
 }

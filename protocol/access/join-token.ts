@@ -8,6 +8,7 @@
  */
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
+import { jsonIn } from '../runtime/json-in.js'
 
 export interface JoinToken {
   url: string
@@ -41,11 +42,7 @@ export function parseJoinToken(text: string): JoinToken {
 
 function decode(text: string): unknown {
   if (!text.startsWith(PREFIX) || text.length > MAX_CHARACTERS) return undefined
-  try {
-    return JSON.parse(Buffer.from(text.slice(PREFIX.length), 'base64url').toString('utf8'))
-  } catch {
-    return undefined
-  }
+  return jsonIn(Buffer.from(text.slice(PREFIX.length), 'base64url'))
 }
 
 function refuse(): never {

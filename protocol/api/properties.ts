@@ -4,6 +4,7 @@
  */
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
+import { jsonIn } from '../runtime/json-in.js'
 
 export type Properties = Record<string, string>
 
@@ -22,12 +23,12 @@ const stored = z.object({ [FIELD]: z.object({ properties: z.record(z.string(), z
 export function readProperties(meta: string): Properties {
   // Avoids parsing: most entries have no properties, and some entries are large.
   if (!meta.includes(`"${FIELD}"`)) return {}
-  return stored.safeParse(parse(meta)).data?.[FIELD].properties ?? {}
+  return stored.safeParse(jsonIn(meta)).data?.[FIELD].properties ?? {}
 }
 
 /** Returns the entry with changed properties. Everything else in it stays the same. */
 export function writeProperties(meta: string, changes: Record<string, string | null>): string {
-  const entry = meta === '' ? {} : parse(meta)
+  const entry = meta === '' ? {} : jsonIn(meta)
   if (typeof entry !== 'object' || entry === null || Array.isArray(entry))
     throw new RegistryError('unsupported', 'Files of this format cannot have properties')
   const properties = new Map(Object.entries(readProperties(meta)))
@@ -41,12 +42,4 @@ export function writeProperties(meta: string, changes: Record<string, string | n
   return JSON.stringify(
     properties.size === 0 ? rest : { ...rest, [FIELD]: { properties: Object.fromEntries(properties) } },
   )
-}
-
-function parse(meta: string): unknown {
-  try {
-    return JSON.parse(meta)
-  } catch {
-    return undefined
-  }
 }

@@ -15,8 +15,8 @@ import { createDeflateRaw, createInflateRaw } from 'node:zlib'
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import type { StoredBlob } from '../records.js'
+import { jsonIn } from '../runtime/json-in.js'
 import { isSigned, type SignedJson, signed } from '../trust/signed.js'
-import { parseJson } from '../wire/peer.js'
 import { Frontier } from './merkle.js'
 
 export interface SnapshotPart {
@@ -62,7 +62,7 @@ export function signPart(part: SnapshotPart, key: KeyObject): SignedJson {
 
 /** `keys`: keys of the log, 32 raw bytes each. Throws `corrupt` unless one of them signed the part for this fleet. */
 export function openPart(signedPart: SignedJson, fleet: string, keys: readonly Uint8Array[]): SnapshotPart {
-  const part = partShape.safeParse(parseJson(Buffer.from(signedPart.text)))
+  const part = partShape.safeParse(jsonIn(Buffer.from(signedPart.text)))
   if (part.data?.fleet === fleet && keys.some((key) => isSigned(CONTEXT, signedPart, key)))
     return part.data as unknown as SnapshotPart
   throw new RegistryError('corrupt', 'This part of a snapshot is not signed by the primary')
@@ -74,7 +74,7 @@ export function encodeParts(parts: readonly SignedJson[]): Buffer {
 
 /** Throws `invalid`. */
 export function decodeParts(bytes: Uint8Array): SignedJson[] {
-  const parts = signedShape.safeParse(parseJson(bytes))
+  const parts = signedShape.safeParse(jsonIn(bytes))
   if (parts.success) return parts.data
   throw new RegistryError('invalid', 'These are no parts of a snapshot', { code: 'malformed_message' })
 }

@@ -10,6 +10,7 @@ import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import type { Digest, HeldFile, Step, TokenRecord } from '../records.js'
+import { jsonIn } from '../runtime/json-in.js'
 import { isSigned, type SignedJson, signed } from '../trust/signed.js'
 
 /** A complete proposal that a node accepted under its lease. */
@@ -108,15 +109,7 @@ export function openEntry(entry: SignedJson, publicKey: string): LeaseEntry {
 }
 
 function parsed<T>(schema: z.ZodType<T>, bytes: Uint8Array): T {
-  const result = schema.safeParse(jsonOf(bytes))
+  const result = schema.safeParse(jsonIn(bytes))
   if (result.success) return result.data
   throw new RegistryError('invalid', 'That is nothing that a node takes under a lease', { cause: result.error })
-}
-
-function jsonOf(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString('utf8'))
-  } catch {
-    return undefined
-  }
 }

@@ -20,6 +20,7 @@
  */
 import { z } from 'zod'
 import { type ErrorKind, RegistryError } from '../errors.js'
+import { jsonIn } from '../runtime/json-in.js'
 
 export const EXCHANGE = '/cairn/exchange/1'
 const MAX_FRAME_BYTES = 1_572_864
@@ -195,21 +196,12 @@ function encodeRefusal(error: RegistryError): Buffer {
 }
 
 function parseRefusal(payload: Buffer): RegistryError {
-  const parsed = refusal.safeParse(parseJson(payload))
+  const parsed = refusal.safeParse(jsonIn(payload))
   if (!parsed.success) throw malformed('that refuses without a reason')
   const { kind, message, retryAfter } = parsed.data
   // Unknown error kinds of later versions are treated as "unavailable".
   const known = Object.hasOwn(KINDS, kind) ? (kind as ErrorKind) : 'unavailable'
   return new RegistryError(known, message, retryAfter === undefined ? {} : { retryAfter })
-}
-
-/** undefined for malformed JSON. Callers validate the structure anyway. */
-export function parseJson(payload: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength).toString('utf8'))
-  } catch {
-    return undefined
-  }
 }
 
 function framed(code: number, id: number, parts: Uint8Array[]): Uint8Array[] {

@@ -16,8 +16,8 @@ import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import { type LogItem, MAX_BODY_BYTES } from '../log/entry.js'
 import { HASH_BYTES, pieceLevel } from '../log/merkle.js'
+import { jsonIn } from '../runtime/json-in.js'
 import { decodeAllFrames, encodeFrame } from './feed.js'
-import { parseJson } from './peer.js'
 
 export interface RangeAsk {
   length: number
@@ -71,7 +71,7 @@ export function encodeRangeAsk(ask: RangeAsk): Buffer {
 
 /** Throws `invalid`. */
 export function decodeRangeAsk(payload: Uint8Array): RangeAsk {
-  const parsed = rangeAskShape.safeParse(parseJson(payload))
+  const parsed = rangeAskShape.safeParse(jsonIn(payload))
   if (!parsed.success) throw new RegistryError('invalid', 'That asks for no part of the log')
   const { length, start, count, wanted = [] } = parsed.data
   pieceLevel(start, count, length)

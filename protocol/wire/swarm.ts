@@ -21,7 +21,7 @@ import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import { HASH_BYTES } from '../log/merkle.js'
 import type { Digest } from '../records.js'
-import { parseJson } from './peer.js'
+import { jsonIn } from '../runtime/json-in.js'
 
 export interface SwarmAsk {
   digest: Digest
@@ -227,7 +227,7 @@ export function decodeSwarmNews(payload: Uint8Array): SwarmNews {
 }
 
 function checked<T>(schema: z.ZodType<T>, payload: Uint8Array): T {
-  const parsed = schema.safeParse(parseJson(payload))
+  const parsed = schema.safeParse(jsonIn(payload))
   if (!parsed.success) throw malformed()
   return parsed.data
 }

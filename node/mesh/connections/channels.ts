@@ -16,8 +16,8 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { rawPublicKey } from '../../../protocol/log/checkpoint.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { jsonIn } from '../../../protocol/runtime/json-in.js'
 import { peerIdOf } from '../../../protocol/trust/peer-id.js'
-import { parseJson } from '../../../protocol/wire/peer.js'
 import { BulkChannel, type BulkChannelParts } from './channel.js'
 import { FramedSocket } from './framed-socket.js'
 import { selfSigned } from './self-signed.js'
@@ -116,7 +116,7 @@ export class BulkChannels {
 
   /** Answers the `channel` request. */
   async answer(peer: string, payload: Buffer): Promise<Buffer> {
-    const asked = request.safeParse(parseJson(payload))
+    const asked = request.safeParse(jsonIn(payload))
     if (!asked.success) throw new RegistryError('invalid', 'That is no request for a channel')
     if (asked.data.dial && !this.#usable(peer)) await this.#dial(peer, asked.data.port)
     return Buffer.from(JSON.stringify({ port: this.#port }))
@@ -154,7 +154,7 @@ export class BulkChannels {
     const signal = deadline(OPEN_MS, this.#stop.signal)
     const ask = async (dial: boolean): Promise<number> => {
       const payload = Buffer.from(JSON.stringify({ port: this.#port, dial }))
-      return request.parse(parseJson(await this.#parts.ask(peer, payload, signal))).port
+      return request.parse(jsonIn(await this.#parts.ask(peer, payload, signal))).port
     }
     const port = await ask(false)
     try {

@@ -4,7 +4,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../../protocol/runtime/deadline.js'
-import { parseJson } from '../../../protocol/wire/peer.js'
+import { jsonIn } from '../../../protocol/runtime/json-in.js'
 
 export interface NodeLocation {
   /** The name that the operator gave the site. */
@@ -101,7 +101,7 @@ export class PeerLocations {
   async #ask(peer: string, connected: AbortSignal): Promise<NodeLocation> {
     const { ask, clock } = this.#options
     const signal = deadlineBy(clock.after, ABOUT_MS, connected)
-    return about.parse(parseJson(await collect(ask(peer, { signal, limit: MAX_ABOUT_BYTES }), MAX_ABOUT_BYTES)))
+    return about.parse(jsonIn(await collect(ask(peer, { signal, limit: MAX_ABOUT_BYTES }), MAX_ABOUT_BYTES)))
   }
 
   forget(peer: string): void {

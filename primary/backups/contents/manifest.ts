@@ -8,6 +8,7 @@ import type { backupShape } from '../../../protocol/api/shapes/backups.js'
 import { isDigest } from '../../../protocol/blobs/layout.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records.js'
+import { jsonIn } from '../../../protocol/runtime/json-in.js'
 
 export const digestShape = z.string().refine((text): text is Digest => isDigest(text))
 export const migrationsShape = z.array(z.object({ name: z.string().regex(/^\d{4}_\w+\.sql$/), sha256: z.string() }))
@@ -72,14 +73,6 @@ function checksum(manifest: unknown): string {
   return createHash('sha256')
     .update(JSON.stringify(manifest) ?? '')
     .digest('hex')
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 /** A backup as REST and the command line show it. */

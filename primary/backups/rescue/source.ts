@@ -8,6 +8,7 @@ import { RESCUE, RESCUE_HEADER, RESCUE_LOG, signChallenge } from '../../../proto
 import { openSealed } from '../../../protocol/recovery/sealed.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
+import { jsonIn } from '../../../protocol/runtime/json-in.js'
 import { decodeFrames } from '../../../protocol/wire/feed.js'
 
 /** A part of the log, up to a checkpoint. */
@@ -115,12 +116,4 @@ async function ask(url: string, request: RequestInit, limit: number): Promise<Bu
 function sentenceIn(body: Buffer): string | undefined {
   const told = z.object({ detail: z.string() }).safeParse(jsonIn(body))
   return told.data?.detail.slice(0, 500)
-}
-
-function jsonIn(body: Buffer): unknown {
-  try {
-    return JSON.parse(body.toString('utf8'))
-  } catch {
-    return undefined
-  }
 }

@@ -13,6 +13,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { UserRecord } from '../../../protocol/records.js'
+import { jsonIn } from '../../../protocol/runtime/json-in.js'
 import { seal, unseal } from '../../database/sealing.js'
 import { OneTimeValues } from '../identity/one-time-values.js'
 import type { ConsoleSessions } from './console-sessions.js'
@@ -296,12 +297,7 @@ function parsed(response: string): Answer {
 }
 
 function jsonOf(text: string): unknown {
-  if (text.length > MAX_RESPONSE) return undefined
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return text.length > MAX_RESPONSE ? undefined : jsonIn(text)
 }
 
 function shortened(name: string): string {
