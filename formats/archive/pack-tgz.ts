@@ -1,6 +1,7 @@
 /** Writes a .tar.gz archive as a stream, with pax headers (POSIX.1-2001) for long names and large files. Owners are left out. */
 import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
+import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import type { TarFile } from './tar.js'
 import { BLOCK, checksum } from './tar-header.js'
 
@@ -20,7 +21,7 @@ export interface PackedLink {
 export async function* packTgz(
   entries: AsyncIterable<PackedFile | PackedLink>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const source = Readable.from(copied(tarOf(entries)))
+  const source = Readable.from(copiedChunks(tarOf(entries)))
   const stream = createGzip()
   // The stream is read below, and reports its errors there.
   pipeline(source, stream, () => undefined)
@@ -43,11 +44,6 @@ async function* tarOf(entries: AsyncIterable<PackedFile | PackedLink>): AsyncGen
     yield Buffer.alloc(-entry.size & (BLOCK - 1))
   }
   yield Buffer.alloc(2 * BLOCK)
-}
-
-/** Copies each chunk, because a stream reads ahead. */
-async function* copied(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, undefined> {
-  for await (const chunk of chunks) yield Buffer.from(chunk)
 }
 
 interface EntryHeader {

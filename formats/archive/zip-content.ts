@@ -6,6 +6,7 @@ import { pipeline, Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { crc32, createInflateRaw, type InflateRaw, inflateRawSync } from 'node:zlib'
 import type { Bytes } from '../../protocol/ports.js'
+import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import { quoted } from '../text/quoted.js'
 import { ByteCursor } from './byte-cursor.js'
 import type { ZipEntry } from './zip.js'
@@ -191,7 +192,7 @@ async function* inflate(
   packed: AsyncIterable<Uint8Array>,
   entry: ZipEntry,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const source = Readable.from(copyChunks(packed))
+  const source = Readable.from(copiedChunks(packed))
   const stream = createInflateRaw({ chunkSize: 64 * 1024 })
   // The stream is read below, and reports its errors there.
   pipeline(source, stream, () => undefined)
@@ -204,11 +205,6 @@ async function* inflate(
     stream.destroy()
     source.destroy()
   }
-}
-
-/** Copies each chunk: a stream reads ahead, and a chunk is valid only until the next one is requested. */
-async function* copyChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, undefined> {
-  for await (const chunk of chunks) yield Buffer.from(chunk)
 }
 
 function toRegistryError(cause: unknown, entry: ZipEntry): unknown {

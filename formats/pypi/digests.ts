@@ -12,17 +12,6 @@ export async function watchBlake2(fields: FormFields): Promise<IHasher | undefin
   return fields.has('blake2_256_digest') || !fields.has('sha256_digest') ? createBLAKE2b(256) : undefined
 }
 
-/** Hashes a body while it streams. */
-export async function* hashed(
-  body: AsyncIterable<Uint8Array>,
-  hash: IHasher,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  for await (const chunk of body) {
-    hash.update(chunk)
-    yield chunk
-  }
-}
-
 /** Throws `invalid` when a digest is wrong, or when the form has none. Returns the BLAKE2b-256 digest if it was computed. */
 export function checkDigests(
   fields: FormFields,

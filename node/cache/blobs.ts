@@ -2,13 +2,14 @@
  * The blobs of a node, from its cache, or else from the mesh and the primary. All readers of a blob share one transfer, and read it while
  * it arrives; each piece is verified first. Clients cannot write blobs here: a node forwards what they publish.
  */
-import { createHash, type Hash } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { HeldBytes, rangeWithin } from '../../protocol/blobs/disk-bytes.js'
 import { verifyPiece } from '../../protocol/blobs/piece.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Blobs, Bytes, Upload } from '../../protocol/ports.js'
 import type { Digest, HeldFile, StoredBlob } from '../../protocol/records.js'
+import { hashed } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import type { NodeCertificate } from '../../protocol/trust/certificate.js'
 import { BandwidthLimits } from '../mesh/bandwidth-limits.js'
@@ -314,13 +315,6 @@ export class NodeBlobs implements Blobs {
 function emptyBytes(file: StoredBlob): Bytes {
   if (file.root !== EMPTY_ROOT) throw new RegistryError('corrupt', `The record of ${file.digest} contradicts itself`)
   return new HeldBytes(new Uint8Array(0), 'cache')
-}
-
-async function* hashed(body: AsyncIterable<Uint8Array>, hash: Hash): AsyncGenerator<Uint8Array, void, undefined> {
-  for await (const chunk of body) {
-    hash.update(chunk)
-    yield chunk
-  }
 }
 
 /** Lets a consumer stop early without ending the stream for the others. */

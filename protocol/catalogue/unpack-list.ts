@@ -2,6 +2,7 @@
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import type { Bytes } from '../ports.js'
+import { copiedChunks } from '../runtime/chunks.js'
 import { Unpacking } from '../runtime/unpacking.js'
 
 /** From the least effort to the most. */
@@ -28,7 +29,7 @@ function formOf(path: string): Form | undefined {
 async function* gunzip(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const stream = createGunzip({ chunkSize: 256 * 1024 })
   // A failure of the source ends the stream, and reaches the reader.
-  pipeline(Readable.from(copies(bytes), { objectMode: false }), stream, () => undefined)
+  pipeline(Readable.from(copiedChunks(bytes.read()), { objectMode: false }), stream, () => undefined)
   yield* stream as AsyncIterable<Uint8Array>
 }
 
@@ -53,9 +54,4 @@ async function* unpackInThread(
   } finally {
     unpacking.close()
   }
-}
-
-/** A chunk is valid only until the next one is requested, and a stream keeps several. */
-async function* copies(bytes: Bytes): AsyncGenerator<Buffer, void, undefined> {
-  for await (const chunk of bytes.read()) yield Buffer.from(chunk)
 }

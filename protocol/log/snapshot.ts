@@ -15,6 +15,7 @@ import { createDeflateRaw, createInflateRaw } from 'node:zlib'
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import type { StoredBlob } from '../records.js'
+import { copiedChunks } from '../runtime/chunks.js'
 import { jsonIn } from '../runtime/json-in.js'
 import { isSigned, type SignedJson, signed } from '../trust/signed.js'
 import { Frontier } from './merkle.js'
@@ -104,17 +105,12 @@ export async function* decodeRows(bytes: AsyncIterable<Uint8Array>): AsyncGenera
     text = lines.slice(whole).join('\n')
     return Array.from({ length: whole / 2 }, (_, i) => ({ key: lines[2 * i] ?? '', json: lines[2 * i + 1] ?? '' }))
   }
-  for await (const chunk of through(copied(bytes), createInflateRaw({ chunkSize: 262_144 }))) {
+  for await (const chunk of through(copiedChunks(bytes), createInflateRaw({ chunkSize: 262_144 }))) {
     text += decoder.decode(chunk, { stream: true })
     if (text.length >= LOT) yield taken()
   }
   yield taken()
   if (text !== '') throw new RegistryError('corrupt', 'A part of a snapshot ends in the middle of a row')
-}
-
-/** Copies each chunk, because it is valid only until the next one is requested, and a stream reads ahead. */
-async function* copied(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  for await (const chunk of bytes) yield Buffer.from(chunk)
 }
 
 async function* through(

@@ -1,4 +1,4 @@
-/** Converts between bytes in memory and streams of chunks. */
+/** Streams of chunks: to and from bytes in memory, copied, and hashed on their way. */
 import { RegistryError } from '../errors.js'
 
 /** A stream of one chunk. */
@@ -23,4 +23,20 @@ export async function collect(
     collected.push(Buffer.from(chunk))
   }
   return Buffer.concat(collected, size)
+}
+
+/** Copies each chunk for a reader that reads ahead, such as a stream of Node: a chunk is valid only until the next one is requested. */
+export async function* copiedChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, undefined> {
+  for await (const chunk of chunks) yield Buffer.from(chunk)
+}
+
+/** Passes the chunks on, and adds each to the hash. */
+export async function* hashed(
+  chunks: AsyncIterable<Uint8Array>,
+  hash: { update(chunk: Uint8Array): unknown },
+): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const chunk of chunks) {
+    hash.update(chunk)
+    yield chunk
+  }
 }
