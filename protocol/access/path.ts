@@ -2,6 +2,8 @@
  * Path patterns of grants and scopes. A pattern matches all paths that begin with it; `*` stands for any run of characters, and '' matches
  * everything. A pattern made by `exactly` matches one file, folder or package, but no other whose name begins alike.
  */
+
+import { byBytes } from '../runtime/byte-order.js'
 import { matches } from '../runtime/glob.js'
 
 /** Marks the end of a name. No path contains it. */
@@ -78,8 +80,4 @@ export function prefixesToSearch(
 
 function bare(path: string): string {
   return path.startsWith('/') ? path.slice(1) : path
-}
-
-function byBytes(a: string, b: string): number {
-  return Buffer.compare(Buffer.from(a), Buffer.from(b))
 }

@@ -12,6 +12,7 @@ import { changedPackage } from '../metadata/reduce.js'
 import type { Metadata } from '../ports.js'
 import type { Change, RepositoryRecord } from '../records.js'
 import type { PackageRecords, Repository } from '../repository.js'
+import { byBytes } from '../runtime/byte-order.js'
 import { deadline } from '../runtime/deadline.js'
 import { ParallelQueue } from '../runtime/parallel.js'
 import { describePackage, unknownEntry, writeEntry } from './entry.js'
@@ -20,7 +21,7 @@ import { OfferedPackages } from './offers.js'
 import { readAhead } from './read-ahead.js'
 import { readPackage } from './reader.js'
 import { seenBlocks } from './seen-lines.js'
-import { byBytes, type CatalogueStore } from './store.js'
+import type { CatalogueStore } from './store.js'
 
 export interface CatalogueOptions {
   metadata: Pick<Metadata, 'head' | 'repositories' | 'scope' | 'packages' | 'allVersions' | 'allTags'>

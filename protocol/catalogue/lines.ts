@@ -4,7 +4,9 @@
  *
  * A line begins with the name and a tab. The key of a block is not greater than any name in it, and that of the first block is empty.
  */
-import { byBytes, type CatalogueStore } from './store.js'
+
+import { byBytes } from '../runtime/byte-order.js'
+import type { CatalogueStore } from './store.js'
 
 const BLOCK_CHARACTERS = 32 * 1024
 const TAB = '\t'

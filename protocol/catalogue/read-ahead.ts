@@ -5,7 +5,7 @@
 import type { Metadata } from '../ports.js'
 import type { Package, VersionRecord } from '../records.js'
 import type { PackageRecords, Repository } from '../repository.js'
-import { byBytes } from './store.js'
+import { byBytes } from '../runtime/byte-order.js'
 
 /** Limit for the versions in memory, and for the tags. Packages beyond it are read one by one. */
 const MOST = 20_000

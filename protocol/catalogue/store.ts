@@ -1,6 +1,7 @@
 /** Where the catalogue is kept: sorted keys with texts. Everything in it can be made again from the records. */
 import { mkdir, rm } from 'node:fs/promises'
 import { Level } from 'level'
+import { byBytes } from '../runtime/byte-order.js'
 
 export interface CatalogueRange {
   /** Inclusive. */
@@ -133,11 +134,3 @@ export class MemoryCatalogueStore implements CatalogueStore {
     return [...this.#texts.keys()].filter((key) => byBytes(key, from) >= 0 && byBytes(key, to) < 0).sort(byBytes)
   }
 }
-
-/** Compares by UTF-8 bytes, as stores order their keys. JavaScript orders strings differently only where they have surrogate pairs. */
-export function byBytes(a: string, b: string): number {
-  if (a === b) return 0
-  return HIGH.test(a) || HIGH.test(b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) : a < b ? -1 : 1
-}
-
-const HIGH = /[\ud800-\uffff]/

@@ -3,6 +3,7 @@
  * them unchanged. Their meaning is defined once, in reduce.ts (writing) and state.ts (reading).
  */
 import type { AccessRecords, FileRecord, Package, RepositoryRecord, StoredBlob, VersionRecord } from '../records.js'
+import { byBytes } from '../runtime/byte-order.js'
 
 export interface Tables {
   /** name = package, sub = version. A removed version remains as a tombstone, so that a `restore` can bring it back. */
@@ -84,8 +85,4 @@ export function isInScan({ name }: RowKey, scan: RowScan): boolean {
 /** Compares keys in the order of a scan. */
 export function compareKeys(a: RowKey, b: RowKey): number {
   return byBytes(a.text, b.text)
-}
-
-function byBytes(a: string, b: string): number {
-  return Buffer.compare(Buffer.from(a), Buffer.from(b))
 }
