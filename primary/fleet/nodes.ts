@@ -2,7 +2,7 @@
  * The members of the fleet: join tokens, joined nodes, their health and their sync policies. The record of a member is replicated, since
  * peers judge each other by it; join secrets, health and policies stay in Postgres. A join secret works for one node key only.
  */
-import { createHash, randomBytes, randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import type pg from 'pg'
 import { joinTokenText } from '../../protocol/access/join-token.js'
 import { RegistryError } from '../../protocol/errors.js'
@@ -10,6 +10,7 @@ import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type NodeRecord, type Position } from '../../protocol/records.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { Downloads } from '../packages/repositories/downloads.js'
 import type { TokenLastUses } from '../people/accounts/token-last-uses.js'
@@ -312,10 +313,6 @@ export class Nodes implements FleetMembers {
 
 function noNode(id: string): RegistryError {
   return new RegistryError('missing', `There is no node ${id}`)
-}
-
-function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
 }
 
 function alarmOf({ contradiction, position }: Heartbeat, head: Position): string | undefined {

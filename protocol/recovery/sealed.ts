@@ -58,10 +58,11 @@ function derive(shared: Buffer, ephemeral: Uint8Array, to: Uint8Array, context: 
   return { key: bytes.subarray(0, KEY_BYTES), nonce: bytes.subarray(KEY_BYTES) }
 }
 
-function publicOf(raw: Uint8Array): KeyObject {
+/** The public X25519 key with these 32 bytes. */
+export function publicOf(raw: Uint8Array): KeyObject {
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: 'der', type: 'spki' })
 }
 
-function rawOf(key: KeyObject): Buffer {
+export function rawOf(key: KeyObject): Buffer {
   return key.export({ type: 'spki', format: 'der' }).subarray(SPKI_PREFIX.length)
 }

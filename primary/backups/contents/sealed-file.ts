@@ -13,7 +13,6 @@ import {
   createCipheriv,
   createDecipheriv,
   createHash,
-  createPublicKey,
   diffieHellman,
   generateKeyPairSync,
   hkdfSync,
@@ -22,6 +21,7 @@ import {
 } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { RegistryError } from '../../../protocol/errors.js'
+import { publicOf, rawOf } from '../../../protocol/recovery/sealed.js'
 
 const FRAME_BYTES = 1024 * 1024
 /** New memory for larger pieces comes from the system, page by page, which takes longer than their encryption. */
@@ -32,8 +32,6 @@ const TAG_BYTES = 16
 const SUM_BYTES = 32
 const HEADER_BYTES = KEY_BYTES + SALT_BYTES
 const MARK = Buffer.from('crc32sum')
-/** Prefix of public keys in SPKI form (RFC 8410). */
-const SPKI_PREFIX = Buffer.from('302a300506032b656e032100', 'hex')
 
 type Chunks = AsyncIterable<Uint8Array>
 
@@ -224,12 +222,4 @@ function nonce(number: number, isLast: boolean): Buffer {
   bytes.writeUInt8(Number(isLast), 0)
   bytes.writeBigUInt64BE(BigInt(number), 4)
   return bytes
-}
-
-function publicOf(raw: Uint8Array): KeyObject {
-  return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: 'der', type: 'spki' })
-}
-
-function rawOf(key: KeyObject): Buffer {
-  return key.export({ type: 'spki', format: 'der' }).subarray(SPKI_PREFIX.length)
 }

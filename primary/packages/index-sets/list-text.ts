@@ -8,6 +8,7 @@ import { promisify } from 'node:util'
 import { constants, crc32, deflateRaw } from 'node:zlib'
 import type { ListFrame } from '../../../protocol/format/index-set.js'
 import type { Digest } from '../../../protocol/records.js'
+import { fnv1a } from '../../../protocol/runtime/hash32.js'
 
 const deflate = promisify(deflateRaw)
 
@@ -171,7 +172,7 @@ export class ListText {
   }
 
   #shardOf(name: string): Shard {
-    const found = this.#shards[hashOf(name) % this.#shards.length]
+    const found = this.#shards[(fnv1a(name) >>> 0) % this.#shards.length]
     if (!found) throw new Error('a list has at least one shard')
     return found
   }
@@ -240,11 +241,4 @@ const LAST_BLOCK = 0x0003
 
 function emptyShard(): Shard {
   return { packages: new Map(), joined: undefined }
-}
-
-/** FNV-1a over UTF-16 units. */
-function hashOf(name: string): number {
-  let hash = 0x811c9dc5
-  for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193)
-  return hash >>> 0
 }

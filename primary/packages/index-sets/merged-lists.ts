@@ -1,9 +1,3 @@
-/**
- * The lists of a virtual repository that has packages of its own members and of upstreams. A list begins with the entries of the upstreams,
- * without those that local packages hide. This beginning is compressed when an upstream has replaced its list, and after a change here it is
- * copied from the generation before. Lists that nobody has asked for, and those that merging would not change, stay as the upstream has them.
- */
-import { createHash } from 'node:crypto'
 import { entriesIn } from '../../../protocol/catalogue/list-entries.js'
 import { easiestForm, unpackList } from '../../../protocol/catalogue/unpack-list.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -18,6 +12,7 @@ import type {
 import type { Blobs } from '../../../protocol/ports.js'
 import type { StoredBlob } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { compressPiece, GZIP_HEADER, ListText, PlainText } from './list-text.js'
 import type { RecordedSet } from './upstream-sets.js'
 
@@ -117,7 +112,7 @@ export class MergedLists {
       if (!isMade && beginning?.hidden.size === 0) continue
       made.push({ path, text, beginning })
       const hidden = [...(beginning?.hidden ?? [])].sort().join()
-      inputs[path] = digestOf(`${beginning?.from}\n${hidden}\n${await text.digest()}`)
+      inputs[path] = sha256(`${beginning?.from}\n${hidden}\n${await text.digest()}`)
       for (const { paths } of providers) for (const one of paths) replaced.add(one)
     }
     return {
@@ -280,8 +275,4 @@ function isShort({ set, texts }: { set: RecordedSet; texts: string[] }): boolean
 /** The age of a package that nobody has requested is not known. */
 function isBlocked(member: SingleRepository, name: string, version: string): boolean {
   return member.judge?.({ package: name, version, publishedAt: '', files: [], meta: '' }) !== undefined
-}
-
-function digestOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
 }

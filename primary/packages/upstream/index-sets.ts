@@ -1,9 +1,3 @@
-/**
- * Index sets of upstreams, such as a Debian suite: documents that name lists by their digests. A new generation is recorded only when its
- * documents agree with each other, and when it includes the lists that clients of this repository use. Until then the previous one is
- * served. Lists that nobody has used yet are fetched when a client asks for them.
- */
-import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isNamedList, type NamedList, type UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
@@ -12,6 +6,7 @@ import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import type { HeldFile, RepositoryRecord, Step, StoredBlob, VersionRecord } from '../../../protocol/records.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { lru } from '../../../protocol/runtime/lru.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { nextGeneration, notesOf } from '../index-sets/generation.js'
 import { isSignedBy, parseKeys } from '../openpgp/verify.js'
 import { fileUrl } from './addresses.js'
@@ -286,10 +281,6 @@ function areSame(one: NamedLists, other: NamedLists): boolean {
 }
 
 const UNENCODED = { 'accept-encoding': 'identity' }
-
-function sha256(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex')
-}
 
 async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, undefined> {
   yield bytes

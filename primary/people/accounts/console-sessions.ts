@@ -15,6 +15,7 @@ import { empty, type Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { UserRecord } from '../../../protocol/records.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { isService } from './users.js'
 
 export interface ConsoleSessionsOptions {
@@ -283,8 +284,4 @@ function cookieName(origin: string): string {
 /** Derived from the cookie, which no other page can read, without revealing it. */
 function csrfOf(value: string): string {
   return createHash('sha256').update(`csrf\0${value}`).digest('base64url')
-}
-
-function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
 }

@@ -3,11 +3,12 @@
  * the primary knows, as a hash. Each refresh replaces both. Reuse of an old refresh token ends every session that descends
  * from the same log-in.
  */
-import { createHash, randomBytes, randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import type pg from 'pg'
 import { newToken } from '../../../protocol/access/token.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Step, TokenRecord, UserRecord } from '../../../protocol/records.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { type Directory, dropToken } from './directory.js'
 
 export interface Session {
@@ -162,8 +163,4 @@ export class Sessions {
       if (steps.length > 0) await this.#directory.commit(steps, by)
     })
   }
-}
-
-function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
 }
