@@ -64,7 +64,7 @@ it('a page of the console has no way to anything but REST, and describes no repl
   const own = ['console-accounts', 'copy', 'fields', 'form', 'html', 'markdown', 'rest', 'table', 'units'].map(
     (name) => `admin/${name}.ts`,
   )
-  const pure = ['access/path', 'api/shapes', 'errors', 'rules/tag-range', 'runtime/shell-command'].map(
+  const pure = ['access/path', 'amount', 'api/shapes', 'errors', 'rules/tag-range', 'runtime/shell-command'].map(
     (name) => `protocol/${name}.ts`,
   )
   const allowed = new Set([...own, ...pure, 'diff'])

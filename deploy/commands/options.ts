@@ -1,5 +1,6 @@
 /** Options that several commands share, and options for settings. */
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { bytesIn } from '../../protocol/amount.js'
 import { bytes } from '../config/kinds.js'
 import { KEYS, optionOf, type ProgramPart, SETTINGS, type SettingDefinition, variableOf } from '../config/table.js'
 
@@ -41,7 +42,7 @@ export function wholeNumber(least: number, most: number): (text: string) => numb
 
 /** Parses a size such as `10GiB` into bytes. */
 export function byteSize(text: string): number {
-  const value = bytes.parse(text, { folder: '' })
+  const value = bytesIn(text)
   if (value === undefined) throw new InvalidArgumentError(`It must be ${bytes.takes}.`)
   return value
 }

@@ -3,6 +3,7 @@
 import { isIP, isIPv4 } from 'node:net'
 import { resolve } from 'node:path'
 import { isPlace } from '../../primary/storage/content/place.js'
+import { bytesIn } from '../../protocol/amount.js'
 import type { EngineSetting } from '../../protocol/http/engine/choice.js'
 import { prefixOf } from '../../protocol/http/forwarded.js'
 import type { Bandwidth, LogLevel, SecondFactorDemand } from '../../protocol/settings.js'
@@ -14,22 +15,6 @@ export interface Kind<T> {
   parse(text: string, context: { folder: string }): T | undefined
 }
 
-const UNITS: Readonly<Record<string, number>> = {
-  '': 1,
-  b: 1,
-  k: 1024,
-  kb: 1000,
-  kib: 1024,
-  m: 1024 ** 2,
-  mb: 1000 ** 2,
-  mib: 1024 ** 2,
-  g: 1024 ** 3,
-  gb: 1000 ** 3,
-  gib: 1024 ** 3,
-  t: 1024 ** 4,
-  tb: 1000 ** 4,
-  tib: 1024 ** 4,
-}
 const HOST = /^(?:\*\.)?[A-Za-z0-9](?:[A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$/
 const TRUE = ['1', 'true', 'yes', 'on']
 const FALSE = ['0', 'false', 'no', 'off']
@@ -78,22 +63,17 @@ export const days: Kind<number> = { takes: 'a number of days', parse: (given) =>
 
 export const bytes: Kind<number> = {
   takes: 'a size such as 500MB or 10GiB',
-  parse: (given) => {
-    const [, number = '', unit = ''] = /^(\d{1,15}(?:\.\d{1,6})?)\s*([A-Za-z]*)$/.exec(given) ?? []
-    const factor = UNITS[unit.toLowerCase()]
-    const value = number === '' || factor === undefined ? Number.NaN : Math.round(Number(number) * factor)
-    return Number.isSafeInteger(value) ? value : undefined
-  },
+  parse: bytesIn,
 }
 
 export const bandwidth: Kind<Bandwidth> = {
   takes: 'bytes per second, and others by time of day (UTC): 12MB or 12MB,08:00-18:00=2MB',
-  parse: (given, context) => {
+  parse: (given) => {
     const [first = '', ...rest] = given.split(',').map((part) => part.trim())
-    const general = bytes.parse(first, context)
+    const general = bytesIn(first)
     const windows = rest.map((part) => {
       const [, from = '', to = '', size = ''] = /^(\d\d:\d\d)-(\d\d:\d\d)=(.+)$/.exec(part) ?? []
-      const bytesPerSecond = bytes.parse(size, context)
+      const bytesPerSecond = bytesIn(size)
       return isTime(from) && isTime(to) && bytesPerSecond ? { from, to, bytesPerSecond } : undefined
     })
     const known = windows.flatMap((window) => window ?? [])

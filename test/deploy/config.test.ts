@@ -145,6 +145,7 @@ describe('values of settings', () => {
     ['cacheBytes', '10GiB', 10 * 1024 ** 3],
     ['cacheBytes', '1.5 gb', 1_500_000_000],
     ['cacheBytes', '4096', 4096],
+    ['cacheBytes', '2Mi', 2_097_152],
     ['cacheBytes', '10 parsecs', undefined],
     ['cacheBytes', '-1', undefined],
     ['uploadRate', '12MB', { general: 12_000_000, windows: [] }],

@@ -1,4 +1,6 @@
 /** Storage quotas, which projects and repositories have: the form field, what it will do, and how much is used. */
+
+import { bytesIn } from '../../../protocol/amount.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
@@ -28,11 +30,9 @@ export function quotaField(fields: FieldBuilder, bytes: number | null = null): H
 export function quotaOf(form: URLSearchParams): number | null {
   const typed = filledValue(form, FIELD)
   if (typed === undefined) return null
-  const [, amount, letter = '', rest = ''] = /^(\d{1,15}(?:\.\d{1,3})?)\s*([KMGT]?)(i?B?)$/i.exec(typed) ?? []
-  if (amount === undefined) throw new RegistryError('invalid', 'The quota must be an amount such as 50 GiB')
-  // Settings read units in the same way: GB are powers of 1000, GiB of 1024.
-  const step = letter !== '' && rest.toLowerCase() === 'b' ? 1000 : 1024
-  return Math.round(Number(amount) * step ** ' KMGT'.indexOf(letter.toUpperCase() || ' '))
+  const quota = bytesIn(typed)
+  if (quota === undefined) throw new RegistryError('invalid', 'The quota must be an amount such as 50 GiB')
+  return quota
 }
 
 /** The form may tell in a hidden field `used` how many bytes are stored. */
