@@ -4,7 +4,8 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, it } from 'node:test'
 import { cairn } from './deploy/scripted.js'
-import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { consoleSession } from './support/console-session.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
 import { openMailServer, type TestMailServer } from './support/mail-server.js'
 import { publishDocument } from './support/npm-package.js'
 import { type TestDatabase, testDatabase } from './support/postgres.js'
@@ -117,5 +118,48 @@ describe('notifications of a registry', () => {
     assert.equal(mails.received[0]?.headers.subject, '[Cairn] Daily summary: 2 versions published in npm-local')
     assert.ok(mails.received[0]?.text.includes(`${fleet.primaryUrl}/browse/npm-local/package/left\n`))
     assert.equal(chat.received[0]?.path, '/services/open-sesame')
+  })
+
+  it('buttons lead to the form, and the page Notifications lists, tests and ends what it made', async () => {
+    await fleet.api('PATCH', '/api/v1/users/admin', { email: 'admin@corp.example', groups: ['team'] })
+    await publish('right', '1.0.0')
+    const admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const formBehind = async (page: string) => {
+      const link = /href="([^"]+)">Tell me when …/.exec((await admin.get(page)).text)?.[1] ?? assert.fail(page)
+      return (await admin.get(link.replace(/&(amp|#38);/g, '&'))).text
+    }
+    assert.match(await formBehind('/browse/npm-local'), /value="version.published" checked/)
+    assert.match(await formBehind('/browse/npm-local/rules'), /value="version.blocked" checked/)
+    assert.match(await formBehind('/browse/npm-local/package/right'), /name="package"[^>]* value="right"/)
+
+    const create = (fields: Record<string, string>) =>
+      admin.post('/admin/new/notification', { do: 'create', repository: 'npm-local', events: 'version.published', ...fields })
+    const refused = await create({ url: `${chat.url}/open-sesame` })
+    assert.ok(refused.text.includes('not sent to a channel') && !refused.text.includes('sesame'))
+    await create({ to: 'teams', url: `${chat.url}/open-sesame`, daily_at: '0' })
+    await create({ to: 'group', group: 'team', package: '<img src=x>' })
+    const idOf = async (to: string) => JSON.parse(await run('notify list --json')).find((one: { to: string }) => one.to === to)?.id
+    const press = async (name: string, to: string) =>
+      assert.equal((await admin.post('/admin/notifications', { do: name, of: await idOf(to) })).status, 303)
+    await press('leave', 'group')
+    const { text } = await admin.get('/admin/notifications')
+    assert.match(text, /Teams at 127.0.0.1:\d+, daily at 0:00 UTC/)
+    assert.ok(text.includes('You have left it') && !text.includes('<img src=x>') && !text.includes('sesame'))
+    await press('test', 'teams')
+    assert.match(chat.received[0]?.text ?? '', /admin asked for this test message/)
+    await press('end', 'teams')
+    assert.equal(await idOf('teams'), undefined)
+  })
+
+  it('a failure that lasts shows among what needs attention', async () => {
+    await run('notify add npm-local --channel slack', `${chat.url}/archived\n`)
+    await publish('middle', '1.0.0')
+    await noted(1)
+    const admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const isShown = async (since: string) => {
+      await database.pool.query(`update message_recipient set error = 'The receiver answered 410', failing_since = ${since}`)
+      return (await admin.get('/admin/operations')).text.includes('Notifications fail: The receiver answered 410')
+    }
+    assert.deepEqual([await isShown('now()'), await isShown("now() - interval '16 minutes'")], [false, true])
   })
 })
