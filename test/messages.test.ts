@@ -133,12 +133,18 @@ describe('notifications of a registry', () => {
     assert.match(await formBehind('/browse/npm-local/package/right'), /name="package"[^>]* value="right"/)
 
     const create = (fields: Record<string, string>) =>
-      admin.post('/admin/new/notification', { do: 'create', repository: 'npm-local', events: 'version.published', ...fields })
+      admin.post('/admin/new/notification', {
+        do: 'create',
+        repository: 'npm-local',
+        events: 'version.published',
+        ...fields,
+      })
     const refused = await create({ url: `${chat.url}/open-sesame` })
     assert.ok(refused.text.includes('not sent to a channel') && !refused.text.includes('sesame'))
     await create({ to: 'teams', url: `${chat.url}/open-sesame`, daily_at: '0' })
     await create({ to: 'group', group: 'team', package: '<img src=x>' })
-    const idOf = async (to: string) => JSON.parse(await run('notify list --json')).find((one: { to: string }) => one.to === to)?.id
+    const idOf = async (to: string) =>
+      JSON.parse(await run('notify list --json')).find((one: { to: string }) => one.to === to)?.id
     const press = async (name: string, to: string) =>
       assert.equal((await admin.post('/admin/notifications', { do: name, of: await idOf(to) })).status, 303)
     await press('leave', 'group')
@@ -157,7 +163,9 @@ describe('notifications of a registry', () => {
     await noted(1)
     const admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     const isShown = async (since: string) => {
-      await database.pool.query(`update message_recipient set error = 'The receiver answered 410', failing_since = ${since}`)
+      await database.pool.query(
+        `update message_recipient set error = 'The receiver answered 410', failing_since = ${since}`,
+      )
       return (await admin.get('/admin/operations')).text.includes('Notifications fail: The receiver answered 410')
     }
     assert.deepEqual([await isShown('now()'), await isShown("now() - interval '16 minutes'")], [false, true])

@@ -22,6 +22,7 @@ import { whyPages } from './packages/why.js'
 import type { AdminPage } from './page.js'
 import { grantPages } from './people/grants.js'
 import { groupPages } from './people/groups.js'
+import { notificationPages } from './people/notifications.js'
 import { repositoryAccessPages } from './people/repository-access.js'
 import { rightPages } from './people/rights.js'
 import { rolePages } from './people/roles.js'
@@ -95,6 +96,6 @@ export const areas: readonly Area[] = [
 ]
 
 /** Reached by the visitor's name, not from the navigation. */
-export const account: Area = { title: 'Your account', pages: [...tokenPages, ...rightPages] }
+export const account: Area = { title: 'Your account', pages: [...tokenPages, ...rightPages, ...notificationPages] }
 
 export const pages: readonly AdminPage[] = [...areas, account].flatMap((area) => area.pages)

@@ -23,7 +23,11 @@ const name = (most: number) =>
 const draft = z.strictObject({
   repository: name(63),
   package: name(1024).optional().meta({ description: 'Only events of this package, which need not exist yet' }),
-  events: z.array(z.enum(TOPIC_NAMES)).min(1, 'must name at least one event').max(TOPIC_NAMES.length).default(['version.published']),
+  events: z
+    .array(z.enum(TOPIC_NAMES))
+    .min(1, 'must name at least one event')
+    .max(TOPIC_NAMES.length)
+    .default(['version.published']),
   to: z
     .enum(['me', 'group', ...CHATS])
     .default('me')
@@ -120,7 +124,8 @@ function subscriber(principal: Principal): Subscriber {
 function targetOf({ to: kind, group, url }: z.output<typeof draft>): SubscriptionDraft['to'] {
   const invalid = (sentence: string) => new RegistryError('invalid', sentence)
   if (kind === 'group' && group === undefined) throw invalid('The name of the group is missing')
-  if (kind !== 'group' && group !== undefined) throw invalid('A group is named, but the messages are not sent to a group')
+  if (kind !== 'group' && group !== undefined)
+    throw invalid('A group is named, but the messages are not sent to a group')
   if (kind === 'me' || kind === 'group') {
     if (url !== undefined) throw invalid('An address is given, but the messages are not sent to a channel')
     return group === undefined ? { kind: 'me' } : { kind: 'group', group }

@@ -126,6 +126,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     does: all('administrator', 'test sync edit enable disable remove'),
   },
   '/admin/audit': { shows: 'auditor', does: {} },
+  '/admin/notifications': { shows: 'authenticated', does: all('authenticated', 'test end leave rejoin') },
+  '/admin/new/notification': { shows: 'authenticated', does: { create: 'authenticated' } },
   '/admin/tokens': { shows: 'authenticated', does: all('authenticated', 'create rotate revoke') },
   '/browse/{repository}': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/connect': { shows: 'sees a repository', does: { token: 'authenticated' } },

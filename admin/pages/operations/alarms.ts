@@ -4,6 +4,7 @@ import { diskShape } from '../../../protocol/api/shapes/disk.js'
 import { expiringList } from '../../../protocol/api/shapes/expiring.js'
 import { jobList } from '../../../protocol/api/shapes/jobs.js'
 import { nodeList } from '../../../protocol/api/shapes/nodes.js'
+import { subscriptionList } from '../../../protocol/api/shapes/subscriptions.js'
 import { upstreamList } from '../../../protocol/api/shapes/upstreams.js'
 import { webhookList } from '../../../protocol/api/shapes/webhooks.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -61,6 +62,9 @@ const SOURCES: readonly AlarmSource[] = [
         text: `Webhook ${name} ${pause_reason === null ? 'fails' : `is paused: ${pause_reason}`}`,
         path: adminPath`/webhooks/${name}`,
       })),
+  ),
+  source(api`/subscriptions`, subscriptionList, { show: 'failing', limit: '1' }, ({ items }) =>
+    items.map(({ problem }) => ({ text: `Notifications fail: ${problem}`, path: '/admin/notifications?show=failing' })),
   ),
   source(api`/expiring-credentials`, expiringList, {}, ({ items }) =>
     items

@@ -7,6 +7,7 @@ import { api, apiBelow } from '../../rest.js'
 import { ago } from '../../table.js'
 import { address } from '../address.js'
 import type { PageContext, PageView } from '../page.js'
+import { tellMeWhen } from '../people/notification-link.js'
 import { ignoreRefusal } from './refusal.js'
 import { clipped, isImage, marked, nameOf, type PackageVersion, type VersionPage, type VersionRow } from './version.js'
 
@@ -67,7 +68,7 @@ export function packageView(context: PageContext, open: OpenPackage, tab: Packag
   const title = facts.name ?? version.package
   const description = facts.description ?? part?.facts.description
   const head = html`<nav class="trail" aria-label="Breadcrumbs"><ol><li><a href="/browse">Repositories</a></li><li><a href="${address.repository(repository)}">${repository}</a></li></ol></nav>
-<div class="package-head">${context.signOf(version.format)}<div><div class="package-name"><h1>${title}</h1>${version.version !== '' && versionMenu(context, open, tab)}</div>
+<div class="package-head">${context.signOf(version.format)}<div><div class="package-name"><h1>${title}</h1>${version.version !== '' && versionMenu(context, open, tab)}${tellMeWhen(context, { repository, package: version.package })}</div>
 ${description ? html`<p class="lead">${clipped(description)}</p>` : undefined}</div></div>
 ${packageTabs(open, tab)}`
   return { title, head, content }

@@ -70,7 +70,9 @@ const creation: AdminPage = {
     // Nobody is told what an upstream publishes.
     const isRemote = known && known.repo_type === 'remote'
     const isOffered = (type: string) =>
-      type === 'repository.changed' ? !name && (!known || known.blocked !== undefined) : !isRemote || ABOUT_RULES.includes(type)
+      type === 'repository.changed'
+        ? !name && (!known || known.blocked !== undefined)
+        : !isRemote || ABOUT_RULES.includes(type)
     const choices = event_types.filter(({ type }) => isOffered(type)).map(({ type, when }): FieldChoice => [type, when])
     const chosen = isRemote || query.get('about') === 'rules' ? ABOUT_RULES : ['version.published']
     const paces = HOURS.map((hour): FieldChoice => [String(hour), paceOf(hour)])
@@ -99,7 +101,11 @@ export const notificationPages: readonly AdminPage[] = [list, creation]
 
 function targetFields(fields: FieldBuilder): Content {
   return [
-    fields.select('to', 'Send to', [['me', 'Me, by e-mail'], ['group', 'A group, by e-mail'], ...Object.entries(CHATS)]),
+    fields.select('to', 'Send to', [
+      ['me', 'Me, by e-mail'],
+      ['group', 'A group, by e-mail'],
+      ...Object.entries(CHATS),
+    ]),
     fields.choose('group', 'Group', 'group', { hint: 'Each member hears only of what they may read' }),
     fields.text('url', 'Incoming webhook of the channel', {
       type: 'password',

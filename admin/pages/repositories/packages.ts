@@ -10,6 +10,7 @@ import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { nameOf, unlessRefused } from '../packages/version.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { tellMeWhen } from '../people/notification-link.js'
 import { folderContent } from './files.js'
 import { holdsPlainFiles, type RepositoryJson, repositoryOf } from './kinds.js'
 import { brief } from './sections.js'
@@ -61,6 +62,7 @@ export const repositoryPages: readonly AdminPage[] = [
       return {
         title: known.name,
         content: html`<div class="about">${about(known)}${copyable(known.url, 'Address of the repository')}</div>
+${tellMeWhen(context, { repository: known.key })}
 ${filter}
 ${listing(isTree ? await folderContent(context, '') : await packages(known, isPlain, wanted, context))}`,
       }

@@ -5,6 +5,7 @@ import { api } from '../../rest.js'
 import { count } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
+import { tellMeWhen } from '../people/notification-link.js'
 import { block, blockEffect, blockForm, blockList, unblock } from './blocks.js'
 import { type RepositoryJson, repositoryOf } from './kinds.js'
 import { closed, inWords } from './sections.js'
@@ -28,7 +29,8 @@ const rules: AdminPage = {
       content: html`<section><h2>Blocks</h2>${blockList(known.blocked, context)}</section>
 ${known.repo_type !== 'local' && [waitingSection(known, context), nameSection(known, context)]}
 ${known.repo_type !== 'virtual' && holdingSection(known, context)}
-${await withheldSection(known.key, context)}`,
+${await withheldSection(known.key, context)}
+<p>${tellMeWhen(context, { repository: known.key, about: 'rules' })}</p>`,
     }
   },
   effects: {

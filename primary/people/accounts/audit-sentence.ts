@@ -48,6 +48,8 @@ const PHRASES: Readonly<Record<string, string>> = {
   'retention.preview': 'preview retention rules for $2',
   'retention.restore': 'restore what retention had removed from $2',
   'retention.set': 'set the retention rules of $2',
+  'subscriptions.create': 'subscribe to {repository}',
+  'subscriptions.test': 'send a test message',
   'trust.delete': 'remove the trusted CI $2',
   'trust.put': 'set the trusted CI $2',
   'uploads.begin': 'start an upload to $2',
