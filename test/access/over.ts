@@ -8,5 +8,5 @@ export function over(real: object): object {
 
 /** Parts for `primaryEndpoints`, some of which are taken apart before any endpoint is called. */
 export function apiParts(real: object): PrimaryApiOptions {
-  return over({ accounts: over({}), upstreams: over({}), ...real }) as PrimaryApiOptions
+  return over({ accounts: over({}), upstreams: over({}), plugins: over({}), ...real }) as PrimaryApiOptions
 }
