@@ -9,11 +9,13 @@ import { SigningKey } from '../primary/packages/openpgp/signing-key.js'
 import { pluginFactList, pluginLogList, pluginShape } from '../protocol/api/shapes/plugins.js'
 import { fails, program as installedProgram, newHome, succeeds } from './clients/client.js'
 import { cairn } from './deploy/scripted.js'
-import { type TestFleet, testFleet, until } from './support/fleet.js'
+import { consoleSession } from './support/console-session.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
 import { keepSecrets } from './support/heard.js'
 import { type Manifest, packed, publishDocument } from './support/npm-package.js'
 import { installing, openPluginServer, type PluginServer, pluginSource, sha256 } from './support/plugin.js'
 
+const EVIL = '<img src=x onerror=alert(1)>'
 const TOKEN = 'token-of-the-tracker-2026'
 
 describe('plugins of a registry', () => {
@@ -262,6 +264,54 @@ describe('plugins of a registry', () => {
     )
     assert.equal(anonymous.status, 404)
     assert.match((await stateOf('broken')).failure ?? '', /^facts failed for hidden/)
+  })
+
+  it('the console installs a plugin after showing what it wants, and shows its facts, trial and failure as text', async () => {
+    const visitor = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const settings = {
+      words: { type: 'list', about: EVIL },
+      token: { type: 'secret' },
+      most: { type: 'number', default: 1 },
+    }
+    const code = `export const facts = (version, { settings }) => [{ label: '${EVIL}', value: settings.words.join('+') }]\r
+      export function validate(version, host) { throw new Error('${EVIL}' + host.secret('token')) }`
+    const source = pluginSource({ name: 'panel', description: EVIL, hosts: ['api.example'], settings }, code)
+    const body = new FormData()
+    for (const [name, value] of Object.entries({ csrf: visitor.csrf, do: 'create' })) body.set(name, value)
+    body.set('file', new Blob([source]), 'panel.js')
+    const headers = { cookie: visitor.cookie, origin: fleet.primaryUrl }
+    const preview = await (await fetch(`${fleet.primaryUrl}/admin/plugins`, { method: 'POST', headers, body })).text()
+    assert.match(preview, /Install panel\?.*Send requests to api.example/s)
+    assert.equal(await run('plugin', 'list', '--json'), '[]\n')
+    const hidden = [...preview.matchAll(/type="hidden" name="([^"]+)" value="([^"]*)"/g)].map(([, name, value]) => [
+      name,
+      value,
+    ])
+    const typed = { 'list:words': 'a, b\r\nc', 'secret:token': TOKEN }
+    const posted = async (path: string, fields: Record<string, string>) => {
+      const { status, text } = await visitor.post(path, fields)
+      assert.equal(status, 303, text)
+    }
+    await posted('/admin/plugins', { ...Object.fromEntries(hidden), ...typed })
+    assert.equal((await stateOf('panel')).sha256, sha256(source))
+
+    await run('repo', 'create', 'npm-shown', '--format', 'npm', '--public')
+    await publish(first('shown'), 'npm-shown')
+    const path = '/admin/plugins/panel'
+    await posted(path, { do: 'edit', repositories: 'npm-shown', deadline: '60000', when_broken: 'pass' })
+    for (const action of ['enable', 'try']) await posted(path, { do: action })
+    await publish(first('failing'), 'npm-shown')
+    await factsOf('npm-shown', 'shown')
+    await until(async () => (await visitor.get(path)).text.includes('The plugin failed for'))
+    const pages = [path, '/admin/operations', '/browse/npm-shown/package/shown']
+    const [own = '', overview = '', shown = ''] = await Promise.all(
+      pages.map(async (page) => (await visitor.get(page)).text),
+    )
+    assert.match(own, /validate failed for failing 1.0.0/)
+    assert.match(overview, /Plugin panel fails/)
+    assert.match(shown, /From panel.*a, b\+c/s)
+    for (const page of [preview, own, overview, shown]) assert.ok(!page.includes(EVIL) && !page.includes(TOKEN))
+    await posted(path, { do: 'remove', sure: 'yes' })
   })
 
   it('the store of a plugin is limited, its own, and gone with it', async () => {

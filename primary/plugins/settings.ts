@@ -27,7 +27,7 @@ const TYPES: Readonly<
   list: {
     shape: z.array(z.string().max(500)).max(2000),
     takes: 'a list of at most 2000 texts',
-    fromText: (text) => text.split(/[,\n]/).flatMap((item) => item.trim() || []),
+    fromText: (text) => text.split(text.includes('\n') ? '\n' : ',').flatMap((item) => item.trim() || []),
   },
   url: { shape: z.string().max(2048).refine(isPlainUrl), takes: 'an http or https address without a password' },
   // A shorter secret could not be told from other text in a log.

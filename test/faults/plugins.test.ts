@@ -1,6 +1,7 @@
 /** Plugins when the primary is killed, and when it is restored from a backup. */
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from '../deploy/scripted.js'
@@ -37,7 +38,8 @@ describe('plugins of a primary that fails', () => {
     return { status: reply.status, text: await reply.text() }
   }
 
-  it('a restored primary has its validator with the secret and the store', async () => {
+  it('a restored primary has its validator with the secret and the store', async (context) => {
+    context.after(() => fleet.api('DELETE', '/api/v1/plugins/gate'))
     const code = `export async function validate({ package: path }, host) {
       const last = await host.store.get('last')
       await host.store.set('last', path)
@@ -56,6 +58,8 @@ describe('plugins of a primary that fails', () => {
       const { code, err } = await cairn(args, { folder: fleet.dir, environment })
       assert.equal(code, 0, err)
     }
+    // The program marks the folders that it makes; this one was made by the test.
+    await writeFile(join(environment.CAIRN_DATA, 'version'), 'cairn primary 1\n')
     await run('recovery', 'create', '--out', 'key')
     await run('backup', 'create')
     await run('plugin', 'remove', 'gate')
@@ -63,7 +67,6 @@ describe('plugins of a primary that fails', () => {
     await run('backup', 'restore', '--recovery-key-file', 'key', '--in-place')
     await fleet.primary.start()
     assert.match((await put('second')).text, /after first with 12/)
-    await fleet.api('DELETE', '/api/v1/plugins/gate')
   })
 
   it(`an integration misses none of ${CHANGES} changes, whenever the primary is killed`, async (context) => {
