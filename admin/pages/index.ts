@@ -43,6 +43,7 @@ import { spacePages } from './repositories/space.js'
 import { uploadPages } from './repositories/upload.js'
 import { upstreamPages } from './repositories/upstreams.js'
 import { newProviderPages } from './settings/new-provider.js'
+import { pluginPages } from './settings/plugins.js'
 import { providerPages } from './settings/providers.js'
 import { trustPages } from './settings/trust.js'
 import { webhookPages } from './settings/webhooks.js'
@@ -92,7 +93,7 @@ export const areas: readonly Area[] = [
     title: 'Operations',
     pages: [...overviewPages, ...jobPages, ...storagePages, ...backupPages, ...auditPages, ...expiringPages],
   },
-  { title: 'Settings', pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages] },
+  { title: 'Settings', pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages, ...pluginPages] },
 ]
 
 /** Reached by the visitor's name, not from the navigation. */

@@ -120,6 +120,11 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     does: all('administrator', 'test enable disable edit rotate remove'),
   },
   '/admin/webhooks/{name}/deliveries/{id}': { shows: 'auditor', does: { send: 'administrator' } },
+  '/admin/plugins': { shows: 'auditor', does: all('administrator', 'create install') },
+  '/admin/plugins/{name}': {
+    shows: 'auditor',
+    does: all('administrator', 'enable disable edit try preview install remove'),
+  },
   '/admin/identity-providers': { shows: 'auditor', does: {} },
   '/admin/identity-providers/{name}': {
     shows: 'auditor',

@@ -6,12 +6,15 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
+import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { pages } from '../../admin/pages/index.js'
+import { packageRoot } from '../../deploy/root.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
+import { installing } from '../support/plugin.js'
 import { openReceiver, type Receiver } from '../support/receiver.js'
 import { CHROMIUM, newVisitor, openBrowser } from './chromium.js'
 import { missing } from './client.js'
@@ -57,6 +60,11 @@ describe('every page of the console', missing(CHROMIUM), () => {
     await api('POST', '/api/v1/jobs', { kind: 'garbage' })
     await api('POST', '/api/v1/webhooks', { name: 'chat', url: receiver.url })
     await api('POST', '/api/v1/webhooks/chat/test')
+    await api(
+      'POST',
+      '/api/v1/plugins',
+      installing(await readFile(join(packageRoot(), 'deploy/plugins/licence-gate.js'), 'utf8')),
+    )
     browser = await openBrowser()
   })
   after(async () => {

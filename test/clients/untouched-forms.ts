@@ -5,11 +5,25 @@
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
 import { pages } from '../../admin/pages/index.js'
+import { installing, pluginSource } from '../support/plugin.js'
 
 type CallApi = (method: string, path: string, body?: unknown) => Promise<unknown>
 
 /** Names of the forms that show what is saved. Other forms create something, or do something to it. */
 const EDITING = ['edit', 'system', 'describe', 'change', 'save', 'cooldown', 'names', 'keys']
+
+const PLUGIN = pluginSource(
+  {
+    name: 'gate',
+    settings: {
+      names: { type: 'list' },
+      token: { type: 'secret' },
+      most: { type: 'number', default: 3 },
+      loud: { type: 'boolean', optional: true },
+    },
+  },
+  'export function validate() {}',
+)
 
 const RETENTION = {
   keep_tags: ['v*', 'stable'],
@@ -69,6 +83,11 @@ const RECORDS: [method: string, path: string, body: object][] = [
       ...{ project: 'harbour', may_block: true, is_enabled: false },
     },
   ],
+  [
+    'POST',
+    '/plugins',
+    installing(PLUGIN, { repositories: ['kept*', 'own*'], settings: { names: ['a, b', 'c'], token: 'a secret' } }),
+  ],
   ['POST', '/identity-providers', { key: 'crew', kind: 'scim', title: 'Crew list', settings: {} }],
   [
     'PUT',
@@ -99,6 +118,7 @@ const SHOWN: [page: string, address: string, record: string][] = [
   ['/admin/nodes/{name}', '/admin/nodes/NODE', '/edge-nodes/NODE'],
   ['/admin/jobs/schedules/{name}', '/admin/jobs/schedules/upkeep', '/job-schedules'],
   ['/admin/webhooks/{name}', '/admin/webhooks/horn', '/webhooks/horn'],
+  ['/admin/plugins/{name}', '/admin/plugins/gate', '/plugins/gate'],
   ['/admin/identity-providers/{name}', '/admin/identity-providers/crew', '/identity-providers/crew'],
   ['/admin/trust-rules/{name}', '/admin/trust-rules/ci', '/trust-rules'],
 ]

@@ -19,6 +19,7 @@ import { missing, program } from '../clients/client.js'
 import { nodeAt, primaryAt, signIn, until } from '../support/fleet.js'
 import { heard } from '../support/heard.js'
 import { packed, publishDocument } from '../support/npm-package.js'
+import { installing, pluginSource } from '../support/plugin.js'
 import { freePort } from '../support/ports.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { Part } from '../support/processes.js'
@@ -152,6 +153,20 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
     await publishAcross(t, () => active.kill('SIGKILL'))
     await becomes(standby, 'active')
     await check()
+    await active.start()
+  })
+
+  it('a validator that was installed at one primary decides at the next one', async () => {
+    const [active, standby] = await roles()
+    const source = pluginSource({ name: 'gate' }, `export const validate = () => ({ refuse: 'Not today' })`)
+    await api('POST', '/api/v1/plugins', installing(source))
+    await active.kill('SIGTERM')
+    await becomes(standby, 'active')
+    const body = JSON.stringify(publishDocument({ name: 'checked', version: '1.0.0' }))
+    const headers = { authorization: admin, 'content-type': 'application/json' }
+    const reply = await fetch(`${standby.url}/repository/load/checked`, { method: 'PUT', headers, body })
+    assert.match(await reply.text(), /Not today/)
+    assert.ok((await fetch(`${standby.url}/api/v1/plugins/gate`, { method: 'DELETE', headers })).ok)
     await active.start()
   })
 

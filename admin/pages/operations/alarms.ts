@@ -4,6 +4,7 @@ import { diskShape } from '../../../protocol/api/shapes/disk.js'
 import { expiringList } from '../../../protocol/api/shapes/expiring.js'
 import { jobList } from '../../../protocol/api/shapes/jobs.js'
 import { nodeList } from '../../../protocol/api/shapes/nodes.js'
+import { pluginList } from '../../../protocol/api/shapes/plugins.js'
 import { subscriptionList } from '../../../protocol/api/shapes/subscriptions.js'
 import { upstreamList } from '../../../protocol/api/shapes/upstreams.js'
 import { webhookList } from '../../../protocol/api/shapes/webhooks.js'
@@ -65,6 +66,11 @@ const SOURCES: readonly AlarmSource[] = [
   ),
   source(api`/subscriptions`, subscriptionList, { show: 'failing', limit: '1' }, ({ items }) =>
     items.map(({ problem }) => ({ text: `Notifications fail: ${problem}`, path: '/admin/notifications?show=failing' })),
+  ),
+  source(api`/plugins`, pluginList, {}, ({ items }) =>
+    items
+      .filter(({ failure }) => failure !== null)
+      .map(({ name }) => ({ text: `Plugin ${name} fails`, path: adminPath`/plugins/${name}` })),
   ),
   source(api`/expiring-credentials`, expiringList, {}, ({ items }) =>
     items

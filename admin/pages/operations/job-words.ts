@@ -71,6 +71,10 @@ const KINDS = new Map<string, KindWords>(
       title: 'Move of the files',
       outcome: (n) => [`copied ${count(n('copied'), 'file')} with ${bytes(n('copiedBytes'))}`],
     },
+    'try-plugin': {
+      title: 'Trial of a plugin',
+      outcome: (n) => [`saw ${count(n('versions'), 'version')}`, `would let ${grouped(n('pass'))} pass`],
+    },
     upkeep: {
       title: 'Upkeep',
       outcome: (n) => [

@@ -14,6 +14,7 @@ import { downloadChart } from './downloads.js'
 import type { OpenPackage } from './head.js'
 import { recentHistory } from './history.js'
 import { imageSections } from './image.js'
+import { pluginFacts } from './plugin-facts.js'
 import { readmeOf } from './readme.js'
 import { clipped, isImage, type PackageVersion, stateOf } from './version.js'
 
@@ -31,7 +32,7 @@ export async function overviewTab(context: PageContext, open: OpenPackage): Prom
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
   return html`${warning(version)}<div class="package">
 <div>${installs(version)}${story}</div>
-<div>${about(context, open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}</div>
+<div>${about(context, open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}${await pluginFacts(context, version)}</div>
 </div>`
 }
 
