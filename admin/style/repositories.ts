@@ -2,6 +2,8 @@
 export const REPOSITORIES = `
 /* The pages about repositories and projects. */
 .heading > .kind { display: flex; flex-wrap: wrap; align-items: center; align-self: center; gap: .2rem .7rem; margin: 0 auto 0 0; color: var(--soft); font-size: .875rem; }
+td > .format { align-items: baseline; }
+td > .format svg { align-self: center; }
 .heading > :is(h2, .actions, .orders) { margin: 0; }
 /* An arrow stands at the end of tabs for as long as there are more to scroll to. */
 .tabs::after { content: '\\203A' / ''; position: sticky; right: 0; flex: none; width: 2.5rem; margin-left: -2.7rem; text-align: right; font-size: 1.5rem; line-height: 2.3rem; color: var(--accent); background: linear-gradient(to right, transparent, var(--ground) 60%); pointer-events: none; opacity: 0; }

@@ -6,7 +6,7 @@ import { artifactDetailShape } from '../../../protocol/api/shapes.js'
 import { copyable } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, apiBelow, queryOf } from '../../rest.js'
-import { ago, moment, properties } from '../../table.js'
+import { ago, properties } from '../../table.js'
 import { bytes, count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { copiesSection } from '../packages/copies.js'
@@ -127,7 +127,7 @@ ${properties(
     isPlain ? 'More' : 'Package',
     html`<a href="${address.package(key, file.package, file.version)}">${isPlain ? 'Commands and history' : `${file.package} ${file.version}`.trim()}</a>`,
   ],
-  ['Published', moment(file.published_at)],
+  ['Published', ago(file.published_at, context.nowMs)],
   ['Downloads', downloadsOf(file, downloads)],
 )}
 <section><h2>Checksums</h2>${Object.entries(file.checksums).map(([name, sum]) => sum !== undefined && html`<h3>${NAMES[name] ?? name}</h3>${copyable(sum, NAMES[name] ?? name)}`)}</section>

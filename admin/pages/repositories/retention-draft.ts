@@ -84,18 +84,23 @@ function ruleFields(
     hint: `A pattern such as ${subject === 'none' ? 'nightly/*' : 'test-*'}. Empty: all`,
   })
   if (isByTime(subject)) return [packages, days, unused, fields.more('More', [name, exceptions])]
+  const isNarrowed = ['packages', 'untagged', 'downloaded'].some((field) => filledValue(draft, `${field}${i}`))
   const example = subject === 'tags' ? 'tag:pr-* for images that have only such tags' : '*-SNAPSHOT, or >=1.0 <2'
   return [
     text('versions', 'Which versions', { hint: `Such as ${example}. Empty: all` }),
     days,
     text('newest', 'Keep the newest', { type: 'number', hint: 'Of each package, however old they are' }),
-    fields.more('More', [
-      packages,
-      fields.check(`untagged${i}`, 'Only versions without a tag', { on: draft.has(`untagged${i}`) }),
-      unused,
-      name,
-      exceptions,
-    ]),
+    fields.more(
+      'More',
+      [
+        packages,
+        fields.check(`untagged${i}`, 'Only versions without a tag', { on: draft.has(`untagged${i}`) }),
+        unused,
+        name,
+        exceptions,
+      ],
+      isNarrowed,
+    ),
   ]
 }
 

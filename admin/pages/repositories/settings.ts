@@ -2,7 +2,7 @@
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { moment, properties } from '../../table.js'
+import { properties } from '../../table.js'
 import { bytes } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
@@ -97,6 +97,6 @@ function systemFacts({ project, quota_bytes, created_at }: RepositoryJson): Cont
   return properties(
     ['Project', project ?? '—'],
     ['Quota', quota_bytes === null ? 'none' : bytes(quota_bytes)],
-    ['Created', moment(created_at)],
+    ['Created', created_at.slice(0, 10)],
   )
 }
