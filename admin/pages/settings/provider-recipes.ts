@@ -50,7 +50,7 @@ export const RECIPES: readonly ProviderRecipe[] = [
     ...{ id: 'entra', title: 'Entra ID', kind: 'oidc' },
     steps: [
       'App registrations, New registration: a Web redirect URI with the address below.',
-      'Certificates & secrets: make a client secret.',
+      'Certificates & secrets: make a client secret, and note when it expires.',
       'Token configuration, Add groups claim: Groups assigned to the application.',
     ],
     fields: [
@@ -68,7 +68,7 @@ export const RECIPES: readonly ProviderRecipe[] = [
   {
     ...{ id: 'okta', title: 'Okta', kind: 'oidc' },
     steps: [
-      'Applications, Create App Integration: OIDC, Web Application, with the redirect URI below, and the address after log-out as sign-out redirect URI.',
+      'Applications, Create App Integration: OIDC, Web Application, grant types Authorization Code and Refresh Token, with the redirect URI below, and the address after log-out as sign-out redirect URI.',
       'Sign On, OpenID Connect ID Token: groups claim type Filter, groups, Matches regex, .*',
     ],
     fields: [{ name: 'issuer', label: 'Issuer', value: 'https://ORGANISATION.okta.com' }, ...CLIENT, ...GROUPS],
@@ -77,9 +77,9 @@ export const RECIPES: readonly ProviderRecipe[] = [
   {
     ...{ id: 'keycloak', title: 'Keycloak', kind: 'oidc' },
     steps: [
-      'Clients, Create client: OpenID Connect, Client authentication on, with the redirect URI below, and the address after log-out as post logout redirect URI.',
+      'Clients, Create client: OpenID Connect, Client authentication on, Standard flow, with the redirect URI below, and the address after log-out as post logout redirect URI.',
       'Client scopes, CLIENT-dedicated, Add mapper, By configuration, Group Membership: token claim name groups, Full group path off.',
-      'Settings, Logout settings: Front channel logout off, and the back-channel logout URL below.',
+      'Settings, Logout settings: Front channel logout off, the back-channel logout URL below, and Backchannel logout session required on.',
     ],
     fields: [{ name: 'issuer', label: 'Issuer', value: 'https://HOST/realms/REALM' }, ...CLIENT, ...GROUPS],
     settings: {},
@@ -112,7 +112,10 @@ export const RECIPES: readonly ProviderRecipe[] = [
   },
   {
     ...{ id: 'active-directory', title: 'Active Directory', kind: 'ldap' },
-    steps: ['Make an account that may read users and groups, and add it to Windows Authorization Access Group.'],
+    steps: [
+      'Make an account that may read users and groups, and add it to Windows Authorization Access Group.',
+      'Give the domain controllers certificates, and export that of their authority as PEM.',
+    ],
     fields: [
       { name: 'urls', label: 'Servers', hint: 'Such as ldaps://dc1.corp.example, separated by commas' },
       { name: 'bind_dn', label: 'Account', hint: 'Such as cairn@corp.example' },
