@@ -62,7 +62,7 @@ export const repositoryPages: readonly AdminPage[] = [
       return {
         title: known.name,
         content: html`<div class="about">${about(known)}${copyable(known.url, 'Address of the repository')}</div>
-${tellMeWhen(context, { repository: known.key })}
+<p>${tellMeWhen(context, { repository: known.key })}</p>
 ${filter}
 ${listing(isTree ? await folderContent(context, '') : await packages(known, isPlain, wanted, context))}`,
       }
