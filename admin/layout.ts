@@ -167,7 +167,7 @@ function viewer({ visitor, administrator, node, address, navigation }: PageLayou
   const { principal, session } = visitor
   if (node && principal.user) return html`<p><strong>${principal.name}</strong></p>`
   if (session)
-    return html`<div class="own"><p><a href="/admin/account"><span class="hidden">Your account, </span>${principal.name}</a>${administrator && html`<span class="hidden">, administrator</span>`}</p>${shortcuts(navigation.find(({ isOwn }) => isOwn)?.links)}</div>
+    return html`<div class="own"><p><a href="/admin/account" aria-label="Your account, ${principal.name}">${principal.name}</a>${administrator && html`<span class="hidden">, administrator</span>`}</p>${shortcuts(navigation.find(({ isOwn }) => isOwn)?.links)}</div>
 <form method="post" action="/admin/logout">${csrfField(visitor)}<button>Log out</button></form>`
   if (path.startsWith('/admin/login')) return undefined
   const next = path === '/' ? '' : `?${new URLSearchParams({ next: address })}`

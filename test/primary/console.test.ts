@@ -60,7 +60,7 @@ describe('the console', () => {
   it('sets a session cookie after a log-in that scripts and other sites cannot read', async () => {
     const reply = await enter('ann', PASSWORD)
     assert.match(reply.headers.get('set-cookie') ?? '', /^cairn=[\w-]{43}; Path=\/; HttpOnly; SameSite=Lax$/)
-    assert.match(await (await get('/', cookieOf(reply))).text(), /Your account, <\/span>ann</)
+    assert.match(await (await get('/', cookieOf(reply))).text(), /Your account, ann">ann</)
   })
 
   it('answers wrong passwords and unknown users identically', async () => {
