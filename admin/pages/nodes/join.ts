@@ -2,11 +2,11 @@
 import { joinTokenShape, nodeList } from '../../../protocol/api/shapes/nodes.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyable } from '../../copy.js'
-import { anywayBox, demandExisting } from '../../existing-names.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { live, moment } from '../../table.js'
+import { anywayBox, demandExisting } from '../existing-names.js'
 import { type AdminPage, adminPath } from '../page.js'
 
 export const joinPages: readonly AdminPage[] = [

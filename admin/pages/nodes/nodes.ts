@@ -1,13 +1,13 @@
 /** Edge nodes: which of them is behind, and for each one its status, the repositories that it may hold and its sync policies. */
 import type { z } from 'zod'
 import { nodeList, nodeShape } from '../../../protocol/api/shapes/nodes.js'
-import { anywayBox, demandExisting } from '../../existing-names.js'
 import type { FieldChoice } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, type LivePart, listing, live, numbers, pager, properties, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
+import { anywayBox, demandExisting } from '../existing-names.js'
 import { type AdminPage, adminPath, type LiveContext, type PageContext } from '../page.js'
 import { policyForm, policyIn, policyList, policySentence, setPolicy } from './sync-policies.js'
 

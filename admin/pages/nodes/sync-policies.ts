@@ -1,11 +1,11 @@
 /** A node's sync policies as sentences, and the form that adds one. */
 import type { z } from 'zod'
 import { nodeShape } from '../../../protocol/api/shapes/nodes.js'
-import { anywayBox } from '../../existing-names.js'
 import type { FieldChoice } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestClient } from '../../rest.js'
+import { anywayBox } from '../existing-names.js'
 import type { PageContext } from '../page.js'
 import { repositoriesOf } from '../people/right-words.js'
 import { sentences } from '../repositories/sections.js'

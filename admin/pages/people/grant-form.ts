@@ -1,15 +1,14 @@
 /** The form that gives rights: who, where, and what. Every page that lists grants has it, with its own answers filled in. */
 import { namesOne } from '../../../protocol/access/path.js'
-import { BUILT_IN_ROLES } from '../../../protocol/access/roles.js'
 import { folderShape } from '../../../protocol/api/shapes/contents.js'
 import { grantShape } from '../../../protocol/api/shapes/grants.js'
 import { artifactShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { demandExisting, nameExists } from '../../existing-names.js'
 import type { FieldChoice } from '../../fields.js'
 import { type FormEffects, filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, apiBelow, queryOf } from '../../rest.js'
+import { demandExisting, nameExists } from '../existing-names.js'
 import type { AdminPage, FormSubmission, PageContext, PageView } from '../page.js'
 import { grantNotice } from './grant-list.js'
 import { ACTION_CHOICES, permissionOf, placeOf, repositoriesOf } from './right-words.js'
@@ -31,6 +30,12 @@ const LEVELS: readonly FieldChoice[] = [
   ['maintainer', 'Read, publish and delete'],
   ['admin', 'All that, and administer'],
 ]
+const LEVEL_ACTIONS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['reader', ['read']],
+  ['developer', ['read', 'write']],
+  ['maintainer', ['read', 'write', 'delete']],
+  ['admin', ['read', 'write', 'delete', 'admin', 'audit']],
+])
 
 /** The button "Give access" of a page, and its form. The page's query goes along, since it may hold answers. */
 export function grantCreation(context: PageContext, start: GrantStart): Pick<PageView, 'create'> {
@@ -100,7 +105,7 @@ function rightsIn(form: URLSearchParams) {
 }
 
 function effectOf(typed: URLSearchParams): Content {
-  const { repository, path, effect, role = '', actions = BUILT_IN_ROLES.get(role)?.actions } = rightsIn(typed)
+  const { repository, path, effect, role = '', actions = LEVEL_ACTIONS.get(role) } = rightsIn(typed)
   const [who, token] = [filledValue(typed, 'who'), filledValue(typed, 'token')]
   if (repository === '' || (who ?? token) === undefined) return undefined
   const everybody = effect === 'deny' ? 'Visitors without a log-in' : 'Everybody, even without a log-in,'

@@ -1,11 +1,11 @@
 /** The form that creates or edits a webhook, and the sentence that says what a webhook sends. */
 import type { z } from 'zod'
 import type { webhookList, webhookShape } from '../../../protocol/api/shapes/webhooks.js'
-import { anywayBox, demandExisting } from '../../existing-names.js'
 import type { FieldBuilder, FieldChoice } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import type { Content } from '../../html.js'
-import { type SecretPlace, secretField, sendWithSecret } from '../../kept-secrets.js'
+import { anywayBox, demandExisting } from '../existing-names.js'
+import { type SecretPlace, secretField, sendWithSecret } from '../kept-secrets.js'
 import type { FormSubmission, PageContext } from '../page.js'
 
 type Webhook = z.output<typeof webhookShape>
