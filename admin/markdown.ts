@@ -18,7 +18,7 @@ export interface ReadmeText {
 /** In characters. Longer ones are cut. */
 const LIMIT = 100_000
 /** The HTML ends here, so that the page stays below 150 kB with script and style sheet, also without compression. */
-const MOST_BYTES = 40_000
+const MOST_BYTES = 32_000
 const MOST_DEPTH = 100
 const KEPT = new Set(
   'p br hr b strong i em u s del ins sub sup small code kbd samp var q blockquote pre ul ol li dl dt dd div table caption thead tbody tfoot tr th td details summary'.split(

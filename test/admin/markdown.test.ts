@@ -44,11 +44,11 @@ it('says once why images are links, and only if there are any', async () => {
   assert.doesNotMatch(await rendered('text'), /Images/)
 })
 
-it('cuts a huge README at about 40 kB, says so, and closes its elements', async () => {
+it('cuts a huge README at about 32 kB, says so, and closes its elements', async () => {
   for (const text of ['"'.repeat(1e6), '語'.repeat(1e5), '- a.com\n'.repeat(1e4), '<div>a'.repeat(1e4)])
     for (const isMarkdown of [true, false]) {
       const page = await rendered(text, isMarkdown)
-      assert.ok(Buffer.byteLength(page) < 42_000, `${Buffer.byteLength(page)} bytes`)
+      assert.ok(Buffer.byteLength(page) < 34_000, `${Buffer.byteLength(page)} bytes`)
       assert.match(page, /Only the beginning is shown/)
       assert.equal(page.match(/<\w/g)?.length, page.match(/<\//g)?.length)
     }

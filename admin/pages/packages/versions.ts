@@ -17,7 +17,7 @@ interface VersionColumn {
   cell: (version: ListedVersion) => Content
 }
 
-const PER_PAGE = '40'
+const PER_PAGE = '25'
 const IN_OVERVIEW = '5'
 const PICKS = 'picks'
 
