@@ -2,7 +2,7 @@
  * What one run of a plugin may use. Of the engine's own limits, only the one on the depth of calls was found to hold:
  *
  * - Its memory limit does not count the size of a block: with a limit of 16 MiB, a plugin took all 128 MiB that there were. The maximum of
- *   the WebAssembly memory holds.
+ *   the WebAssembly memory holds. For the same reason it collects cycles too late, so a thread is replaced once half of that is in use.
  * - Its interrupt handler is not called inside built-ins, such as `indexOf` on a huge array. Ending the thread always works.
  * - Its stack limit comes too late in the parser, which overflows the stack of the thread. That ends the thread, and nothing else.
  */

@@ -9,8 +9,13 @@ import { GUEST } from './guest.js'
 import { HOST_CALLS, LOG_LINES, MEMORY_BYTES, OUTPUT_CHARACTERS, STACK_BYTES } from './limits.js'
 import type { ThreadOrder, ThreadReport } from './thread.js'
 
+interface EngineMemory {
+  readonly buffer: ArrayBuffer
+  grow(pages: number): number
+}
+
 /** Node's types leave WebAssembly out. */
-declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: number }) => { grow(by: number): number } }
+declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: number }) => EngineMemory }
 
 const PAGE_BYTES = 65_536
 /** The engine was built for at least this much. */
@@ -32,7 +37,8 @@ const newRun = () => ({
 let run = newRun()
 
 const { default: variant } = await import('@jitl/quickjs-singlefile-mjs-release-sync')
-const engine = await newQuickJSWASMModuleFromVariant(newVariant(variant, { wasmMemory: limitedMemory() }))
+const memory = limitedMemory()
+const engine = await newQuickJSWASMModuleFromVariant(newVariant(variant, { wasmMemory: memory }))
 const context = engine.newRuntime({ maxStackSizeBytes: STACK_BYTES }).newContext()
 const makeGuest = context.evalCode(GUEST, 'host.js').unwrap()
 const guest = context.callFunction(makeGuest, context.undefined, context.newFunction('send', send)).unwrap()
@@ -50,7 +56,7 @@ function obey({ kind, text }: ThreadOrder): void {
   } else enter(kind, context.newString(text))
   while (context.runtime.hasPendingJob()) context.runtime.executePendingJobs().dispose()
   // A run ends when nothing of it is left, so no code of a plugin runs without a deadline.
-  if (run.end && run.unanswered === 0) report(run.end)
+  if (run.end && run.unanswered === 0) report({ ...run.end, isWorn: memory.buffer.byteLength > MEMORY_BYTES / 2 })
 }
 
 function enter(method: string, argument: QuickJSHandle): void {
@@ -80,17 +86,17 @@ function yieldWhenBusy(): boolean {
   return false
 }
 
-function limitedMemory(): object {
-  const memory = new WebAssembly.Memory({ initial: INITIAL_BYTES / PAGE_BYTES, maximum: MEMORY_BYTES / PAGE_BYTES })
-  const grow = memory.grow.bind(memory)
-  memory.grow = (pages) => {
+function limitedMemory(): EngineMemory {
+  const made = new WebAssembly.Memory({ initial: INITIAL_BYTES / PAGE_BYTES, maximum: MEMORY_BYTES / PAGE_BYTES })
+  const grow = made.grow.bind(made)
+  made.grow = (pages) => {
     try {
       return grow(pages)
     } catch {
       return stop(`It needed more memory than its ${MEMORY_BYTES / MIB} MiB`)
     }
   }
-  return memory
+  return made
 }
 
 function stop(text: string): never {

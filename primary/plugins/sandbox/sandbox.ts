@@ -3,6 +3,7 @@
  * when runs have to wait, and end when they were not needed for a while. A start costs far more than a run, so a plugin that is
  * stopped again and again gets no new thread for some seconds.
  */
+import { abortable } from '../../../protocol/runtime/abortable.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
 import { LOAD_MS } from './limits.js'
@@ -62,19 +63,21 @@ export class Sandbox {
 
   /** Never rejects, and returns as soon as `late` is aborted. */
   async run(call: PluginCall, host: RunHost, late: AbortSignal): Promise<RunOutcome> {
+    const sinceMs = performance.now()
     const thread = await this.#take(late)
     if (!(thread instanceof PluginThread)) return thread
-    const outcome = await thread.run({ kind: 'call', text: JSON.stringify(call) }, host, late)
-    this.#stopsInRow = thread.isAlive ? 0 : this.#stopsInRow + 1
-    const { nowMs } = this.#options
-    if (nowMs && this.#stopsInRow >= STOPS_BEFORE_REST && 'failure' in outcome)
-      this.#rest = {
-        untilMs: nowMs() + REST_MS,
-        failure: `It rests, because it was stopped again and again. ${outcome.failure}`,
-      }
-    this.#giveBack(thread)
-    if (this.#threads.size === 0 && this.#options.staysReady && this.#isOpen && !this.#resting()) void this.start()
-    return outcome
+    // The thread gets the time back that the run has waited for it. Otherwise a queue would end the threads that it is waiting for.
+    const waitedMs = performance.now() - sinceMs
+    const overdue = new AbortController()
+    const onLate = () => setTimeout(() => overdue.abort(), waitedMs).unref()
+    if (late.aborted) onLate()
+    else late.addEventListener('abort', onLate)
+    const ran = thread.run({ kind: 'call', text: JSON.stringify(call) }, host, overdue.signal).then((outcome) => {
+      late.removeEventListener('abort', onLate)
+      this.#afterRun(thread, outcome)
+      return outcome
+    })
+    return abortable(ran, late).catch(() => ({ failure: LATE }))
   }
 
   close(): void {
@@ -101,6 +104,18 @@ export class Sandbox {
       await this.#changed.next({ signal: late, ...(mayStart ? { timeoutMs: PATIENCE_MS } : {}) })
     }
     return { failure: this.#isOpen ? LATE : 'It was stopped' }
+  }
+
+  #afterRun(thread: PluginThread, outcome: RunOutcome): void {
+    const { nowMs, staysReady } = this.#options
+    if (thread.isAlive || 'value' in outcome) this.#stopsInRow = 0
+    else if (++this.#stopsInRow >= STOPS_BEFORE_REST && nowMs)
+      this.#rest = {
+        untilMs: nowMs() + REST_MS,
+        failure: `It rests, because it was stopped again and again. ${outcome.failure}`,
+      }
+    this.#giveBack(thread)
+    if (this.#threads.size === 0 && staysReady && this.#isOpen && !this.#resting()) void this.start()
   }
 
   #resting(): { failure: string } | undefined {

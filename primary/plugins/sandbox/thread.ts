@@ -12,6 +12,8 @@ export interface ThreadOrder {
 export interface ThreadReport {
   kind: 'ready' | 'log' | 'ask' | 'value' | 'error' | 'stopped'
   text: string
+  /** With the end of a run: the next one might find too little memory. */
+  isWorn?: boolean
 }
 
 /** `failure`: a sentence about the plugin that begins with "It". */
@@ -79,7 +81,7 @@ export class PluginThread {
         over.abort()
         resolve(outcome)
       }
-      this.#hear = ({ kind, text }) => {
+      this.#hear = ({ kind, text, isWorn }) => {
         if (kind === 'log') host.log(text)
         else if (kind === 'ask') void calls.run(() => this.#answer(text, host, over.signal))
         else if (kind === 'value') finish(parsed(text, valueShape) ?? { failure: DAMAGED })
@@ -88,6 +90,7 @@ export class PluginThread {
           finish({ failure: text })
           this.end()
         }
+        if (isWorn && order.kind === 'call') this.end()
       }
       late.addEventListener('abort', onLate)
       this.#worker.postMessage(order)

@@ -111,6 +111,13 @@ describe('a plugin in its sandbox', () => {
       assert.ok(printed.length <= 100)
     })
 
+  it('never runs out of memory because of the garbage of earlier runs', async () => {
+    for (let i = 0; i < 20; i++)
+      assert.deepEqual(await run('const cycle = { bytes: new ArrayBuffer(5e6) }; cycle.self = cycle'), {
+        value: undefined,
+      })
+  })
+
   it('goes on with other runs while one loops, and after it was stopped', async () => {
     const late = new AbortController()
     const begun = new Promise<void>((resolve) => {
