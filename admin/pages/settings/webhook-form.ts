@@ -15,7 +15,7 @@ type EventFilter = Pick<Webhook, 'events' | 'repository' | 'project'>
 const FORMATS: readonly FieldChoice[] = [
   ['cloudevents', 'CloudEvents'],
   ['json', 'JSON (GitLab)'],
-  ['chat', 'Message in a chat (Slack, Mattermost)'],
+  ['chat', 'Chat (Slack, Mattermost)'],
   ['github', 'GitHub repository_dispatch'],
 ]
 
