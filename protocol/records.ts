@@ -66,10 +66,10 @@ export interface VersionRecord extends Manifest {
 /** Why a version waits for a reviewer, and what was decided. It is stored as a mark among the files (metadata/review-mark.ts). */
 export interface VersionReview {
   /**
-   * `released` is recorded only for versions of upstreams. `follows`: the record is no version itself, and is withheld while
-   * only withheld versions need it, such as a layer of an image.
+   * `released` is recorded only for versions of upstreams. Two kinds of records are withheld while only withheld versions
+   * need them: `follows` lists a version that has revisions (`Grammar.release`), and `part` is a layer or the like (`Format.parts`).
    */
-  state: 'held' | 'rejected' | 'released' | 'follows'
+  state: 'held' | 'rejected' | 'released' | 'follows' | 'part'
   reasons: ReviewReason[]
   /** ISO 8601: when the version got this state. */
   since: string

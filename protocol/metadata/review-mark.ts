@@ -16,7 +16,8 @@ export interface ReviewMark extends UpstreamFile {
 /** The index of reviews in Postgres finds rows by the text `"review":{"state":`, so the state comes first. */
 export function markOf(review: VersionReview): ReviewMark {
   const { state, ...rest } = review
-  const promised = withholds(review) ? { promised: { sha256: REVIEW_DIGEST } } : {}
+  // Older nodes must tell pushing clients that a part exists. They cannot serve it, because the primary keeps its bytes from them.
+  const promised = withholds(review) && state !== 'part' ? { promised: { sha256: REVIEW_DIGEST } } : {}
   return { path: REVIEW_PATH, offered: true, ...promised, review: { state, ...rest } }
 }
 

@@ -58,7 +58,7 @@ export const reviewPages: readonly AdminPage[] = [review]
 /** These fields belong to the form of the boxes. In a field of one line, the Enter key would release. */
 const REJECTION = html`<details class="change"><summary>Reject the chosen versions</summary><div class="fields">
 <div class="field"><label for="rejection">Reason, which everybody is told who asks for them</label><textarea id="rejection" name="reason" rows="2" maxlength="800" form="chosen-decide"></textarea></div>
-<button name="verdict" value="reject" form="chosen-decide">Reject chosen</button></div></details>`
+</div><p><button name="verdict" value="reject" form="chosen-decide">Reject chosen</button></p></details>`
 
 async function decide({ rest, params: { repository: key = '' }, form, chosen }: FormSubmission): Promise<FormResult> {
   const rejects = form.get('verdict') === 'reject'

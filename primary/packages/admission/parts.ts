@@ -28,7 +28,7 @@ export function withNewPartsWithheld({ repository, format, now }: AdmissionConte
   if (!repository.rules?.holdsNew || repository.type !== 'local') return steps
   return steps.map((step) => {
     if (step.kind !== 'publish' || !isPart(format, step.manifest.package)) return step
-    const mark = markOf({ state: 'follows', reasons: [AWAITS_RELEASE], since: now(), by, arrived: [] })
+    const mark = markOf({ state: 'part', reasons: [AWAITS_RELEASE], since: now(), by, arrived: [] })
     return { ...step, manifest: { ...step.manifest, files: [...step.manifest.files, mark] } }
   })
 }
@@ -47,7 +47,7 @@ export async function withholdingSteps(
   for await (const usable of context.metadata.versions(context.repository.scope, name))
     if (!withholds(usable.review))
       for (const { version } of open) if (usable.meta.includes(version)) needed.add(version)
-  const files = [markOf({ state: 'follows', reasons, since, by, arrived: [] })]
+  const files = [markOf({ state: 'part', reasons, since, by, arrived: [] })]
   return open
     .filter(({ version }) => !needed.has(version))
     .map((part) => ({ kind: 'add', package: part.package, version: part.version, files }))

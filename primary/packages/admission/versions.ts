@@ -38,7 +38,7 @@ export function includesFile(
 export function noteOf(format: Format, manifest: Manifest, review: VersionReview): ReviewNote {
   const own = storedFiles(manifest.files)
   return {
-    outcome: review.state === 'follows' ? 'held' : review.state,
+    outcome: review.state === 'released' || review.state === 'rejected' ? review.state : 'held',
     shown: shownAs(format, manifest),
     reason: reasonsOf(review),
     tags: review.tags ?? [],
