@@ -1,5 +1,7 @@
 /** Lists the versions that were removed from a repository, the newest removal first. They can be restored for some days. */
+
 import type pg from 'pg'
+import { isMark } from '../../../protocol/metadata/review-mark.js'
 import type { Tables } from '../../../protocol/metadata/rows.js'
 
 export interface RemovedVersion {
@@ -34,7 +36,7 @@ export async function removedVersions(
   })
   return rows.flatMap(({ since, value }): RemovedVersion[] => {
     const { package: own, version, meta, files, removedAt } = JSON.parse(value) as Tables['version']
-    const path = files[0]?.path
+    const path = files.find((file) => !isMark(file))?.path
     if (path === undefined || removedAt === undefined) return []
     return [{ package: own, version, meta, path, removedAt, number: Number(since) }]
   })
