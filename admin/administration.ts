@@ -83,7 +83,7 @@ export function liveView({ source, page, params }: PageVisit, request: HttpReque
 }
 
 /** Visitors with the same value see the same. All administrators see everything; a token may have fewer rights than its user. */
-export function rightsOf({ gate }: Pick<PageSource, 'gate'>, { principal, session }: Visitor): string {
+function rightsOf({ gate }: Pick<PageSource, 'gate'>, { principal, session }: Visitor): string {
   const user = gate.mayAdminister(principal) ? true : principal.user?.name
   return JSON.stringify([user, principal.token?.id, session !== undefined])
 }
@@ -126,7 +126,7 @@ export async function submitForm(
         frame,
         undefined,
       )
-    const location = withNotice(done.redirect, NOTICES[done.notice] ?? done.notice, visitor)
+    const location = withNotice(done.redirect, done.notice, visitor)
     return empty(303, { location, 'cache-control': 'no-store' })
   } catch (error) {
     const { problem, status, headers } = frame.refused(error)
@@ -265,17 +265,6 @@ async function renderPage(
     const title = after ? 'Error' : status === 403 ? 'You may not see this page' : 'Page not available'
     return frame.page({ title, content: problemPage(title, problem), status, headers, areas })
   }
-}
-
-/** The messages that the query parameter `said` may select. Any other value shows nothing. */
-const NOTICES: Record<string, string | undefined> = {
-  made: 'Created.',
-  saved: 'Saved.',
-  removed: 'Removed.',
-  restorable: 'Removed. To undo it, choose below what to restore.',
-  restored: 'Restored.',
-  started: 'Started.',
-  done: 'Done.',
 }
 
 /** Validators hold versions also where the repository itself does not. */

@@ -135,6 +135,7 @@ kbd { padding: .05rem .4rem; border: 1px solid var(--line); border-bottom-width:
 
 .facts { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(100%, 9rem), 1fr)); gap: .9rem 1.5rem; margin: 0 0 1.75rem; }
 .facts dt { color: var(--soft); font-size: .8125rem; }
+.facts time { white-space: normal; }
 .facts dd { margin: 0; overflow-wrap: anywhere; }
 .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 13rem), 1fr)); gap: .9rem; }
 .figures > div, .card { background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); padding: .9rem 1rem; }

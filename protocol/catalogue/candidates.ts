@@ -48,7 +48,8 @@ interface Searched {
 }
 
 /** Ways to find packages: as typed, by names in another spelling (1), by names with slips. */
-export const [TYPED, MISTYPED] = [0, 2]
+const TYPED = 0
+export const MISTYPED = 2
 
 export interface SearchQuestion {
   /** Local and remote repositories. */

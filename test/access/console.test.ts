@@ -270,7 +270,9 @@ describe('who may do what on the pages for administration', () => {
   for (const { path, handlers = {}, isOpen = false } of pages)
     it(path, async () => {
       const site = await siteOf()
-      const url = path.replace(/\{(\w+)\*?\}/g, (_, name: string) => PARAMETERS[name] ?? assert.fail(name))
+      // A search without words asks nothing.
+      const query = path === '/search' ? '?q=something' : ''
+      const url = path.replace(/\{(\w+)\*?\}/g, (_, name: string) => PARAMETERS[name] ?? assert.fail(name)) + query
       const differences: string[] = []
       for (const visitor of garden.everybody.filter(({ is }) => is !== 'invalid')) {
         const who = await visits(visitor)

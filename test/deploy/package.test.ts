@@ -14,6 +14,7 @@ import { packageRoot } from '../../deploy/root.js'
 import { missing } from '../clients/client.js'
 import { buildR, installR, R } from '../clients/r.js'
 import { until } from '../support/fleet.js'
+import { publishDocument } from '../support/npm-package.js'
 import { freePort } from '../support/ports.js'
 
 const run = promisify(execFile)
@@ -72,6 +73,18 @@ it('the installed program serves an uploaded file', () =>
     const url = `${site}/repository/generic-local/a.txt`
     assert.equal((await fetch(url, { method: 'PUT', body: 'hello', headers: { authorization } })).status, 201)
     assert.equal(await (await fetch(url)).text(), 'hello')
+  }))
+
+it('the installed program shows a README with highlighted code', () =>
+  withRegistry([], async (site, authorization) => {
+    const readme = '```js\nconst answer = 42\n```\n'
+    const body = JSON.stringify(publishDocument({ name: 'shown', version: '1.0.0', readme }))
+    const headers = { authorization, 'content-type': 'application/json' }
+    assert.ok((await fetch(`${site}/repository/npm-local/shown`, { method: 'PUT', body, headers })).ok)
+    assert.match(
+      await (await fetch(`${site}/browse/npm-local/package/shown`)).text(),
+      /<span class="\w+">const<\/span>/,
+    )
   }))
 
 it('the installed program serves R packages with a module from which no cairn can be found', missing(R), async () => {

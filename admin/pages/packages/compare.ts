@@ -18,7 +18,7 @@ type Version = z.output<typeof versionShape>
 type Row = z.output<typeof versionList>['items'][number]
 type Comparison = z.output<typeof comparisonShape>
 
-const PER_PAGE = '500'
+const PER_PAGE = '100'
 
 export const comparePages: readonly AdminPage[] = [
   {

@@ -12,7 +12,7 @@ import { shortened } from './version.js'
 
 type Contents = z.output<typeof contentsShape>
 
-const PER_PAGE = '500'
+const PER_PAGE = '150'
 /** A page of a text ends after this many lines or characters. */
 const MOST = { lines: 1000, characters: 80_000 }
 

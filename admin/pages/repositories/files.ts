@@ -14,7 +14,7 @@ import { type DownloadStatistics, downloadChart } from '../packages/downloads.js
 import type { AdminPage, PageContext, PageView } from '../page.js'
 import { holdsPlainFiles, repositoryOf } from './kinds.js'
 
-const PER_PAGE = '200'
+const PER_PAGE = '100'
 type Folder = z.output<typeof folderShape>
 type File = z.output<typeof artifactDetailShape>
 

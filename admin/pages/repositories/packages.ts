@@ -83,7 +83,7 @@ async function packages(
 ): Promise<Content> {
   const { rest, query, path, nowMs } = context
   const after = query.get('after')
-  const page = { after: after ?? undefined, limit: '100', tags: isPlain ? undefined : 'true' }
+  const page = { after: after ?? undefined, limit: '50', tags: isPlain ? undefined : 'true' }
   const found = await rest.get(api`/repositories/${known.key}/packages`, packageList, { ...wanted, ...page })
   // A node does not know sizes and downloads.
   const hasFigures = found.items.some((item) => item.bytes !== null)

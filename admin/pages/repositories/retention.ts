@@ -15,7 +15,7 @@ import { removedByRulesPage } from './retention-removed.js'
 import { exceptionsInWords, type Policy, type RuleSubject, ruleInWords, USUAL_RULES } from './retention-words.js'
 import { card, sentences } from './sections.js'
 
-const PER_PAGE = 200
+const PER_PAGE = 100
 
 /** The rules of a repository or of a project. */
 interface RuleOwner {
