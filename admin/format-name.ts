@@ -20,5 +20,6 @@ export function formatSign(formats: NamedFormats, name: string): Html {
 
 function drawn(title: string, sign: Format['sign']): Html {
   const { letters, colour } = sign ?? { letters: title.slice(0, 2), colour: PLAIN }
-  return html`<svg viewBox="0 0 22 22" width="22" height="22" aria-hidden="true"><rect width="22" height="22" rx="5" fill="${colour}"/><text x="11" y="15.2" text-anchor="middle" fill="#fff">${letters}</text></svg>`
+  const isLong = letters.length > 2
+  return html`<svg viewBox="0 0 22 22" width="22" height="22" aria-hidden="true"><rect width="22" height="22" rx="5" fill="${colour}"/><text x="11" y="${isLong ? 14.2 : 14.7}" font-size="${isLong ? 9 : 10}" text-anchor="middle" fill="#fff">${letters}</text></svg>`
 }

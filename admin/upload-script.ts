@@ -91,7 +91,7 @@ if (form) {
     const told = companions.findLast(({ prefix }) => name.startsWith(prefix))
     const fields = { ...told?.fields, ...Object.fromEntries(typed.filter(([, value]) => value !== '')) }
     // Plain files keep their places in a dropped folder.
-    if (folder === '' || !form.elements['field-path']) return fields
+    if (!form.elements['field-path']) return fields
     return { ...fields, path: (fields.path ?? '').replace(/[^/]$/, '$&/') + folder }
   }
 

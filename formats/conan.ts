@@ -51,7 +51,7 @@ const BINARY_REVISION = `${BINARY}/revisions/:revision` as const
 export const conan: Format = {
   name: 'conan',
   title: 'C and C++',
-  sign: { letters: 'C+', colour: '#2b5f9e' },
+  sign: { letters: 'C++', colour: '#2b5f9e' },
   hashes: ['md5', 'sha1'],
   routes: [
     read('/v1/ping', ping, FOR_READERS),

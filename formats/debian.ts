@@ -23,7 +23,7 @@ const INDEX = /(?:dists|by-hash)\/.+|(?:In)?Release|Release\.gpg|(?:Packages|Sou
 export const debian: Format = {
   name: 'debian',
   title: 'Debian',
-  sign: { letters: 'De', colour: '#a80030' },
+  sign: { letters: 'deb', colour: '#a80030' },
   hashes: [],
   routes: [
     read('/:path*', listing, { params: { path: /(?:.*\/)?/ } }),

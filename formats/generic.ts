@@ -12,7 +12,7 @@ import { readUpload } from './generic/upload.js'
 export const generic: Format = {
   name: 'generic',
   title: 'Files',
-  sign: { letters: 'Fi', colour: '#5c6268' },
+  sign: { letters: './', colour: '#5c6268' },
   isPlain: true,
   hashes: [],
   routes: [

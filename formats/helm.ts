@@ -47,7 +47,7 @@ const OWN = [
 export const helm: Format = {
   name: 'helm',
   title: 'Helm',
-  sign: { letters: 'He', colour: '#0f1689' },
+  sign: { letters: 'k8s', colour: '#0f1689' },
   hashes: oci.hashes,
   sharesRootOf: oci.name,
   routes: [

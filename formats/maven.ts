@@ -23,7 +23,7 @@ import { compareVersions } from './maven/version-order.js'
 export const maven: Format = {
   name: 'maven',
   title: 'Java',
-  sign: { letters: 'Ja', colour: '#b0401a' },
+  sign: { letters: 'jar', colour: '#b0401a' },
   hashes: ['md5', 'sha1', 'sha512'],
   routes: [
     read('/:path*', get), //

@@ -50,7 +50,7 @@ const OWN_ACCOUNT = { action: 'read' } as const
 export const npm: Format = {
   name: 'npm',
   title: 'npm',
-  sign: { letters: 'np', colour: '#b82a28' },
+  sign: { letters: 'npm', colour: '#b82a28' },
   hashes: ['sha1', 'sha512'],
   rootRoutes: [rootRoute('POST', '/-/npm/v1/oidc/token/exchange/package/:package*', exchangeToken)],
   logins: [

@@ -54,7 +54,7 @@ function feedAt(at: '/v2' | ''): FormatRoute[] {
 export const nuget: Format = {
   name: 'nuget',
   title: '.NET',
-  sign: { letters: '.N', colour: '#512bd4' },
+  sign: { letters: 'C#', colour: '#512bd4' },
   hashes: ['sha512'],
   routes: [
     read('/v3/index.json', readServiceIndex),

@@ -37,7 +37,7 @@ const DELETES = { ...OF_IMAGE, action: 'delete' } as const
 export const oci: Format = {
   name: 'oci',
   title: 'Docker',
-  sign: { letters: 'Do', colour: '#1558c0' },
+  sign: { letters: 'OCI', colour: '#1558c0' },
   hashes: [],
   root: 'v2',
   rootRoutes: [

@@ -20,7 +20,7 @@ import { compareVersions } from './rpm/version.js'
 export const rpm: Format = {
   name: 'rpm',
   title: 'RPM',
-  sign: { letters: 'Rp', colour: '#7a1f1f' },
+  sign: { letters: 'rpm', colour: '#7a1f1f' },
   hashes: [],
   routes: [
     read('/repodata/:file', getIndex, { whole: true }),

@@ -36,7 +36,7 @@ export interface Format {
   readonly name: string
   /** As people call the ecosystem, such as Python. Default: its name. */
   readonly title?: string
-  /** Two letters on a dark colour, by which people find it in lists. */
+  /** Up to three letters on a dark colour, by which people find it in lists. */
   readonly sign?: { letters: string; colour: string }
   /**
    * Tried in order. A GET that matches no route requests a file of the repository. Rights and leases go by a route's `subject`, which

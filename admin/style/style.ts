@@ -33,6 +33,7 @@ body { margin: 0; background: var(--ground); color: var(--ink); -webkit-text-siz
 a { color: var(--accent); text-decoration-thickness: .06em; text-underline-offset: .18em; }
 a:hover { text-decoration-thickness: .12em; }
 :focus-visible { outline: 2px solid var(--accent); outline-offset: 2px; border-radius: .2rem; }
+form:focus-visible { outline: none; }
 ::selection { background: var(--accent); color: var(--on-accent); }
 
 h1, h2, h3 { line-height: 1.25; letter-spacing: -.01em; text-wrap: balance; overflow-wrap: anywhere; }

@@ -18,6 +18,10 @@ import type { Repositories } from '../packages/repositories/repositories.js'
 import type { UpstreamCredential } from '../packages/upstream/credentials.js'
 import { changedFields } from './changed-fields.js'
 
+type NamedBlock = Partial<Record<'name' | 'versions' | 'digest' | 'licence', string | null | undefined>>
+
+const NOTE_CHARACTERS = 500
+
 const quota = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER).nullable()
 const name = z.string().min(1).max(200)
 const description = z.string().max(4000)
@@ -193,12 +197,13 @@ export function repositoryEndpoints(parts: {
         used_bytes: z.number().nullable().optional(),
       }),
       reply: repositoryShape,
-      handle: async ({ repository, body: sent, principal, request }) => {
+      handle: async ({ repository, body: sent, principal, request, note }) => {
         const shown = (record: RepositoryRecord) => {
           const members = seenMembers({ metadata, gate }, principal, record).map(({ member_key }) => member_key)
           return repositoryJson(record, { origin: siteUrl(request), inspects: true, members })
         }
         const body = changedFields(sent, shown(repository))
+        Object.assign(note, changeNote(body, shown(repository).blocked ?? []))
         refuseFixed(repository, body)
         const { quota_bytes, max_staleness_seconds, upstream_url, upstream_mirrors, upstream_auth, upstream_keys } =
           body
@@ -317,4 +322,21 @@ function refuseFixed({ key }: RepositoryRecord, changed: object): void {
     throw new RegistryError('invalid', `Members are added and removed at ${API}/repositories/${key}/members`)
   if ('upstream_url' in changed && changed.upstream_url === null)
     throw new RegistryError('invalid', 'A remote repository needs an upstream_url')
+}
+
+/** For the audit trail: the names of the changed fields, whose values may be secrets, and the blocks that come and go. */
+function changeNote(
+  body: { blocked?: readonly NamedBlock[] | null | undefined },
+  before: readonly NamedBlock[],
+): Record<string, string> {
+  const labels = (rules: readonly NamedBlock[]) =>
+    rules.map(({ name, versions, digest, licence }) => [name, versions, digest, licence].filter(Boolean).join(' '))
+  const [old, now] = [labels(before), labels(body.blocked === undefined ? before : (body.blocked ?? []))]
+  const only = (some: string[], others: string[]) =>
+    some
+      .filter((one) => !others.includes(one))
+      .join(', ')
+      .slice(0, NOTE_CHARACTERS)
+  const note = { fields: Object.keys(body).join(', '), blocked: only(now, old), unblocked: only(old, now) }
+  return Object.fromEntries(Object.entries(note).filter(([, text]) => text !== ''))
 }

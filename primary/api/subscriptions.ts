@@ -58,7 +58,8 @@ export function subscriptionEndpoints({ subscriptions }: { subscriptions: LoadSu
         const shown = all.filter(({ needsAttention }) => needsAttention || query.show !== 'failing')
         const { items, next } = pageFrom(shown, ({ id }) => id, query)
         const event_types = TOPIC_NAMES.map((type) => ({ type, when: TOPICS[type].when }))
-        return { items: items.map(subscriptionJson), next, event_types }
+        const mail_problem = (await subscriptions()).mailProblem(subscriber(principal)) ?? null
+        return { items: items.map(subscriptionJson), next, event_types, mail_problem }
       },
     }),
     endpoint({

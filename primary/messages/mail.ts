@@ -15,7 +15,7 @@ export interface MailServer {
   ca?: string | undefined
 }
 
-export const NO_MAIL_SERVER = 'No mail server is set; an administrator can set CAIRN_SMTP_URL'
+export const NO_MAIL_SERVER = 'No mail server is set; start the primary with CAIRN_SMTP_URL'
 
 const DEADLINE_MS = 60_000
 const CONNECT_MS = 10_000

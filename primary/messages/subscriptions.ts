@@ -100,6 +100,12 @@ export class Subscriptions {
     return this.#shown(person, this.#find(person, id), await this.#failing())
   }
 
+  /** Why no mail can be sent to the person; undefined: it can. */
+  mailProblem({ user }: Subscriber): string | undefined {
+    if (!this.#parts.mail) return NO_MAIL_SERVER
+    return user.email === '' ? NO_ADDRESS : undefined
+  }
+
   /** Sends a message to the channel of the subscription, or else a mail to the person alone. Throws `upstream` if that fails. */
   async test(person: Subscriber, id: string | undefined): Promise<string> {
     const found = id === undefined ? undefined : this.#find(person, id)
@@ -154,9 +160,9 @@ export class Subscriptions {
     return to
   }
 
-  #requireMail({ user }: Subscriber): void {
-    if (!this.#parts.mail) throw new RegistryError('conflict', NO_MAIL_SERVER)
-    if (user.email === '') throw new RegistryError('conflict', NO_ADDRESS)
+  #requireMail(person: Subscriber): void {
+    const problem = this.mailProblem(person)
+    if (problem !== undefined) throw new RegistryError('conflict', problem)
   }
 
   #countTest({ name }: Principal): void {

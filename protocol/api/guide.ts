@@ -1,7 +1,6 @@
 /** The endpoint behind the pages that connect clients to a repository and upload files to it. */
 
 import type { z } from 'zod'
-import type { Gate } from '../access/gate.js'
 import { type GuideTarget, TOKEN } from '../format/client-guide.js'
 import { stepsOf } from '../format/guide-text.js'
 import type { Format } from '../format.js'
@@ -9,11 +8,14 @@ import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { virtualOnes } from './install-source.js'
+import type { ReadOptions } from './reads.js'
 import { formatList, type formatShape, guideShape, repositoryUrl } from './shapes.js'
 
 type Versioning = z.output<typeof formatShape>['versioning']
 
-export function guideEndpoint({ formats, gate }: { formats: readonly Format[]; gate: Gate }): ApiEndpoint {
+export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'metadata' | 'members'>): ApiEndpoint {
+  const { formats, gate } = parts
   return endpoint({
     name: 'repositories.guide',
     method: 'GET',
@@ -33,6 +35,7 @@ export function guideEndpoint({ formats, gate }: { formats: readonly Format[]; g
           client: guide.client,
           steps: stepsOf(guide, repository.type === 'local').map(({ file = null, ...step }) => ({ ...step, file })),
         })),
+        part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
         upload: endings ? { endings: [...endings], fields: [...fields] } : null,
       }
     },

@@ -15,20 +15,19 @@ export async function installSource(
   principal: Principal,
   version: VersionRecord,
 ): Promise<RepositoryRecord> {
-  for (const candidate of virtualOnes(parts, repository, principal, version))
+  for (const candidate of virtualOnes(parts, repository, principal, version.files[0]?.path))
     if (await gives(parts, candidate, principal, version)) return candidate
   return repository
 }
 
-/** Repositories that the principal may read: first those that reach an upstream, then those that need no token. */
-function virtualOnes(
-  { metadata, gate, members }: SourceParts,
+/** The virtual repositories that contain another, and in which the principal may read a path: first those that reach an upstream, then those that need no token. */
+export function virtualOnes(
+  { metadata, gate, members }: Omit<SourceParts, 'open'>,
   { format, type, scope }: RepositoryRecord,
   principal: Principal,
-  { files }: VersionRecord,
+  path = '',
 ): RepositoryRecord[] {
   if (type === 'virtual') return []
-  const path = files[0]?.path ?? ''
   return metadata
     .repositories()
     .filter(

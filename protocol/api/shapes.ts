@@ -133,6 +133,9 @@ export const guideShape = z
   .object({
     token_placeholder: z.string().meta({ description: 'Stands in the lines where your token belongs' }),
     clients: z.array(z.object({ client: z.string(), steps: z.array(guideStep) })),
+    part_of: z
+      .array(z.string())
+      .meta({ description: 'Virtual repositories that contain it, the best for installing first' }),
     upload: z
       .object({ endings: z.array(z.string()), fields: z.array(uploadField) })
       .nullable()

@@ -70,7 +70,7 @@ describe('operation in a browser', missing(CHROMIUM), () => {
   it('runs a job, shows it until it is done, and changes its schedule', async () => {
     await admin.goto('/admin/jobs')
     await press(admin, 'Run now: Garbage collection')
-    await told('Started: Garbage collection.')
+    await told('Asked for: Garbage collection.')
     await admin.getByRole('heading', { name: 'Garbage collection' }).waitFor()
     // The page refreshes itself.
     await admin.locator('.state.online').getByText('done').waitFor()

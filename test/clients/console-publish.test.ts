@@ -400,7 +400,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     const own = await plain.newPage()
     await logIn(own)
     await own.goto(`/browse/${key('generic')}/upload`)
-    await own.getByLabel('Folder').fill('docs/')
+    await own.getByLabel('Folder').fill('docs')
     await own.setInputFiles('input[type=file]', [file('a b.txt', Buffer.from('hello'))])
     await own.getByRole('button', { name: 'Upload' }).click()
     await own.getByRole('link', { name: 'docs/a b.txt' }).waitFor()

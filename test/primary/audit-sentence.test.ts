@@ -17,6 +17,15 @@ const rows: [action: string, subject: string, outcome: string, sentence: string]
   ['jobs.retry', '/api/v1/jobs/7/retry', 'ok', 'ann retried job 7'],
 ]
 
+it('the audit trail says what was blocked, or which fields of a repository were changed', () => {
+  const row = { id: 1, at: '', who: 'ann', requestId: '', remote: '', outcome: 'ok', action: 'repositories.update' }
+  const said = (detail: Record<string, string>) =>
+    auditSentence({ ...row, subject: '/api/v1/repositories/web', detail })
+  assert.equal(said({ fields: 'blocked', blocked: 'grid 1.1.1' }), 'ann blocked grid 1.1.1 in web')
+  assert.equal(said({ fields: 'blocked', unblocked: 'grid' }), 'ann unblocked grid in web')
+  assert.equal(said({ fields: 'is_public, upstream_auth' }), 'ann changed repository web: is public, upstream auth')
+})
+
 for (const [action, subject, outcome, sentence] of rows)
   it(`the audit trail says "${sentence}"`, () => {
     const row = { id: 1, at: '2026-01-01T00:00:00Z', who: 'ann', requestId: '', remote: '', detail: {} }

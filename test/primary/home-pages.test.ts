@@ -94,6 +94,20 @@ describe('the home pages and the search', () => {
     await fleet.api('PATCH', '/api/v1/repositories/web', { blocked: [] })
   })
 
+  it('the audit trail finds a block by the name of its package', async () => {
+    await fleet.api('PATCH', '/api/v1/repositories/secret', {
+      blocked: [{ name: 'grid-keys', versions: '9', reason: 'x' }],
+    })
+    assert.match((await admin.get('/admin/audit?subject=grid-keys')).text, / blocked grid-keys 9 in secret/)
+  })
+
+  it('Connect leads from a local repository to the virtual one that includes it', async () => {
+    assert.doesNotMatch(await visit('/browse/web/connect'), /connect to all/)
+    const all = { key: 'all', name: 'all', format: 'npm', repo_type: 'virtual', members: ['web'], is_public: true }
+    await fleet.api('POST', '/api/v1/repositories', all)
+    assert.match(await visit('/browse/web/connect'), /href="\/browse\/all\/connect">connect to all/)
+  })
+
   it('the home page of a node shows what is new', async () => {
     await until(async () => (await visit('/', fleet.nodeUrls[0])).includes('>data-grid</a> 1.0.0'))
     assert.doesNotMatch(await visit('/', fleet.nodeUrls[0]), /grid-keys/)

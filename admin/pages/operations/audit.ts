@@ -114,7 +114,8 @@ function sentence(path: string, { username, sentence: text }: AuditEntry): Conte
 
 function outcome({ outcome: code }: AuditEntry): Content {
   return (
-    code !== 'ok' && html` <span class="tag ${code === 'begun' ? 'wait' : 'bad'}">${code.replaceAll('_', ' ')}</span>`
+    code !== 'ok' &&
+    html` <span class="tag ${code === 'begun' ? 'wait' : 'bad'}">${code === 'begun' ? 'outcome unknown' : `failed: ${code.replaceAll('_', ' ')}`}</span>`
   )
 }
 

@@ -56,6 +56,7 @@ ${table(['Made', 'Kind', numbers('Size'), ''], rows, 'There is no backup yet.')}
 ${items.length > start + SHOWN && html`<p><a href="${path}?from=${start + SHOWN}">Older</a></p>`}`,
       }
     },
+    effects: { restore: restoreEffect },
     handlers: {
       create: ({ rest, form }) => startJob(rest, 'backup', form.has('full') ? { full: true } : {}),
       verify: ({ rest, of }) => startJob(rest, 'backup-verify', { backup: of }),
@@ -81,24 +82,25 @@ function restoring(chosen: z.output<typeof backupShape> | undefined, { administe
   return html`${
     administers &&
     html`<section><h2>Restore one repository from ${from}</h2>
-<p class="note">Its versions, tags and notes become what they were in the backup. Versions that were published later stay. This also restores a removed repository, which is private then unless it was public when it was removed.</p>
+<p class="note">This also restores a removed repository, which is private then unless it was public when it was removed.</p>
 ${forms.form(
   'restore',
   { button: 'Restore repository', ...(chosen && { of: chosen.id, query: { restore: chosen.id } }) },
   (fields) => [
     fields.choose('repository', 'Repository', 'repository', {
       required: true,
-      hint: 'Its key at the time of the backup',
+      hint: 'Its name at the time of the backup',
     }),
+    fields.text('as', 'Restore as a copy named', { hint: 'Empty: the repository itself is changed' }),
     fields.text('recovery_key', 'Recovery key', {
       type: 'password',
       required: true,
       hint: 'Content of the file recovery.key. It is not stored',
     }),
-    fields.more('As a copy, or as it was at an earlier time', [
-      fields.text('as', 'Restore as', { hint: 'Key of a new repository. Empty: restores the repository itself' }),
+    fields.more(
+      'As it was at an earlier time',
       fields.text('at', 'State at', { type: 'datetime-local', hint: 'UTC. Empty: the time of the backup' }),
-    ]),
+    ),
   ],
 )}</section>`
   }
@@ -108,4 +110,12 @@ ${forms.form(
 <p>On a new machine, with an empty database and the old host name and port:</p>
 <pre tabindex="0">cairn backup restore --recovery-key-file recovery.key --data NEW${id}</pre>
 <p class="note">Nodes take back what the backup lacks, and go on by themselves. With <code>--in-place</code>, the present state is backed up first, and the command says how to go back to it.</p></section>`
+}
+
+function restoreEffect(typed: URLSearchParams): Content {
+  const [key, copy] = [filledValue(typed, 'repository'), filledValue(typed, 'as')]
+  if (key === undefined) return undefined
+  return copy === undefined
+    ? `The versions, tags and notes in ${key} become what they were in the backup. Versions that were published later stay.`
+    : `${key} stays as it is. A private repository ${copy} gets what it held in the backup.`
 }

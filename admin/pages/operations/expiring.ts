@@ -23,7 +23,7 @@ export const expiringPages: readonly AdminPage[] = [
       })
       return {
         title: 'Credentials that expire',
-        content: html`<p class="note">Automated systems depend on these credentials. When one expires, provisioning, log-ins or builds stop working.</p>
+        content: html`<p class="note">Automated systems depend on these credentials. When one expires, provisioning, log-ins or builds stop working. The tokens of people are not listed here, but on the page of each user.</p>
 ${table(['Credential', 'Belongs to', 'Expires', 'Status'], rows, 'No credentials will expire.')}`,
       }
     },

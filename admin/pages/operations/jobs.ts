@@ -134,7 +134,7 @@ export async function startJob(rest: RestClient, kind: string, input: object = {
 /** Leads to the page of the job that REST has replied with. */
 export function started(reply: unknown): FormResult {
   const { id, kind } = jobShape.parse(reply)
-  return { redirect: adminPath`/jobs/${id}`, notice: `Started: ${titleOf(kind)}. This page follows it.` }
+  return { redirect: adminPath`/jobs/${id}`, notice: `Asked for: ${titleOf(kind)}.` }
 }
 
 async function change(rest: RestClient, id: string, how: 'cancel' | 'retry'): Promise<FormResult> {
@@ -154,7 +154,7 @@ function jobPart(job: JobWithLog, { administers, nowMs }: LiveContext): LivePart
   const lines = job.log.map(({ at, line }) => row(moment(at, true), line))
   const input = Object.entries(job.input).map(([name, value]) => `${name}: ${String(value)}`)
   const again =
-    !isOpen(job) && job.state !== 'done' && html` <span class="note">It goes on from where it stopped.</span>`
+    !isOpen(job) && job.state !== 'done' && html` <span class="note">It will go on from where it stopped.</span>`
   return {
     isChanging: isOpen(job),
     content: [

@@ -108,7 +108,7 @@ function nodeRow(node: NonNullable<Overview['nodes']>[number], nowMs: number) {
   const { name, status, url, lag, cache_used_bytes: used, cache_limit_bytes: limit } = node
   return row(
     link(url, name || 'unnamed'),
-    html`<span class="state ${status}">${status}</span>`,
+    html`<span class="state ${status}">${status === 'pending' ? 'not joined yet' : status}</span>`,
     lag === null ? '—' : lag === 0 ? 'up to date' : count(lag, 'change'),
     used === null || limit === null ? '—' : meter(used, limit),
     node.last_heartbeat === null ? 'never' : ago(node.last_heartbeat, nowMs),

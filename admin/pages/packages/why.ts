@@ -16,7 +16,7 @@ type Explanation = z.output<typeof explanationShape>
 const RULES: Record<string, string> = {
   access: 'rights',
   reserved: 'a reserved name',
-  blocked: 'a block',
+  blocked: 'a rule of the repository',
   cooldown: 'a waiting time for new versions',
   withdrawn: 'the upstream',
   held: 'a review that is still open',

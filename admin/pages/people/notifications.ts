@@ -64,7 +64,7 @@ const list: AdminPage = {
 const creation: AdminPage = {
   path: NEW_NOTIFICATION,
   show: async ({ rest, query, forms, configures }) => {
-    const { event_types } = await rest.get(api`/subscriptions`, subscriptionList, { limit: '1' })
+    const { event_types, mail_problem } = await rest.get(api`/subscriptions`, subscriptionList, { limit: '1' })
     const [repository, name] = [filledValue(query, 'repository'), filledValue(query, 'package')]
     const known = repository && (await rest.get(api`/repositories/${repository}`, repositoryShape))
     // Nobody is told what an upstream publishes.
@@ -78,10 +78,18 @@ const creation: AdminPage = {
     const paces = HOURS.map((hour): FieldChoice => [String(hour), paceOf(hour)])
     const content = forms.form('create', { button: 'Subscribe', query: Object.fromEntries(query) }, (fields) => [
       fields.choose('repository', 'Repository', 'repository', { value: repository, required: true }),
-      fields.text('package', 'Package', { value: name, hint: 'Empty: all packages' }),
+      fields.choose('package', 'Package', 'package', {
+        value: name,
+        within: 'repository',
+        hint: 'Empty: all packages',
+      }),
       fields.checks('events', 'Tell me when', choices, chosen),
       fields.select('daily_at', 'How often', [['', paceOf(null)], ...paces]),
-      (!repository || configures(repository)) && fields.more('Tell a group or a channel instead', targetFields(fields)),
+      mail_problem === null
+        ? html`<p class="note">You are told by e-mail.</p>`
+        : html`<p class="notice">You cannot be told by e-mail. ${mail_problem}.</p>`,
+      (!repository || configures(repository)) &&
+        fields.more('Tell Slack, Teams, Mattermost or a group instead', targetFields(fields), mail_problem !== null),
     ])
     return { title: 'Tell me when …', trail: [{ text: 'Notifications', path: PATH }], content }
   },
@@ -106,10 +114,12 @@ function targetFields(fields: FieldBuilder): Content {
       ['group', 'A group, by e-mail'],
       ...Object.entries(CHATS),
     ]),
-    fields.choose('group', 'Group', 'group', { hint: 'Each member hears only of what they may read' }),
+    fields.choose('group', 'Group', 'group', {
+      hint: 'Only for a group. Each member hears only of what they may read',
+    }),
     fields.text('url', 'Incoming webhook of the channel', {
       type: 'password',
-      hint: 'Everybody in the channel hears of what you may read. The address is never shown again',
+      hint: 'Only for a chat. Everybody in the channel hears of what you may read. The address is never shown again',
     }),
   ]
 }

@@ -31,6 +31,8 @@ const own: AdminPage = {
       content: [
         tokenTable(tokens.items, { ...context, administers: true }, true),
         pager(path, {}, tokens, after),
+        context.audits &&
+          html`<p class="note">The tokens of others are on their pages, under <a href="/admin/users">Users</a>.</p>`,
         credentialGuide(context),
       ],
     }
@@ -84,6 +86,7 @@ export async function tokenDraft(submission: FormSubmission): Promise<object> {
 
 /** The REST request for the form that replaces a token. */
 export function rotation(form: URLSearchParams): object {
+  if (form.get('keep') === '') throw new RegistryError('invalid', 'Choose how long the old value is kept')
   return { overlap_minutes: Number(form.get('keep') ?? DAY_MINUTES) }
 }
 
@@ -96,6 +99,7 @@ export function newTokenPage(made: unknown, back: string): FormResult {
 <p>This is the token’s value. It is shown only once: copy it now.</p>
 ${copyable(value, 'Token', true)}
 ${old !== undefined && html`<p class="notice">${old === null ? 'The old value is no longer valid.' : html`The old value is valid until ${moment(old)}.`}</p>`}
+<p>The tab Connect of each <a href="/browse">repository</a> shows where clients take it.</p>
 <p>Expires: ${expires_at === null ? 'never' : moment(expires_at)}</p>
 <p><a class="way" href="${back}">I have copied it</a></p></section>`,
   }
@@ -108,7 +112,7 @@ function rotateForm(of: string, name: string, forms: Forms): Content {
     ['0', 'not at all (it leaked)'],
   ]
   return html`<details${forms.wasRefused('rotate', of) && html` open`}><summary aria-label="Rotate ${name}">Rotate</summary>
-${forms.form('rotate', { button: 'Replace the value', of }, (fields) => fields.select('keep', 'Keep the old value for', times))}</details>`
+${forms.form('rotate', { button: 'Replace the value', of }, (fields) => fields.select('keep', 'Keep the old value for', [['', 'choose …'], ...times]))}</details>`
 }
 
 /** A table with a `revoke` form for each token, and with `rotates` also a `rotate` form. */

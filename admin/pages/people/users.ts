@@ -203,7 +203,7 @@ function accountForms(user: User, { forms }: PageContext): Content {
   const { username, email, is_admin, is_disabled } = user
   const isPerson = user.project === undefined
   return [
-    html`<div class="actions">${is_disabled ? forms.form('activate', { button: 'Activate' }) : forms.form('suspend', { button: 'Suspend' })}${forms.form('sessions', { button: 'End all sessions' })}</div>`,
+    html`<div class="actions">${user.project !== undefined && html`<a class="way" href="${adminPath`/projects/${user.project}/service-accounts/${username}`}">Create or replace its tokens</a>`}${is_disabled ? forms.form('activate', { button: 'Activate' }) : forms.form('suspend', { button: 'Suspend' })}${forms.form('sessions', { button: 'End all sessions' })}</div>`,
     forms.form('edit', { button: 'Save', closed: 'Edit the account' }, (fields) => [
       fields.text('email', 'E-mail', { type: 'email', value: email }),
       isPerson && fields.check('admin', 'Administrator', { on: is_admin, hint: ADMINISTRATOR }),

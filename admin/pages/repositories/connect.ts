@@ -6,8 +6,10 @@ import { copyable, copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestReader } from '../../rest.js'
 import { moment } from '../../table.js'
+import { address } from '../address.js'
 import { clientTabs } from '../client-tabs.js'
 import { type AdminPage, adminPath, type PageContext, type PageView } from '../page.js'
+import { formatIn } from './kinds.js'
 
 type Repository = z.output<typeof repositoryShape>
 type Guide = z.output<typeof guideShape>
@@ -66,7 +68,11 @@ async function connectView(context: PageContext, client: string | null, token?: 
   const { rest, params, query, path } = context
   const key = params.repository ?? ''
   const repository = await rest.get(api`/repositories/${key}`, repositoryShape)
-  const { clients, token_placeholder: placeholder } = await rest.get(api`/repositories/${key}/guide`, guideShape)
+  const {
+    clients,
+    part_of,
+    token_placeholder: placeholder,
+  } = await rest.get(api`/repositories/${key}/guide`, guideShape)
   const isCi = query.get('where') === 'ci'
   const place = (where: string | undefined, text: string) =>
     html`<a href="${path}?${queryOf({ where, client: client ?? undefined })}"${isCi === (where === 'ci') && html` aria-current="true"`}>${text}</a>`
@@ -84,8 +90,22 @@ async function connectView(context: PageContext, client: string | null, token?: 
     title: `Connect to ${key}`,
     content: html`<div class="connect"><section><h2>Where will you use it?</h2><nav class="orders places" aria-label="Where the client runs">${place(undefined, 'On my machine')}${place('ci', 'In CI')}</nav></section>
 <section><h2>${isCi && !token ? 'Choose how the job logs in' : 'Token'}</h2>${credential}</section>
-<section><h2>Set up your client</h2>${clientTabs(tabs, client)}</section></div>`,
+<section><h2>Set up your client</h2>${await widerSource(rest, repository, part_of[0])}${clientTabs(tabs, client)}</section></div>`,
   }
+}
+
+/** Many clients take everything from one address, so a repository with only one's own packages is seldom the one to install from. */
+async function widerSource(rest: RestReader, repository: Repository, wider: string | undefined): Promise<Content> {
+  const { key, repo_type } = repository
+  if (repo_type !== 'local') return undefined
+  const limit = `${key} has only what was published to it.`
+  if (wider !== undefined)
+    return html`<p class="notice">${limit} To install other packages from the same address, <a href="${address.repository(wider)}/connect">connect to ${wider}</a>, which includes it, and use ${key} only to publish.</p>`
+  const hasDependencies = (await formatIn(rest, repository))?.versioning === 'numbers'
+  return (
+    hasDependencies &&
+    html`<p class="note">${limit} For public packages from the same address, an administrator can combine it with a mirror.</p>`
+  )
 }
 
 function stepsAtHome(steps: readonly GuideStep[], placeholder: string, token = placeholder): GuideStep[] {
@@ -144,7 +164,7 @@ function waysInCi({ administers, manages }: PageContext, repository: Repository,
     project === undefined
       ? 'This repository belongs to no project yet.'
       : manages(project)
-        ? html`<a href="${adminPath`/projects/${project}`}">Create one in ${project}</a>`
+        ? html`<a href="${adminPath`/projects/${project}`}?new=account#service-accounts">Create one in ${project}</a>`
         : `Ask an administrator of the project ${project}.`
   return html`<p>${whyToken(repository)} The lines below read the token from the variable <code>CAIRN_TOKEN</code>.</p><div class="credentials">
 <div class="card"><h3>Trusted CI <span class="tag good">best</span></h3><p>For GitHub Actions, GitLab CI and others whose jobs can prove who they are. No secret is stored: each job gets a token for a few minutes.</p><p>${administers ? html`<a href="/admin/trust-rules">Set up Trusted CI</a>` : 'Ask an administrator of this registry.'}</p></div>

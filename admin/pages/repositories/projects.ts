@@ -74,7 +74,7 @@ const one: AdminPage = {
 <section class="figures"><div><h2>Repositories</h2>${known.repositories.length > 0 ? repositoryLinks(known.repositories) : 'None yet. A repository joins a project in its settings.'}</div>
 <div><h2>Space</h2>${quotaBar(known.used_bytes ?? 0, known.quota_bytes)}<a href="${adminPath`/projects/${known.key}/retention`}">Rules that remove old versions</a></div></section>
 ${memberSection(known, roles, context)}
-<section><h2>Service accounts</h2>${accountTable(known, owned.items, context)}${pager(context.path, {}, owned, after)}${roles && newAccount(roles, context)}</section>
+<section id="service-accounts"><h2>Service accounts</h2>${accountTable(known, owned.items, context)}${pager(context.path, {}, owned, after)}${roles && newAccount(roles, context)}</section>
 ${roles && changes(known, context)}`,
     }
   },
@@ -178,12 +178,12 @@ function accountTable(
   )
 }
 
-function newAccount(roles: readonly RoleChoice[], { forms }: PageContext): Content {
+function newAccount(roles: readonly RoleChoice[], { forms, query }: PageContext): Content {
   const form = forms.form('account', { button: 'Create service account' }, (fields) => [
     fields.text('username', 'Name', { required: true }),
     fields.radios('role', 'Role', [...roles, ['', 'none', 'Not a member of the project']], 'developer'),
   ])
-  return closed('New service account', form, forms.wasRefused('account'))
+  return closed('New service account', form, forms.wasRefused('account') || query.get('new') === 'account')
 }
 
 function changes(known: Project, { forms, administers }: PageContext): Content {

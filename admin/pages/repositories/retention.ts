@@ -102,7 +102,7 @@ function overview({ saved, subject, may }: RuleOwner, { path }: PageContext): Co
   const usual = USUAL_RULES[subject]
     .filter(({ rule }) => !saved.rules.some(({ name }) => name === rule.name))
     .map(({ title, rule }) => card(`${path}?${queryOf({ add: rule.name })}`, title, ruleInWords(rule, subject)))
-  return html`<section><h2>Rules</h2>${sentences([...rules, ...exceptions], 'There are no rules here yet.')}
+  return html`<section><h2>What is removed by itself</h2>${sentences([...rules, ...exceptions], 'Nothing: there are no rules here yet.')}
 ${rules.length > 0 && html`<p class="note">Rules run once a day, after 03:00 UTC.${subject === 'copies' && ' A removed copy is fetched again when somebody wants it.'}</p>`}</section>
 ${may && html`<section><h2>Add a rule</h2><p class="note">You see what it would remove before you save it.</p><ul class="choices">${usual}${card(`${path}?add=own`, 'Your own rule', 'Choose what goes, and when.')}</ul></section>`}`
 }
@@ -162,10 +162,12 @@ async function preview(draft: URLSearchParams, owner: RuleOwner, context: PageCo
   const noun = owner.subject === 'none' || owner.subject === 'copies' ? 'file' : 'version'
   const [amount, freed] = [count(rows.length, noun), bytes(found.items.reduce((sum, one) => sum + one.bytes, 0))]
   const whole =
-    rows.length === 0 ? `Nothing in ${key} would go today.` : `${amount} in ${key} would go, which frees ${freed}.`
+    rows.length === 0
+      ? `Nothing in ${key} would go today. The rules run daily, and remove what has become old enough.`
+      : `${amount} in ${key} would go, which frees ${freed}.`
   const silent = found.silent_nodes.map(
     ({ node, since }) =>
-      html`<p class="note">${node} has not reported its downloads${since !== null && html` since ${moment(since)}`}. Everything that it may serve counts as used.</p>`,
+      html`<p class="note">${node} has not reported its downloads${since !== null && html` since ${moment(since)}`}. Meanwhile, rules about downloads keep all that it may serve; other rules work as usual.</p>`,
   )
   return html`${rules}
 <p class="effect" role="status">${found.next === null && after === null ? whole : `On this page: ${amount} in ${key}, ${freed}.`} ${owner.subject === 'copies' ? 'A removed copy is fetched again when somebody wants it.' : `What rules remove can be restored for ${count(found.restore_days, 'day')}.`}</p>

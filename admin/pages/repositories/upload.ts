@@ -30,7 +30,7 @@ const upload: AdminPage = {
       const key = params.repository ?? ''
       if (!file || file.name === '') throw new RegistryError('invalid', 'Choose a file')
       const fields = [...form].flatMap(([name, value]): [string, string][] =>
-        name.startsWith(FIELD) ? [[name.slice(FIELD.length), value]] : [],
+        name.startsWith(FIELD) ? [[name.slice(FIELD.length), name === `${FIELD}path` ? asFolder(value) : value]] : [],
       )
       const path = api`/repositories/${key}/upload/${file.name}`
       const { published } = publishedShape.parse(await rest.upload(path, Object.fromEntries(fields), file.content))
@@ -83,7 +83,16 @@ function uploadField(
   query: URLSearchParams,
 ): Html {
   if (name !== 'path') return builder.text(FIELD + name, label, { hint })
-  return builder.choose(FIELD + name, label, 'folder', { of: key, hint, value: query.get('path') ?? '' })
+  return builder.choose(FIELD + name, label, 'folder', {
+    of: key,
+    hint: 'Such as docs/2026. Empty: the top',
+    value: query.get('path') ?? '',
+  })
+}
+
+/** To REST, a path without a slash at its end is the name of the file. Nobody who types into a field "Folder" means that. */
+function asFolder(path: string): string {
+  return path.trim().replace(/[^/]$/, '$&/')
 }
 
 /** Browsers know only the part after the last dot. */

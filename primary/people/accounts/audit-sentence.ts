@@ -94,6 +94,8 @@ export function auditSentence(row: AuditRow): string {
 /** For example 'remove user bob'. */
 function phraseOf({ action, subject, detail }: AuditRow): string {
   const segments = subject.split('/').slice(2).map(decoded)
+  if (action === 'repositories.update' && detail.fields !== undefined)
+    return repositoryChange(segments[2] ?? '', detail)
   const known = PHRASES[action]?.replace(/\$(\d)(\+?)|\{(\w+)\}/g, (_, at: string, isRest: string, name?: string) =>
     name === undefined
       ? segments.slice(Number(at), isRest ? undefined : Number(at) + 1).join('/')
@@ -106,6 +108,12 @@ function phraseOf({ action, subject, detail }: AuditRow): string {
   const thing = things.replaceAll('_', ' ').replace(/ies$/, 'y').replace(/s$/, '')
   const at = segments.indexOf(things.replaceAll('_', '-'))
   return `${verb} ${thing} ${(at < 0 ? undefined : segments[at + 1]) ?? String(detail.created ?? '')}`
+}
+
+function repositoryChange(key: string, { fields, blocked, unblocked }: AuditRow['detail']): string {
+  if (fields === 'blocked' && (blocked === undefined) !== (unblocked === undefined))
+    return `${blocked === undefined ? 'unblock' : 'block'} ${blocked ?? unblocked} in ${key}`
+  return `change repository ${key}: ${String(fields).replaceAll('_', ' ')}`
 }
 
 function decoded(segment: string): string {

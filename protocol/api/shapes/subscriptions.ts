@@ -24,6 +24,7 @@ export const subscriptionShape = z
 
 export const subscriptionList = pageOf(subscriptionShape).extend({
   event_types: z.array(z.object({ type: z.string(), when: z.string() })),
+  mail_problem: z.string().nullable().meta({ description: 'Why no mail can be sent to you' }),
 })
 
 export const testMessageShape = z.object({
