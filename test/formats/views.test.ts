@@ -24,6 +24,7 @@ describe('a version is visible in all its views or in none', () => {
       const views = requestsFor(format).filter(isView)
 
       const look = async (): Promise<string> => {
+        const { number } = fleet.ledger.state.head
         const [shown, hidden]: [string[], string[]] = [[], []]
         for (const side of SIDES) {
           const client = fleet.client(side, authorization)
@@ -36,6 +37,8 @@ describe('a version is visible in all its views or in none', () => {
             ;(isShown ? shown : hidden).push(`${view.name} at the ${side}`)
           }
         }
+        // Index sets are recorded in the background, so a look at one state may last into the next.
+        if (fleet.ledger.state.head.number !== number) return look()
         if (shown.length === 0) return 'none'
         return hidden.length === 0 ? 'all' : `in ${shown.join(', ')}, and not in ${hidden.join(', ')}`
       }

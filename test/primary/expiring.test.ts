@@ -126,7 +126,7 @@ describe('a credential that is due for renewal', () => {
     assert.deepEqual(items[0], secret)
     const admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     const { text } = await admin.get('/admin/expiring')
-    assert.match(text, /Client secret<\/th><td>entra<\/td>.*renew soon/)
+    assert.match(text, /Client secret<\/th><td[^>]*>entra<\/td>.*renew soon/)
     const metrics = await (await fetch(`${fleet.primaryUrl}/metrics`)).text()
     assert.match(metrics, /^cairn_credentials_due\{part="primary"\} 1$/m)
     const environment = { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') }

@@ -210,6 +210,8 @@ describe('access', () => {
         effect: 'allow',
         actions: ['read'],
         path: '',
+        is_exact: false,
+        holder: 'group',
         grant: 'g1',
         project: null,
         role: null,
