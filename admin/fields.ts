@@ -12,6 +12,9 @@ export interface FieldOptions {
 /** A value that is its own label, or a value with a label. Boxes and radio buttons can have a hint, too. */
 export type FieldChoice = string | readonly [value: string, label: string, hint?: string]
 
+/** Boxes with labels of more characters stand one below the other. */
+const LONG_LABEL = 20
+
 export class FieldBuilder {
   /** What a browser would send for the fields that have been made so far. */
   readonly shown = new URLSearchParams()
@@ -97,7 +100,7 @@ export class FieldBuilder {
     const chosen = this.#typed?.getAll(name) ?? on
     const offered = including(choices, chosen)
     for (const value of chosen) this.shown.append(name, value)
-    return html`<fieldset${offered.some(([, , hint]) => hint) && html` class="list"`}><legend>${label}</legend>${offered.map((one) => box('checkbox', name, one, chosen.includes(one[0])))}</fieldset>`
+    return html`<fieldset${offered.some(([, label, hint]) => hint || label.length > LONG_LABEL) && html` class="list"`}><legend>${label}</legend>${offered.map((one) => box('checkbox', name, one, chosen.includes(one[0])))}</fieldset>`
   }
 
   /** Fields that few people need, in a closed section. It is open after a refusal, whose cause may lie in it. */

@@ -187,6 +187,7 @@ meter { width: 5rem; height: .8rem; vertical-align: middle; margin-right: .4rem;
   .dense thead th:has(a) { margin-bottom: .6rem; padding: .25rem .7rem; border-radius: 1rem; }
   .dense tbody tr { display: grid; grid-template-columns: minmax(0, 1fr); gap: .15rem; margin: 0 0 .6rem; padding: .7rem .9rem; background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); }
   .dense tbody :is(th, td) { display: flow-root; padding: 0; min-width: 0; text-align: left; }
+  .dense time { white-space: normal; }
   .dense tbody td[data-label] { padding-left: 7rem; }
   .dense td[data-label]::before { content: attr(data-label); float: left; width: 6.6rem; margin: .1rem 0 0 -7rem; color: var(--soft); font-size: .8125rem; white-space: normal; }
   .dense tbody :is(td:empty, td.none) { display: none; }

@@ -56,6 +56,7 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
             repository: record.key,
             format: record.format,
             package: entry.name,
+            title: entry.written ?? entry.name,
             version: entry.version,
             description: entry.description || null,
             licence: entry.licence || null,

@@ -64,6 +64,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         return {
           items: items.map(({ entry, use, refusal }, i) => ({
             package: entry.name,
+            title: entry.written ?? entry.name,
             version: entry.version,
             versions: entry.versions,
             description: entry.description,

@@ -35,7 +35,7 @@ export interface CatalogueOptions {
 }
 
 /** Raise this number when the content of entries changes. Fields may only be added, at the end. */
-const VERSION = 3
+const VERSION = 4
 const POSITION = 'position'
 const EVERY_MS = 250
 /** After an update, the catalogue pauses for this many times as long as the update took. */

@@ -23,6 +23,8 @@ export interface CatalogueEntry {
   description: string
   /** `name=value`, for the searches of package clients. */
   labels: readonly string[]
+  /** The name as its author wrote it, if that is another spelling. */
+  written?: string | undefined
 }
 
 /** What the newest version of a package depends on. */
@@ -72,6 +74,7 @@ export function describePackage(
       properties: [...properties].slice(0, MAX_WORDS),
       description: (facts.description ?? '').slice(0, MAX_DESCRIPTION),
       labels: facts.labels ?? [],
+      written: facts.name,
     }),
     needs:
       needs.length === 0
@@ -101,6 +104,7 @@ export function writeEntry(entry: CatalogueEntry): string {
     words(properties),
     description,
     words(labels, MAX_LABELS).slice(0, MAX_LABELS),
+    ...(entry.written && entry.written !== name ? [entry.written] : []),
   ]
     .map(plain)
     .join('\t')
@@ -125,7 +129,7 @@ export type SearchedTexts = Pick<
 >
 
 export function readEntry(line: string): CatalogueEntry {
-  const [name = '', version = '', versions, modified, published] = line.split('\t', 5)
+  const [name = '', version = '', versions, modified, published, , , , , , written] = line.split('\t')
   const texts = readTexts(line)
   return {
     ...texts,
@@ -135,6 +139,7 @@ export function readEntry(line: string): CatalogueEntry {
     modified: readTime(modified),
     published: readTime(published),
     description: texts.description.slice(0, SHOWN_DESCRIPTION),
+    ...(written && { written }),
   }
 }
 

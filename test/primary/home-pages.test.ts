@@ -8,6 +8,7 @@ import { foundPackageList } from '../../protocol/api/shapes/search.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
+import { packageOf } from '../support/nuget-package.js'
 import { newDatabase } from '../support/shared-postgres.js'
 
 const PACKAGES = [
@@ -92,6 +93,20 @@ describe('the home pages and the search', () => {
     await fleet.api('PATCH', '/api/v1/repositories/web', { blocked: [{ name: 'grid-theme', reason: 'ugly' }] })
     assert.deepEqual(popular(await visit('/')), ['grid 3'])
     await fleet.api('PATCH', '/api/v1/repositories/web', { blocked: [] })
+  })
+
+  it('the search and the home page show a name with the capitals that its author wrote', async () => {
+    await fleet.api('POST', '/api/v1/repositories', {
+      key: 'net',
+      format: 'nuget',
+      repo_type: 'local',
+      is_public: true,
+    })
+    const body = packageOf({ id: 'Acme.SqlServer', version: '1.0.0' })
+    const url = `${fleet.primaryUrl}/api/v1/repositories/net/upload/a.nupkg`
+    assert.ok((await fetch(url, { method: 'PUT', body, headers: { authorization: fleet.admin } })).ok)
+    assert.match(await visit('/'), />Acme\.SqlServer<\/a> 1\.0\.0/)
+    await until(async () => (await visit('/search?q=sqlserver')).includes('Acme.<mark>SqlServer</mark>'))
   })
 
   it('the audit trail finds a block by the name of its package', async () => {

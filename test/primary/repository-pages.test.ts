@@ -42,8 +42,8 @@ describe('the pages about repositories', () => {
   after(() => fleet.close())
 
   it('the list names formats and kinds in plain words, and tells sizes to auditors only', async () => {
-    assert.match(await words('/browse'), /images Do Docker Published here [\d.]+ (?:B|KiB)/)
-    assert.match(await words('/browse', ann), /away np npm From another registry files/)
+    assert.match(await words('/browse'), /images OCI Docker Published here [\d.]+ (?:B|KiB)/)
+    assert.match(await words('/browse', ann), /away npm npm From another registry files/)
     assert.doesNotMatch(await words('/browse', ann), /Size|secret/)
   })
 

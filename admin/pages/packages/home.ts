@@ -60,18 +60,20 @@ function newSection(
   { items, isLive }: { items: readonly NewPackage[]; isLive: boolean },
   { nowMs, signOf }: LiveContext,
 ): LivePart {
-  const lines = items.map(({ repository, format, package: name, version, published_by: by, published_at: at }) => {
-    const link = html`<a href="${address.package(repository, name, version)}">${name}</a>`
-    return html`<li>${signOf(format)}<p>${link} ${version} <small>${by !== null && `by ${by} `}in ${repository}</small></p><small>${ago(at, nowMs)}</small></li>`
-  })
+  const lines = items.map(
+    ({ repository, format, package: name, title, version, published_by: by, published_at: at }) => {
+      const link = html`<a href="${address.package(repository, name, version)}">${title}</a>`
+      return html`<li>${signOf(format)}<p>${link} ${version} <small>${by !== null && `by ${by} `}in ${repository}</small></p><small>${ago(at, nowMs)}</small></li>`
+    },
+  )
   const content = lines.length > 0 && html`<section><h2>New</h2><ul class="rows">${lines}</ul></section>`
   return { content, isChanging: isLive, everySeconds: 5 }
 }
 
 function popularSection(items: readonly Popular[], { signOf }: PageContext): Content {
   const lines = items.map(
-    ({ repository, format, package: name, description, downloads }) =>
-      html`<li>${signOf(format)}<p><a href="${address.package(repository, name)}">${name}</a><small class="about">${description ?? `in ${repository}`}</small></p><small>${count(downloads, 'download')}</small></li>`,
+    ({ repository, format, package: name, title, description, downloads }) =>
+      html`<li>${signOf(format)}<p><a href="${address.package(repository, name)}">${title}</a><small class="about">${description ?? `in ${repository}`}</small></p><small>${count(downloads, 'download')}</small></li>`,
   )
   return lines.length > 0 && html`<section><h2>Popular</h2><ul class="rows">${lines}</ul></section>`
 }

@@ -126,7 +126,7 @@ function item(one: FoundPackage, q: string, { nowMs, formatOf }: PageContext): H
     ['keyword', 'dependency', 'property'].includes(matched) && `matches by ${matched}`,
   ].filter(Boolean)
   const link = (refusal ? address.why : address.package)(repository, one.package, version)
-  return html`<li><a href="${link}">${marked(one.package, q, { isName: true })}</a> ${version !== '' && unlessRefused(refusal, version)}
+  return html`<li><a href="${link}">${marked(one.title, q, { isName: true })}</a> ${version !== '' && unlessRefused(refusal, version)}
 ${description !== null && html`<p>${marked(description, q, { isName: false })}</p>`}${path !== null && html`<p><code>${path}</code></p>`}<p class="about">${facts.map((fact) => html`<span>${fact ?? undefined}</span> `)}</p></li>
 `
 }

@@ -109,8 +109,8 @@ function nothingYet({ key }: RepositoryJson): Html {
   return html`There are no packages yet. <a href="${address.repository(key)}/connect">Connect a client</a>`
 }
 
-function named(key: string, { package: name, description }: ListedPackage): Html {
-  return html`<a href="${address.package(key, name)}">${name}</a>${brief(description)}`
+function named(key: string, { package: name, title, description }: ListedPackage): Html {
+  return html`<a href="${address.package(key, name)}">${title}</a>${brief(description)}`
 }
 
 /** The package's tags stand below its newest version. `latest` alone tells nothing. */

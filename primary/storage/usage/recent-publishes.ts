@@ -14,6 +14,8 @@ import type { FileRecord, RepositoryRecord, VersionKey } from '../../../protocol
 export interface RecentPublish {
   repository: RepositoryRecord
   package: string
+  /** The name as its author wrote it. */
+  title: string
   version: string
   /** ISO 8601. */
   at: string
@@ -145,9 +147,10 @@ async function nameOf(
 ): Promise<RecentPublish | undefined> {
   const { package: name, version } = recorded
   const isDigest = DIGEST.test(version)
-  const record = isDigest ? await metadata.version(repository.scope, name, version) : undefined
+  const record = await metadata.version(repository.scope, name, version)
   if (isDigest && (!record || record.publishedAt < repository.createdAt)) return undefined
-  const shown = (record && (format?.grammar?.version?.(record.meta) ?? clearestTag(tags))) ?? version
+  const shown = (isDigest && record && (format?.grammar?.version?.(record.meta) ?? clearestTag(tags))) || version
   const author = number === undefined ? undefined : await authorOf?.(number)
-  return { repository, package: name, version: shown, at: author?.at ?? at, by: author?.by }
+  const title = (record && format?.facts?.(record, undefined).name) ?? name
+  return { repository, package: name, title, version: shown, at: author?.at ?? at, by: author?.by }
 }

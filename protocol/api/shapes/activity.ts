@@ -24,6 +24,7 @@ export const publishList = z.object({
         repository: z.string(),
         format: z.string(),
         package: z.string(),
+        title: z.string().meta({ description: 'The name as its author wrote it' }),
         version: z.string(),
         published_at: time,
         published_by: z.string().nullable(),
@@ -39,6 +40,7 @@ export const popularList = z.object({
         repository: z.string(),
         format: z.string(),
         package: z.string(),
+        title: z.string().meta({ description: 'The name as its author wrote it' }),
         description: z.string().nullable(),
         downloads: z.number(),
       })

@@ -60,6 +60,7 @@ const tags = z.array(z.string())
 const listedPackageShape = z
   .object({
     package: z.string(),
+    title: z.string().meta({ description: 'The name as its author wrote it' }),
     version: z.string().meta({ description: 'The newest one' }),
     versions: z.number(),
     description: z.string(),

@@ -10,6 +10,7 @@ export const foundPackageShape = z
     repository: z.string(),
     format: z.string(),
     package: z.string(),
+    title: z.string().meta({ description: 'The name as its author wrote it' }),
     version: z.string().meta({ description: 'The version that was searched for, or the newest one' }),
     description: z.string().nullable(),
     licence: z.string().nullable(),
