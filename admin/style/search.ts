@@ -43,7 +43,7 @@ mark { background: var(--wait-ground); color: inherit; border-radius: .15rem; bo
 .rows p { flex: 1; min-width: 0; margin: 0; overflow-wrap: break-word; }
 .rows li > small { white-space: nowrap; font-variant-numeric: tabular-nums; }
 .rows .about { display: block; margin: .2rem 0 .1rem; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
-.cards { list-style: none; margin: 0; padding: 0; display: grid; grid-template-columns: repeat(auto-fill, minmax(min(100%, 17rem), 1fr)); gap: .75rem; }
+.cards { list-style: none; margin: 0; padding: 0; display: grid; grid-template-columns: repeat(auto-fill, minmax(min(100%, 18rem), 1fr)); gap: .75rem; }
 .cards a { display: grid; grid-template-columns: auto minmax(0, 1fr); gap: .1rem .7rem; align-content: start; height: 100%; padding: .8rem .9rem; color: var(--ink); text-decoration: none; overflow-wrap: break-word; background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); }
 .cards a:hover { border-color: var(--accent); }
 .cards small { grid-column: 2; }
