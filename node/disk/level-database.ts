@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Level } from 'level'
 import type { DatabaseOperation, KeyRange } from './disk.js'
 import { refusalOf } from './disk-refusal.js'
+import { markDamagedBlocks } from './level-tables.js'
 import type { OpenDatabase } from './resilient-database.js'
 import { hasRoom } from './room.js'
 
@@ -24,6 +25,7 @@ export class LevelDatabase implements OpenDatabase {
 
   /** Throws a refusal (disk-refusal.ts) if the disk accepts no writes, which opening requires. */
   static async open(path: string): Promise<LevelDatabase> {
+    await markDamagedBlocks(path)
     const level = new Level<string, string>(path, { writeBufferSize: WRITE_BUFFER_BYTES })
     try {
       await level.open()
