@@ -27,6 +27,8 @@ const ABSENT = [
   '/admin/identity-providers/{name}',
   '/admin/nodes/lock-files/{name}',
   '/admin/trust-rules/{name}',
+  // Only a list that is too long for the tab Rules leads there.
+  '/browse/{repository}/withheld',
 ]
 
 /** These run in the browser. Colours are all that differs between the schemes. */

@@ -23,6 +23,7 @@ export function keepSecrets(value: unknown, isSecret = false): void {
   if (typeof value === 'string' && isSecret && value.length >= LEAST_CHARACTERS)
     appendFileSync(join(folder, `${process.pid}.secrets`), `${JSON.stringify(value)}\n`)
   if (Array.isArray(value)) for (const each of value) keepSecrets(each, isSecret)
-  else if (typeof value === 'object' && value !== null)
+  // A value with a label is a fact that a plugin shows.
+  else if (typeof value === 'object' && value !== null && !('label' in value && 'value' in value))
     for (const [name, each] of Object.entries(value)) keepSecrets(each, SECRET.test(name))
 }
