@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
 import { type EmbeddedPostgres, openEmbedded } from './embedded.js'
 import { databaseDiskFull } from './pool.js'
-import { isRunning } from './process.js'
+import { isAlive, isRunning } from './process.js'
 import { openUpgraded, type UpgradeOptions } from './upgrade.js'
 
 export interface SupervisorOptions extends UpgradeOptions {
@@ -17,6 +17,8 @@ export interface SupervisorOptions extends UpgradeOptions {
 }
 
 const WATCH_MS = 250
+/** Only one look in this many would notice a zombie, because that means reading a file or starting `ps`. */
+const LOOKS = 4
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
 
@@ -59,9 +61,10 @@ export class Supervisor {
   }
 
   async #watch(): Promise<void> {
-    while (await this.#pause(WATCH_MS)) {
-      if (await isRunning(this.#server.pid)) continue
-      this.#options.onEnded(this.#server.pid)
+    for (let look = 1; await this.#pause(WATCH_MS); look++) {
+      const { pid } = this.#server
+      if (look % LOOKS === 0 ? await isRunning(pid) : isAlive(pid)) continue
+      this.#options.onEnded(pid)
       await this.#startAgain()
     }
   }
