@@ -2,6 +2,9 @@
  * What plugins cost: validators on a publish, broken plugins for other requests, and counted downloads. Each figure is measured at one
  * primary, with and without the plugins in turn. That no event is missed is a test (`test/faults/plugins.test.ts`), and `start` and `rss`
  * measure a registry without plugins.
+ *
+ * The p99 beside a broken validator misses its aim on two cores. The validator's thread, and each new one that replaces it, competes with the
+ * primary, Postgres and the clients for them. The figure is noisy: single pairs of runs lie between 0.4 and 2.3.
  */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
