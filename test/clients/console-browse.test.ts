@@ -132,7 +132,7 @@ describe('browsing packages', missing(CHROMIUM), () => {
       await page.goto(link)
       const text = await textOf(page.locator('main'))
       assert.match(text, /cannot get it\. leaf@0\.9\.0 is blocked in packages: it falls/)
-      assert.match(text, /Decided by\s*a block/)
+      assert.match(text, /Decided by\s*a rule of the repository/)
       assert.match(text, /Settings last changed\s*2\d{3}-/)
       assert.match(text, /The administrators of packages/)
     }))
