@@ -2,7 +2,7 @@
 import type pg from 'pg'
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import { afterNumber, limit } from '../../protocol/api/page.js'
+import { afterNumber, limit, packageName } from '../../protocol/api/page.js'
 import { API } from '../../protocol/api/reads.js'
 import { historyList } from '../../protocol/api/shapes/history.js'
 import { CatalogueView, type ViewParts } from '../../protocol/catalogue/view.js'
@@ -25,11 +25,7 @@ export function packageHistoryEndpoint(options: PackageHistoryOptions): ApiEndpo
       'Lists who published, tagged, deprecated, blocked, removed or restored versions of a package, the newest first',
     access: { repository: 'see' },
     query: z.strictObject({
-      package: z
-        .string()
-        .min(1)
-        .max(1024)
-        .regex(/^[^\0]*$/),
+      package: packageName,
       after: afterNumber,
       limit,
     }),

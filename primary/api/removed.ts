@@ -3,7 +3,7 @@ import type pg from 'pg'
 import { z } from 'zod'
 import type { Gate } from '../../protocol/access/gate.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import { afterNumber, limit } from '../../protocol/api/page.js'
+import { afterNumber, limit, packageName } from '../../protocol/api/page.js'
 import { API } from '../../protocol/api/reads.js'
 import { removedList } from '../../protocol/api/shapes.js'
 import { shownPage } from '../../protocol/catalogue/shown-page.js'
@@ -30,13 +30,7 @@ export function removedEndpoint({ pool, gate, formats, restoreDays, nowMs }: Rem
     summary: 'Versions that were removed and can be restored, the newest removal first',
     access: { repository: 'see' },
     query: z.strictObject({
-      package: z
-        .string()
-        .min(1)
-        .max(1024)
-        .regex(/^[^\0]*$/)
-        .optional()
-        .meta({ description: 'Only versions of this package' }),
+      package: packageName.optional().meta({ description: 'Only versions of this package' }),
       after: afterNumber,
       limit,
     }),

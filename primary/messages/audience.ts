@@ -1,5 +1,5 @@
 /**
- * Who hears what. It answers from the records and the gate as they are now, so a right that is withdrawn while an event waits is respected.
+ * Decides who hears what, from the records and the gate as they are now, so a right that is withdrawn while an event waits is respected.
  * A person reads with their own rights, also as a member of a group. A channel reads with the rights of the person who chose it, for as long
  * as that person administers the repository.
  */

@@ -8,7 +8,7 @@ import { bareHost } from '../network/guard.js'
 import { causeLines, inert, linkTo, type MessageFailure, NOTIFICATIONS_PAGE, type OutgoingMessage } from './message.js'
 
 export interface MailServer {
-  /** As CAIRN_SMTP_URL has it. */
+  /** The value of CAIRN_SMTP_URL. */
   url: string
   from: string
   /** Certificates in PEM form that are trusted besides the built-in ones. */

@@ -50,6 +50,13 @@ export const afterNumber = after.refine(
   'must be the "next" of an earlier page',
 )
 
+/** The package that such a list is about. Postgres accepts no NUL in a text. */
+export const packageName = z
+  .string()
+  .min(1)
+  .max(1024)
+  .regex(/^[^\0]*$/)
+
 /** Returns a page of such a list. `read` is asked for one entry more than the page shows. */
 export async function numberedPage<T extends { id: string | number }, Q extends { limit: number }>(
   query: Q,

@@ -246,7 +246,7 @@ describe('R packages through a format module', missing(R), () => {
 
   it('a node without the module says so, and serves everything else', () => servesAllButTheFormat(bare))
 
-  it('that node serves and finds the packages once it has the module', async () => {
+  it('a node that lacked the module serves and finds the packages once it has it', async () => {
     await bare.start(module)
     await installs(bare, 'beach', '0.1-2')
     await until(async () => (await found(bare, 'beaches')).includes('beach'))

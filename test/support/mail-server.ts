@@ -6,7 +6,7 @@ export interface ReceivedMail {
   to: string[]
   isSecure: boolean
   user: unknown
-  /** By names in lowercase, decoded. */
+  /** The decoded headers, by their names in lowercase. */
   headers: Record<string, string>
   /** Decoded, with line feeds. */
   text: string

@@ -1,4 +1,4 @@
-/** Who did what to a package, in sentences. A node keeps no past, so it tells only who published the versions that exist. */
+/** This page tells in sentences who did what to a package. A node keeps no past, so it tells only who published the versions that exist. */
 import type { z } from 'zod'
 import { historyList } from '../../../protocol/api/shapes/history.js'
 import { versionList } from '../../../protocol/api/shapes/packages.js'

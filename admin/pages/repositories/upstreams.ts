@@ -22,7 +22,7 @@ type Host = z.output<typeof hostShape>
 /** Tells the form that removes the keys of an upstream from the one that replaces them. */
 const NO_KEYS = 'none'
 const CHECKED = 'checked'
-/** As many as a page lists. */
+/** The limit is the number of upstreams that a page lists. */
 const MOST_CHECKED = 100
 
 const STATES: Record<string, [look: string, words: string]> = {
