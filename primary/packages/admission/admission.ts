@@ -73,8 +73,7 @@ export class Admission implements Ledger, ValidatorHost {
 
   commit(proposal: Proposal): Promise<Position> {
     const record = this.#parts.metadata.scope(proposal.scope)
-    const isAdmitting = record && (hasReviews(record) || this.#panel.of(record).length > 0)
-    return isAdmitting ? this.#admit(record, proposal) : this.#parts.ledger.commit(proposal)
+    return record && this.#isAdmitting(record) ? this.#admit(record, proposal) : this.#parts.ledger.commit(proposal)
   }
 
   usage(...scopes: string[]): Promise<number> {
@@ -87,8 +86,7 @@ export class Admission implements Ledger, ValidatorHost {
 
   /** Whether a file of an upstream may be refused once it is complete, so that clients must not get it while it arrives. */
   judges(repository: RepositoryRecord, name: string): boolean {
-    const isAdmitting = hasReviews(repository) || this.#panel.of(repository).length > 0
-    return isAdmitting && isAdmitted(this.#formatOf(repository), { package: name, version: '' })
+    return this.#isAdmitting(repository) && isAdmitted(this.#formatOf(repository), { package: name, version: '' })
   }
 
   /** Why nodes may not publish in the repository by themselves; undefined: they may. */
@@ -107,6 +105,10 @@ export class Admission implements Ledger, ValidatorHost {
     const { metadata, rows, blobs, ledger, now } = this.#parts
     const [format, recorded] = [this.#formatOf(repository), this.#requireOpened().recorded(repository)]
     return { repository, format, recorded, metadata, rows, blobs, ledger, now, panel: this.#panel, locks: this.#locks }
+  }
+
+  #isAdmitting(record: RepositoryRecord): boolean {
+    return hasReviews(record) || this.#panel.of(record).length > 0
   }
 
   async #admit(record: RepositoryRecord, proposal: Proposal): Promise<Position> {

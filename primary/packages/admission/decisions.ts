@@ -1,10 +1,10 @@
 /** Releases and rejects held versions. Each decision is one proposal, which nodes follow like any other. */
 
-import { createHash } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
 import type { Manifest, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { AdmissionContext } from './context.js'
 import { oneLine } from './panel.js'
 import { freeingSteps } from './parts.js'
@@ -30,10 +30,7 @@ export function isUnderReview(version: VersionRecord | undefined): version is Re
 /** Changes when the version gets other files. */
 export function fingerprintOf({ files, review }: ReviewedVersion): string {
   const all = [...storedFiles(files), ...review.arrived].map(({ path, digest }) => `${digest} ${path}`)
-  return createHash('sha256')
-    .update([...new Set(all)].sort().join('\n'))
-    .digest('hex')
-    .slice(0, 32)
+  return sha256([...new Set(all)].sort().join('\n')).slice(0, 32)
 }
 
 /** The versions that a person means: by their recorded name, by the version that their tools show, or by a tag. */

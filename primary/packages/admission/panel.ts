@@ -1,7 +1,8 @@
 /** The validators of the registry. Those that apply to a repository are asked side by side, and their verdicts are put together. */
-import { createHash } from 'node:crypto'
+
 import { LRUCache } from 'lru-cache'
 import type { RepositoryRecord, ReviewReason } from '../../../protocol/records.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { type CandidateDraft, type CandidateParts, candidateOf } from './candidate.js'
 import type { Validator } from './validator.js'
 
@@ -67,9 +68,7 @@ function fingerprintOf({
   tags,
   publisher,
 }: CandidateDraft): string {
-  return createHash('sha256')
-    .update(JSON.stringify([repository.scope, manifest, tags, publisher]))
-    .digest('base64')
+  return sha256(JSON.stringify([repository.scope, manifest, tags, publisher]))
 }
 
 /** Sentences of validators reach terminals and status lines. */
