@@ -14,7 +14,8 @@ export function isAlive(pid: number): boolean {
 
 /** Whether the process is running. False for a zombie, which some containers never remove. */
 export async function isRunning(pid: number): Promise<boolean> {
-  return isAlive(pid) && (await commandLine(pid)) !== ''
+  // A zombie that is removed while its command line is read has none, so the process is looked for once more.
+  return isAlive(pid) && (await commandLine(pid)) !== '' && isAlive(pid)
 }
 
 /** Program and arguments, separated by spaces. undefined: the system does not tell. */
