@@ -4,6 +4,7 @@
  */
 const LONG = [
   'access/',
+  'advisories/',
   'bad-inputs/',
   'clients/',
   'deploy/ephemeral.',
@@ -16,10 +17,12 @@ const LONG = [
   'formats/matrix.',
   'held.',
   'history.',
+  'import/',
   'matrix.',
   'node/catch-up.',
   'node/mesh/simulation.',
   'node/mesh/swarm.',
+  'operating/',
   'plugins.',
   'primary/console.',
   'primary/packages/upstream/npm.',
