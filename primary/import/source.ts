@@ -1,0 +1,145 @@
+/**
+ * The contract of a source: an adapter that lists what another registry or a folder holds. A source only reads. The plan, limits, journal,
+ * verification and publishing are common to all sources. A source throws `RegistryError`s whose sentences an administrator can act on.
+ */
+import type { PromisedHashes, RepositoryType } from '../../protocol/records.js'
+import type { SourceHttp } from './source-http.js'
+
+/** An entry of the list in source-kinds.ts. */
+export interface SourceKind {
+  /** As plans and `--kind` spell it, such as `nexus`. */
+  readonly name: string
+  /** As people call it, such as `Nexus 3`. */
+  readonly title: string
+  /** undefined: the place is not of this kind. Sends few requests, and lists nothing yet. */
+  detect(place: SourcePlace): Promise<Source | undefined>
+}
+
+export type SourcePlace = SourceAddress | SourceFolder
+
+interface PlaceSettings {
+  /** What the administrator says that the source cannot tell, such as `format` or `suites` (`--option NAME=VALUE`). No secrets. */
+  readonly options: Readonly<Record<string, string>>
+  /** The administrator has named the kind, so weak evidence suffices. */
+  readonly isNamed: boolean
+  readonly signal: AbortSignal
+}
+
+export interface SourceAddress extends PlaceSettings {
+  readonly type: 'address'
+  /** As the administrator gave it, with a slash at the end and without credentials. */
+  readonly url: URL
+  readonly http: SourceHttp
+}
+
+export interface SourceFolder extends PlaceSettings {
+  readonly type: 'folder'
+  /** The real path of a folder or file on the primary's machine that the operator allows. A source follows no link that leaves it. */
+  readonly path: string
+}
+
+export interface Source {
+  /** Product and version, for the plan. Default: the title of the kind. */
+  readonly product?: string | undefined
+  repositories(): Promise<SourceRepository[]>
+  /**
+   * All files of a local repository, in any order and in constant memory. An item may be listed twice; the later one counts. What a complete
+   * listing no longer has was deleted at the source, so a listing that cannot be completed must throw.
+   */
+  items(repository: SourceRepository): AsyncIterable<SourceItem>
+  /** For sources that can tell what is new. Rounds use it between complete listings, which alone show deletions. */
+  readonly changes?: {
+    /** The present moment by the source's own clock or counter. It is read before a listing begins. */
+    mark(repository: SourceRepository): Promise<string>
+    /** At least the items that were added or changed after the mark. */
+    since(repository: SourceRepository, mark: string): AsyncIterable<SourceItem>
+  }
+  /**
+   * The bytes of an item. The item comes from the journal, maybe days later and in another process. A chunk has to be valid only until the
+   * next one is requested. The core verifies size and digests.
+   */
+  read(repository: SourceRepository, item: SourceItem): AsyncIterable<Uint8Array>
+}
+
+export interface SourceRepository {
+  /** Unique at the source, and spelled as there. The plan derives a valid key from it. */
+  name: string
+  type: RepositoryType
+  /** Cairn's name of the format, such as `oci` or `maven`. The source's own word if Cairn has no such format. */
+  format: string
+  settings?: SourceSettings | undefined
+  /** Only if the source tells them cheaply. Otherwise the plan lists the items to count them. */
+  counts?: { files: number; bytes: number } | undefined
+  /** Why the whole repository cannot come along. */
+  refusal?: string | undefined
+  /** What does not come along although the repository does, a sentence each, such as a cleanup policy. */
+  losses?: string[] | undefined
+}
+
+/** As the fields of `RepositoryDraft`. */
+export interface SourceSettings {
+  description?: string | undefined
+  /** Everybody may read it without credentials. */
+  public?: boolean | undefined
+  redeploy?: boolean | undefined
+  immutableTags?: string[] | undefined
+  quota?: number | undefined
+  /** The format's own settings (`Format.settings`). */
+  format?: Record<string, string | number> | undefined
+  upstream?: string | undefined
+  metadataTtlSeconds?: number | undefined
+  /** The upstream needs credentials. The plan asks for the secret, which sources mask. */
+  credential?: { kind: 'basic'; username: string } | { kind: 'bearer' } | undefined
+  /** The members of a virtual repository by their names at the source, in order. */
+  members?: string[] | undefined
+  /** Other names under which clients reach the repository, and host names that lead to it alone. */
+  formerNames?: string[] | undefined
+  hosts?: string[] | undefined
+}
+
+/**
+ * One file. It is stored as JSON. Most formats read name and version from the bytes, so only the last segment of the path matters. These
+ * formats need more:
+ *
+ * - generic: the path
+ * - maven: the path in the tree, snapshots with their timestamps
+ * - go: `MODULE/@v/VERSION.zip`, escaped as in the proxy protocol
+ * - conan: `NAME/VERSION/USER/CHANNEL/revisions/R[/packages/ID/revisions/P]/files/FILE`, with `_` for no user or channel
+ * - oci: `IMAGE/blobs/sha256:HEX` for each layer and configuration, and `IMAGE/manifests/sha256:HEX` with `tags` for each manifest, those
+ *   in indexes and referrers included. Charts in a Helm repository are `.tgz` files
+ * - debian: one item for each suite and component that lists the file, with the fields `suite` and `component`. A source package is its
+ *   `.dsc` and the files beside it
+ *
+ * Any other path is published as a bare file (`Format.bareFiles`), such as the tar of an image. Indexes and checksum files that Cairn
+ * makes itself, such as `maven-metadata.xml`, may be listed: the format passes over them. The core puts items in the order that they need.
+ */
+export interface SourceItem {
+  /** Without a leading slash, and not percent-encoded. Together with `fields` it identifies the item in its repository. */
+  path: string
+  /** Values for `BareFileSupport.fields`. */
+  fields?: Record<string, string> | undefined
+  /** What `read` needs besides the path, such as a URL. No secrets. */
+  location?: string | undefined
+  size?: number | undefined
+  /** In hexadecimal. Values of the wrong length or alphabet are ignored. */
+  digests?: PromisedHashes | undefined
+  /** Changes when the bytes do, such as an ETag or a file's time. For items without digests. */
+  revision?: string | undefined
+  /** ISO 8601, or anything else that `Date.parse` reads. Default: the time of the import. */
+  publishedAt?: string | undefined
+  /** The content type of an OCI manifest. Default: as the manifest says. */
+  mediaType?: string | undefined
+  /** JSON text of the version's entry in the source's index: a line of a Cargo index, a version of an npm packument. */
+  entry?: string | undefined
+  /** JSON text of the attestations that the source's API has for the file (npm, PyPI). */
+  attestations?: string | undefined
+  properties?: Record<string, string> | undefined
+  /** All tags that name this version now (npm, OCI). undefined: the source does not know, and the format's default applies. */
+  tags?: string[] | undefined
+  /** The message of a deprecation. */
+  deprecated?: string | undefined
+  /** The version is yanked or unlisted, with the reason or ''. */
+  yanked?: string | undefined
+  /** Why this file cannot come along. It is not read, and the report lists it. */
+  refusal?: string | undefined
+}
