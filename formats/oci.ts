@@ -40,10 +40,16 @@ export const oci: Format = {
   sign: { letters: 'OCI', colour: '#1558c0' },
   hashes: [],
   root: 'v2',
+  // containerd names the registry of the image when it asks a mirror.
+  mirroredRegistry: ({ query }) =>
+    new URLSearchParams(query)
+      .get('ns')
+      ?.toLowerCase()
+      .replace(/:(?:80|443)$/, '') || undefined,
   rootRoutes: [
     rootRoute('GET', '/v2/', ping),
     rootRoute('GET', '/v2', ping),
-    rootRoute('GET', '/v2/_catalog', catalogOfAll),
+    { ...rootRoute('GET', '/v2/_catalog', catalogOfAll), spansRepositories: true },
     rootRoute('GET', TOKEN_PATH, getToken),
     rootRoute('POST', TOKEN_PATH, postToken),
   ],

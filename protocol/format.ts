@@ -47,6 +47,8 @@ export interface Format {
   readonly root?: string
   /** The format whose `root` leads to repositories of this format, too, because its clients use the same protocol. */
   readonly sharesRootOf?: string
+  /** For requests below `root`: the name of the registry that the client takes Cairn to be a mirror of, in lowercase. */
+  mirroredRegistry?(request: HttpRequest): string | undefined
   /**
    * Routes outside of any repository: below `root`, or at fixed paths that this ecosystem's clients use regardless of the registry's URL.
    */

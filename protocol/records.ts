@@ -145,6 +145,12 @@ export interface RepositoryRecord {
   format: string
   type: RepositoryType
   public: boolean
+  /** Names that lead here wherever the key does. Rights go by the key alone. */
+  formerNames?: string[]
+  /** Hosts whose root is this repository: `name` for all its ports, `name:port`, or `*` for what is left over on every host. */
+  hosts?: string[]
+  /** Names of the registries that this repository stands in for, when a client asks Cairn as their mirror. */
+  mirrorOf?: string[]
   /** Key of the project that the repository belongs to. */
   project?: string
   /** Whether a path may be overwritten with other bytes. */

@@ -4,6 +4,7 @@ import { record } from '../client.js'
 import { type ClientFlags, connect, fieldTable, print, type Terminal, tableOf } from '../terminal.js'
 import { readJsonObject, readKeyFile } from './input-file.js'
 import { byteSize, clientCommand, repeatable, wholeNumber } from './options.js'
+import { mirrorCommand } from './repo-mirror.js'
 import { commandGroup, type Options, rest } from './rest.js'
 
 const DESCRIBED: Options = {
@@ -21,6 +22,21 @@ const DESCRIBED: Options = {
   '--upstream-keys <file>': {
     about: 'OpenPGP keys that must have signed the indexes of the upstream (Debian, RPM)',
     value: readKeyFile,
+  },
+  '--former-name <name>': {
+    about: 'a name that leads here like the key; repeatable',
+    field: 'former_names',
+    parse: repeatable,
+  },
+  '--host <name>': {
+    about: "a host whose root is this repository: NAME, NAME:PORT, or '*' for every host; repeatable",
+    field: 'hosts',
+    parse: repeatable,
+  },
+  '--mirror-of <registry>': {
+    about: 'a container registry that it stands in for; repeatable',
+    field: 'mirror_of',
+    parse: repeatable,
   },
   '--description <text>': '',
 }
@@ -60,6 +76,9 @@ export function repoCommand(terminal: Terminal): Command {
         '--no-hold': { about: 'stop holding new versions; those that are held stay so', field: 'hold_new_versions' },
         '--no-quota': { about: 'remove the quota', field: 'quota_bytes', value: () => null },
         '--no-project': { about: 'take it out of its project', value: () => null },
+        '--no-former-name': { about: 'remove its former names', field: 'former_names', value: () => [] },
+        '--no-host': { about: 'give up its hosts', field: 'hosts', value: () => [] },
+        '--no-mirror-of': { about: 'stand in for no registry', field: 'mirror_of', value: () => [] },
         '--fields <file>': {
           about: 'JSON file with other fields of the REST interface, such as cooldown_days, blocked and upstream_auth',
           field: '*',
@@ -76,6 +95,7 @@ export function repoCommand(terminal: Terminal): Command {
       options: { '--yes': { about: 'confirm that everything in it is removed', field: null, required: true } },
     }),
     members(terminal),
+    mirrorCommand(terminal),
     rest('rotate-key <key>', 'POST /repositories/{key}/rotate-key', {
       summary: 'replace the key that signs the indexes of a repository (Debian, RPM)',
       options: {

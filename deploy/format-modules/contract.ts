@@ -46,6 +46,7 @@ const FIELDS = {
   hashes: listOf(oneOf('md5', 'sha1', 'sha512')),
   contentType: callable.optional(),
   credentials: callable.optional(),
+  mirroredRegistry: callable.optional(),
   error: callable.optional(),
   quotaStatus: z.literal(413, must('413')).optional(),
   warnCode: z.number(must('a number')).optional(),

@@ -5,17 +5,17 @@
 import type { RouteCall } from '../../protocol/format/route.js'
 
 export interface RepositoryUrl {
-  /** /v2/{key} or …/{key}/v2, without a trailing slash. */
+  /** /v2/{key}, …/{key}/v2, or /v2 on the repository's own host, without a trailing slash. */
   prefix: string
   /** The prefix that the client puts before image names: '{key}/' or ''. */
   before: string
 }
 
-type AddressedCall = Pick<RouteCall<unknown>, 'request' | 'repository'>
+type AddressedCall = Pick<RouteCall<unknown>, 'request' | 'nameAtRoot'>
 
-export function repositoryUrlOf({ request, repository }: AddressedCall): RepositoryUrl {
+export function repositoryUrlOf({ request, nameAtRoot }: AddressedCall): RepositoryUrl {
   const { path } = request
-  if (path.startsWith('/v2/')) return { prefix: `/v2/${repository.key}`, before: `${repository.key}/` }
+  if (nameAtRoot !== undefined) return { prefix: `/v2/${nameAtRoot}`, before: `${nameAtRoot}/` }
   return { prefix: path.slice(0, path.indexOf(VERSION) + VERSION.length - 1), before: '' }
 }
 

@@ -1,13 +1,13 @@
 /**
- * Changes repositories and their members. A repository's administrators may describe and publish it; its quota, upstream and
- * rules are reserved for system administrators.
+ * Changes repositories and their members. A repository's administrators may describe and publish it; its quota, addresses,
+ * upstream and rules are reserved for system administrators.
  */
 import { z } from 'zod'
 import type { Gate } from '../../protocol/access/gate.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API, seenMembers } from '../../protocol/api/reads.js'
 import { changedRules, givesRules, ruleFields } from '../../protocol/api/rules.js'
-import { memberList, repositoryJson, repositoryShape } from '../../protocol/api/shapes.js'
+import { addressFields, memberList, repositoryJson, repositoryShape } from '../../protocol/api/shapes.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
 import { siteUrl } from '../../protocol/http/request.js'
@@ -124,6 +124,7 @@ export function repositoryEndpoints(parts: {
     metadata_ttl_seconds: ttl.nullable().optional(),
     max_staleness_seconds: staleness.optional(),
     settings: settingsOf(formats),
+    ...addressFields,
     ...ruleFields,
   }
   return [
@@ -167,6 +168,9 @@ export function repositoryEndpoints(parts: {
           credential: upstream_auth ? credentialOf(upstream_auth) : undefined,
           rules: changedRules(undefined, body),
           settings: body.settings,
+          formerNames: body.former_names,
+          hosts: body.hosts,
+          mirrorOf: body.mirror_of,
         }
         const record = await repositories.create(draft, principal.name)
         response.headers.location = `${API}/repositories/${key}`
@@ -208,13 +212,13 @@ export function repositoryEndpoints(parts: {
         const { quota_bytes, max_staleness_seconds, upstream_url, upstream_mirrors, upstream_auth, upstream_keys } =
           body
         const upstreams = [upstream_url, upstream_mirrors, upstream_auth, upstream_keys]
-        const system = [quota_bytes, max_staleness_seconds, ...upstreams]
+        const system = [quota_bytes, max_staleness_seconds, ...upstreams, body.former_names, body.hosts, body.mirror_of]
         const moves = body.project !== undefined && body.project !== (repository.project ?? null)
         const isSystem = moves || system.some((field) => field !== undefined) || givesRules(body)
         if (isSystem && !gate.mayAdminister(principal))
           throw new RegistryError(
             'forbidden',
-            'Only a system administrator changes quotas, staleness bounds, projects, upstreams and rules',
+            'Only a system administrator changes quotas, staleness bounds, projects, addresses, upstreams and rules',
           )
         const changes = {
           name: body.name,
@@ -231,6 +235,9 @@ export function repositoryEndpoints(parts: {
           maxStalenessSeconds: body.max_staleness_seconds,
           credential: body.upstream_auth && credentialOf(body.upstream_auth),
           settings: body.settings,
+          formerNames: body.former_names,
+          hosts: body.hosts,
+          mirrorOf: body.mirror_of,
           ...(givesRules(body) ? { rules: changedRules(repository.rules, body) ?? null } : {}),
         }
         return shown(await repositories.update(repository.key, changes, principal.name))

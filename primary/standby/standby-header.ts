@@ -18,13 +18,14 @@ const seen = z.object({
   proof: z.string(),
   port: z.enum(['clients', 'nodes']),
   origin: z.string(),
+  host: z.string().optional(),
   prefix: z.string(),
   remote: z.string(),
 })
 
-export function standbyHeader(secret: string, port: PortName, { origin, prefix, remote }: HttpRequest): string {
+export function standbyHeader(secret: string, port: PortName, { origin, host, prefix, remote }: HttpRequest): string {
   const proof = proofOf(secret).toString('base64url')
-  return Buffer.from(JSON.stringify({ proof, port, origin, prefix, remote })).toString('base64url')
+  return Buffer.from(JSON.stringify({ proof, port, origin, host, prefix, remote })).toString('base64url')
 }
 
 /** Handles a request from a standby as if the client had sent it to the same port of this primary. */

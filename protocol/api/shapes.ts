@@ -22,6 +22,17 @@ export const actions = z.enum(['read', 'write', 'delete', 'admin', 'audit'])
 
 const settingsShape = z.record(z.string().max(64), z.union([z.string().max(256), z.number()]))
 
+const names = (description: string) => z.array(z.string().min(1).max(260)).max(100).optional().meta({ description })
+
+/** What a repository is called besides its key. */
+export const addressFields = {
+  former_names: names('Names that lead here wherever the key does, such as the name in another registry'),
+  hosts: names(
+    'Hosts whose root is this repository: NAME, NAME:PORT, or * for the paths that mean nothing else on any host',
+  ),
+  mirror_of: names('Container registries that it stands in for when a runtime names them in ?ns='),
+}
+
 export const repositoryShape = z
   .object({
     key: z.string(),
@@ -46,6 +57,7 @@ export const repositoryShape = z
         'A node that has had no news of the primary for longer refuses what is in here (503); null: it never does',
     }),
     settings: settingsShape.optional().meta({ description: "The format's own settings, where any are chosen" }),
+    ...addressFields,
     ...ruleFields,
     description: z.string(),
     members: z.array(z.string()),
@@ -217,6 +229,9 @@ export function repositoryJson(record: RepositoryRecord, extras: RepositoryExtra
     ...(record.type === 'remote' ? { metadata_ttl_seconds: record.metadataTtlSeconds ?? null } : {}),
     ...(record.type === 'virtual' ? {} : { max_staleness_seconds: record.maxStalenessSeconds ?? null }),
     ...(record.settings ? { settings: record.settings } : {}),
+    ...(record.formerNames ? { former_names: record.formerNames } : {}),
+    ...(record.hosts ? { hosts: record.hosts } : {}),
+    ...(record.mirrorOf ? { mirror_of: record.mirrorOf } : {}),
     ...(extras.inspects ? rulesJson(record.rules) : {}),
     description: record.description,
     members: extras.members,

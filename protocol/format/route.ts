@@ -23,6 +23,8 @@ export interface RouteCall<P = Record<string, string>> {
   readonly accounts: Accounts
   /** Absolute URL of the repository as this client reaches it, without a trailing slash. Never built from an unchecked Host header. */
   readonly base: string
+  /** What the client called the repository in /{root}/{name}/… (`Format.root`); undefined: it came by another address. */
+  readonly nameAtRoot: string | undefined
   /** The target to publish to. Throws a `RegistryError` that says why, if the repository has none. */
   target(): PublishTarget
   /**

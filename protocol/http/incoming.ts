@@ -84,6 +84,11 @@ export class IncomingRequest implements HttpRequest {
     return origins(this.headers.get('host') ?? '', trusted.empty ? undefined : this.#seen)
   }
 
+  get host(): string | undefined {
+    const proxied = this.#around.trusted.empty ? undefined : this.#seen.host
+    return proxied !== undefined && isAuthority(proxied) ? proxied : this.headers.get('host')
+  }
+
   get prefix(): string {
     const { origins, trusted } = this.#around
     return origins.prefix(this.headers.get('host') ?? '', trusted.empty ? undefined : this.#seen)

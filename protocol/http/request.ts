@@ -22,6 +22,8 @@ export interface HttpRequest {
   readonly remote: string
   /** Scheme and authority for absolute URLs, without a trailing slash: a configured public URL, never an unchecked Host header. */
   readonly origin: string
+  /** The host that the client or a trusted proxy named, unchecked. Absent where another machine has already settled `origin`. */
+  readonly host?: string | undefined
   /** Path prefix below which the client sees the registry, for instance '/cairn'; '' at the root of the host. */
   readonly prefix: string
   /** A blob of this machine's content store that the body consists of or contains, so that it need not be written again. */
@@ -37,7 +39,7 @@ export function siteUrl({ origin, prefix }: Pick<HttpRequest, 'origin' | 'prefix
   return origin + prefix
 }
 
-type View = Partial<Pick<HttpRequest, 'origin' | 'prefix' | 'remote' | 'path' | 'query'>>
+type View = Partial<Pick<HttpRequest, 'origin' | 'host' | 'prefix' | 'remote' | 'path' | 'query'>>
 
 /**
  * A copy of the request with other values for some properties. A node that forwards a request passes on the client's address and its own
@@ -59,6 +61,7 @@ export function withRequestView(request: HttpRequest, view: View = {}): HttpRequ
     },
     remote: request.remote,
     origin: request.origin,
+    host: view.origin === undefined ? request.host : undefined,
     prefix: request.prefix,
     ...view,
   }

@@ -22,6 +22,7 @@ import { hasReviews } from '../rules/review.js'
 import { arrivingReply, type CountDownload, type FileReplyContext, fileReply } from './file-reply.js'
 import { countedReply, honourCacheControl, type Repeatable, RepeatableFile, RepeatableIndex } from './repeatable.js'
 import type { Consult } from './upstream-questions.js'
+import type { RepositoryAddress } from './url-forms.js'
 
 /** Everything that a call needs in addition to its request. */
 interface CallParts {
@@ -33,8 +34,7 @@ interface CallParts {
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
   metadata: Pick<Metadata, 'repository' | 'scope' | 'head'>
-  /** The path with which the client addressed the repository. */
-  root: () => string | undefined
+  address: RepositoryAddress
   holders: ((digest: Digest) => Promise<{ scope: string; path: string }[]>) | undefined
   consult: RouteCall['consult']
   search: FindForClient | undefined
@@ -81,7 +81,12 @@ export class RepositoryCall implements RouteCall {
   }
 
   get base(): string {
-    return siteUrl(this.request) + (this.#parts.root() ?? `/repository/${this.repository.key}`)
+    return siteUrl(this.request) + this.#parts.address.root
+  }
+
+  get nameAtRoot(): string | undefined {
+    const { isAtRoot, name } = this.#parts.address
+    return isAtRoot && name
   }
 
   target(): PublishTarget {

@@ -1,7 +1,7 @@
 /**
  * Answers requests for repositories, in the same way at the primary and at a node. All requests go through the same steps: the address is
- * resolved to a repository and a route (resolver.ts), the caller is identified (callers.ts), the gate decides, and the route answers here
- * or the primary does (forwarding.ts).
+ * resolved to a repository and a route (addresses.ts, resolver.ts), the caller is identified (callers.ts), the gate decides, and the
+ * route answers here or the primary does (forwarding.ts).
  */
 
 import type { Gate } from '../access/gate.js'
@@ -16,11 +16,12 @@ import { RegistryError } from '../errors.js'
 import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { Reply } from '../http/reply.js'
-import { type HttpRequest, isRead, withRequestView } from '../http/request.js'
+import { type HttpRequest, isRead } from '../http/request.js'
 import type { Accounts, Metadata, Principal } from '../ports.js'
 import type { Digest, FileRecord, RepositoryRecord } from '../records.js'
 import type { Repository, SingleRepository } from '../repository.js'
 import { isReviewRefusal } from '../rules/review.js'
+import { Addresses } from './addresses.js'
 import { Callers } from './callers.js'
 import { type FindForClient, RepositoryCall } from './calling.js'
 import { type CountDownload, fileReply } from './file-reply.js'
@@ -28,16 +29,10 @@ import { Forwarding, type PrimaryForwarder } from './forwarding.js'
 import { asksForOwnPart, forPublishers, withHeldNotice } from './held-notice.js'
 import { HotReplies } from './hot.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
-import {
-  type AddressForms,
-  addressOf,
-  type RepositoryAddress,
-  type RequestTarget,
-  Resolver,
-  singleSlashed,
-} from './resolver.js'
+import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
 import { consultUpstreams, type UpstreamGateway } from './upstream-questions.js'
+import type { RepositoryAddress } from './url-forms.js'
 import type { RepositoryMember, ViewOptions } from './views.js'
 import { RepositoryViews } from './views.js'
 
@@ -69,7 +64,7 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
 
 export class Registry {
   readonly #options: RegistryOptions
-  readonly #forms: AddressForms
+  readonly #addresses: Addresses
   readonly #resolver: Resolver
   readonly #callers: Callers
   readonly #views: RepositoryViews
@@ -101,12 +96,7 @@ export class Registry {
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
     this.#indexes = new IndexCache({ maxBytes: options.cacheBytes })
     this.#hot = new HotReplies(metadata, access)
-    const owners = new Map(formats.flatMap(({ root, name }) => (root === undefined ? [] : [[root, name]])))
-    this.#forms = {
-      isFormat: (name) =>
-        this.#resolver.format(name) !== undefined || metadata.repositories().some(({ format }) => format === name),
-      rootOf: (segment) => owners.get(segment),
-    }
+    this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request))
   }
 
   /** A reply that was given before and is still right. Much faster than `handle`, which gives the same one. */
@@ -115,14 +105,15 @@ export class Registry {
   }
 
   /** undefined: the path is that of no repository and of no format's own routes. */
-  handle(request: HttpRequest): Promise<Reply> | Reply | undefined {
-    const hot = this.hot(request)
+  handle(sent: HttpRequest): Promise<Reply> | Reply | undefined {
+    const hot = this.hot(sent)
     if (hot) return hot
-    const path = singleSlashed(request.path, this.#forms)
-    if (path !== request.path) return this.handle(withRequestView(request, { path }))
-    const address = addressOf(path, this.#forms)
-    if (address) return this.#answer(request, address)
-    const format = this.#roots.formatAt(path)
+    const request = this.#addresses.normalized(sent)
+    if (request.path !== sent.path) return this.handle(request)
+    const address = this.#addresses.of(request)
+    if (address && !(address instanceof RegistryError)) return this.#answer(request, address)
+    const format = this.#roots.formatAt(request.path)
+    if (address) return this.#refuse(address, request, format)
     return format && this.#roots.handle(request).catch((error: unknown) => this.#refuse(error, request, format))
   }
 
@@ -131,11 +122,11 @@ export class Registry {
    * form that the format's clients expect. Only at the primary.
    */
   async handleFor(principal: Principal, request: HttpRequest): Promise<Reply> {
-    const address = addressOf(request.path, this.#forms)
+    const address = this.#addresses.inPath(request.path)
     const target = address && this.#resolver.resolve(request, address)
     if (!target || !this.#options.access.sees(principal, target.record))
       throw hiddenRepositoryError(this.#options.access, principal, address?.key ?? '')
-    return this.#answerHere(request, target, principal)
+    return this.#answerHere(request, address, target, principal)
   }
 
   /** A repository as a principal sees it; a virtual one through the members that may be read. */
@@ -192,21 +183,26 @@ export class Registry {
       if (login) return await login.handle().catch((error: unknown) => this.#refuse(error, request, login.format))
       if (seen)
         return await this.#forwarding.answer(request, seen, caller !== undefined, (asked) =>
-          this.#answerHere(asked, seen, principal),
+          this.#answerHere(asked, address, seen, principal),
         )
       // The primary is asked alike about what is hidden and about what never existed.
       if (this.#callers.mayPrimaryKnowMore(request, named)) return await this.#forwarding.send(request)
       const record = this.#options.metadata.repository(address.key)
       if (record && !this.#resolver.format(record.format) && access.sees(principal, record))
         throw formatMissingError(record)
-      throw hiddenRepositoryError(access, principal, address.key)
+      throw hiddenRepositoryError(access, principal, address.name ?? 'at this address')
     } catch (error) {
       const explained = withExplanation(error, request, address.key)
       return this.#refuse(explained, request, named ?? this.#formatSeenBy(principal, address))
     }
   }
 
-  async #answerHere(request: HttpRequest, target: RequestTarget, principal: Principal): Promise<Reply> {
+  async #answerHere(
+    request: HttpRequest,
+    address: RepositoryAddress,
+    target: RequestTarget,
+    principal: Principal,
+  ): Promise<Reply> {
     const { record, route, path, format } = target
     const { access, metadata } = this.#options
     const subject = route?.whole ? undefined : (route?.subject?.(target.params) ?? path.slice(1))
@@ -214,7 +210,7 @@ export class Registry {
     else if (!route?.checksAccess) requireAccess(access, principal, route?.action ?? 'read', record, subject)
     if (route?.whole && record.type === 'virtual') requireAllMembers(access, principal, record, this.members(record))
     if (target.allow) return refuseMethod(request, target.allow, format)
-    const call = this.#call(request, target, principal)
+    const call = this.#call(request, address, target, principal)
     const { configured } = metadata
     let reply: Reply | undefined
     try {
@@ -222,7 +218,7 @@ export class Registry {
     } catch (error) {
       if (!isReviewRefusal(error)) throw error
       if (!route || !asksForOwnPart(error, call, target)) throw await forPublishers(error, call, target, metadata)
-      return route.handle(this.#call(request, target, principal, true))
+      return route.handle(this.#call(request, address, target, principal, true))
     }
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
     if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
@@ -234,6 +230,7 @@ export class Registry {
 
   #call(
     request: HttpRequest,
+    address: RepositoryAddress,
     { record, params, format, route }: RequestTarget,
     principal: Principal,
     isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader,
@@ -248,7 +245,7 @@ export class Registry {
         indexes: this.#indexes,
         count,
         repository: (other) => this.repository(other, principal),
-        root: () => addressOf(request.path, this.#forms)?.root,
+        address,
         metadata,
         holders,
         indexed,

@@ -32,6 +32,8 @@ export interface RootRoute {
    */
   readonly pattern: string
   readonly params: Readonly<Record<string, RegExp>>
+  /** The reply covers all repositories. On a host that belongs to one repository, that one's own route answers instead. */
+  readonly spansRepositories?: true
   handle(call: RootCall): Promise<Reply>
 }
 

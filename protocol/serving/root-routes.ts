@@ -13,8 +13,8 @@ import type { Accounts, Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
 import type { Callers } from './callers.js'
 import { refuseMethod } from './refusals.js'
-import { firstSegment, type RepositoryAddress } from './resolver.js'
 import type { RootCall, RootRoute } from './root-route.js'
+import { firstSegment, type RepositoryAddress } from './url-forms.js'
 import type { RepositoryViews } from './views.js'
 
 export interface RootRouteOptions {
@@ -59,6 +59,12 @@ export class RootRoutes {
   /** The format that answers at the path; undefined: none does. */
   formatAt(path: string): Format | undefined {
     return this.#roots.get(firstSegment(path))?.format
+  }
+
+  /** The route that would answer the request. */
+  routeFor({ method, path }: HttpRequest): RootRoute | undefined {
+    const found = this.#roots.get(firstSegment(path))?.matcher.match(method, path)
+    return found?.kind === 'found' ? found.route : undefined
   }
 
   /** Throws `missing` where there is nothing, and `invalid` for a malformed path. */

@@ -7,9 +7,10 @@ import { Retention } from '../../../protocol/retention.js'
 import { RuleSet } from '../../../protocol/rules/rule-set.js'
 import type { UpstreamCredential } from '../upstream/credentials.js'
 import { MAX_MEMBERS } from './members.js'
+import type { NameChanges } from './other-names.js'
 import type { SettingChanges } from './setting-changes.js'
 
-export interface RepositoryDraft {
+export interface RepositoryDraft extends NameChanges {
   key: string
   format: string
   type: RepositoryType
@@ -51,6 +52,7 @@ export type RepositoryChanges = Partial<
     | 'metadataTtlSeconds'
     | 'credential'
     | 'settings'
+    | keyof NameChanges
   >
 > & {
   quota?: number | null | undefined

@@ -83,6 +83,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     types: ['local', 'remote', 'virtual'],
     settings: (format) => formats.find(({ name }) => name === format)?.settings,
     grammar: (format) => formats.find(({ name }) => name === format)?.grammar,
+    addressing: (format) => formats.find(({ name }) => name === format),
     remoteFormats: formats.filter(({ upstream }) => upstream !== undefined).map(({ name }) => name),
     credentials: upstreams.credentials,
     documents: upstreams.documents,

@@ -32,6 +32,7 @@ import {
 } from './draft.js'
 import { deniesFor, type FormerRepository, lineageOf, type RestorableRepository } from './former.js'
 import { checkMember, MAX_MEMBERS, membersOf, withMembers } from './members.js'
+import { type FormatOf, type NameChanges, withFreeNames, withOtherNames } from './other-names.js'
 import { changedSettings, type SettingChanges } from './setting-changes.js'
 
 export interface RepositoriesOptions extends OfferedRepositories {
@@ -41,6 +42,8 @@ export interface RepositoriesOptions extends OfferedRepositories {
   settings?: (format: string) => Format['settings']
   /** How names and versions of a format are read, for checking rules. */
   grammar?: (format: string) => Grammar | undefined
+  /** How a format's clients address repositories, for checking hosts and mirrors. */
+  addressing?: FormatOf
   now?: () => Date
   /** Where credentials for upstreams are kept. */
   credentials?: Pick<UpstreamCredentials, 'set'>
@@ -64,7 +67,7 @@ export class Repositories {
       checkDraft(draft, this.#options)
       const { key, format, type } = draft
       const members = draft.members ?? []
-      const record: RepositoryRecord = {
+      const described: RepositoryRecord = {
         scope: randomUUID(),
         key,
         name: draft.name ?? key,
@@ -86,6 +89,7 @@ export class Repositories {
         ...(draft.rules === undefined ? {} : { rules: draft.rules.holdsNew ? withReviews(draft.rules) : draft.rules }),
         createdAt: (this.#options.now?.() ?? new Date()).toISOString(),
       }
+      const record = this.#named(described, draft)
       checkRules(record, this.#options.grammar)
       for (const member of members) checkMember(this.#options.metadata, record, member)
       // Stored before the repository exists, so that no request goes to the upstream without the credential.
@@ -120,7 +124,7 @@ export class Repositories {
         createdAt: (now?.() ?? new Date()).toISOString(),
       }
       const members = membersOf(record).filter(({ member }) => metadata.repository(member)?.format === format)
-      const whole = withMembers(record, members)
+      const whole = withFreeNames(withMembers(record, members), metadata.repositories(), this.#options.addressing)
       const denies = deniesFor(former, key, metadata.accessAll('grant'))
       const steps = denies.map((grant): Step => ({ kind: 'access', subject: 'grant', id: grant.id, record: grant }))
       await this.#commit([...steps, { kind: 'repository', key, record: whole }], by)
@@ -154,7 +158,7 @@ export class Repositories {
       const staleness = changes.maxStalenessSeconds === undefined ? bound : (changes.maxStalenessSeconds ?? undefined)
       const quota = changes.quota === undefined ? before : (changes.quota ?? undefined)
       const project = changes.project === undefined ? owner : (changes.project ?? undefined)
-      const record: RepositoryRecord = {
+      const described: RepositoryRecord = {
         ...rest,
         ...(project === undefined ? {} : { project: this.#project(project) }),
         name: changes.name ?? rest.name,
@@ -172,6 +176,7 @@ export class Repositories {
         ...(rules === undefined ? {} : { rules }),
         ...(retention === undefined ? {} : { retention }),
       }
+      const record = this.#named(described, changes)
       if (this.#options.formats.includes(record.format)) {
         checkRules(record, this.#options.grammar)
         checkRetention(record, this.#options.grammar)
@@ -230,6 +235,10 @@ export class Repositories {
       )
       await this.#commit([{ kind: 'repository', key, record: changed }], by)
     })
+  }
+
+  #named(record: RepositoryRecord, changes: NameChanges): RepositoryRecord {
+    return withOtherNames(record, changes, this.#options.metadata.repositories(), this.#options.addressing)
   }
 
   #settings(

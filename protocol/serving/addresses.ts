@@ -1,0 +1,144 @@
+/**
+ * Finds the repository that a request is addressed to. The first of these that applies decides:
+ *
+ *     1. the registry that the client takes Cairn to be a mirror of
+ *     2. a host that belongs to a repository, except for /repository/… and the formats' own root routes
+ *     3. a name in the path (url-forms.ts): a key, or else a former name
+ *     4. the repository that has the root of every host
+ *
+ * Only the configuration is consulted, so a node that is cut off decides alike, and a name from a client never leads to a connection.
+ * Whether the client may see the repository is left to the gate.
+ */
+import { RegistryError } from '../errors.js'
+import type { Format } from '../format.js'
+import { type HttpRequest, withRequestView } from '../http/request.js'
+import type { Metadata } from '../ports.js'
+import type { RepositoryRecord } from '../records.js'
+import { EVERY_HOST, type OtherNames, otherNamesOf, ownersOf } from './other-names.js'
+import { leadsTo } from './resolver.js'
+import type { RootRoute } from './root-route.js'
+import { type AddressForms, addressOf, firstSegment, type RepositoryAddress, singleSlashed } from './url-forms.js'
+
+type Configuration = Pick<Metadata, 'configured' | 'repository' | 'repositories'>
+
+export class Addresses {
+  readonly #metadata: Configuration
+  readonly #formats: ReadonlyMap<string, Format>
+  /** The formats that own a top-level segment, by that segment. */
+  readonly #roots: ReadonlyMap<string, Format>
+  readonly #forms: AddressForms
+  readonly #rootRoute: (request: HttpRequest) => RootRoute | undefined
+  #indexed: { configured: number; names: OtherNames | undefined } | undefined
+
+  constructor(
+    metadata: Configuration,
+    formats: readonly Format[],
+    rootRoute: (request: HttpRequest) => RootRoute | undefined,
+  ) {
+    this.#metadata = metadata
+    this.#rootRoute = rootRoute
+    this.#formats = new Map(formats.map((format) => [format.name, format]))
+    this.#roots = new Map(formats.flatMap((format) => (format.root === undefined ? [] : [[format.root, format]])))
+    this.#forms = {
+      isFormat: (name) => this.#formats.has(name) || metadata.repositories().some(({ format }) => format === name),
+      rootOf: (segment) => this.#roots.get(segment)?.name,
+    }
+  }
+
+  /**
+   * The request without surplus slashes. A host that belongs to a repository becomes its origin, so that links lead back to that host, and
+   * a machine that the request is forwarded to finds the same repository.
+   */
+  normalized(request: HttpRequest): HttpRequest {
+    const path = singleSlashed(request.path, (path) => {
+      const found = this.of(withRequestView(request, { path }))
+      return found instanceof RegistryError ? undefined : found
+    })
+    const names = this.#names()
+    const host = names && request.host?.toLowerCase()
+    if (!names || !host || !ownersOf(names, host) || host === hostOf(request))
+      return path === request.path ? request : withRequestView(request, { path })
+    return withRequestView(request, { path, origin: request.origin.replace(/\/\/.*/, `//${host}`), prefix: '' })
+  }
+
+  /** The address in a path that names a repository by its key. */
+  inPath(path: string): RepositoryAddress | undefined {
+    return addressOf(path, this.#forms)
+  }
+
+  /** undefined: the request is for no repository. An error: it is for a registry that no repository mirrors. */
+  of(request: HttpRequest): RepositoryAddress | RegistryError | undefined {
+    const { path } = request
+    const written = this.inPath(path)
+    const names = this.#names()
+    if (!names) return written
+    const named = written && this.#byName(written, names)
+    if (path.startsWith('/repository/') && /^[a-z0-9]/i.test(written?.key ?? '')) return named ?? written
+    const root = this.#roots.get(firstSegment(path))
+    const mirrored = written && root && this.#byRegistry(request, root, named, names)
+    if (mirrored) return mirrored
+    const route = this.#rootRoute(request)
+    const owner = this.#owner(ownersOf(names, hostOf(request)), root)
+    if (owner && (!route || route.spansRepositories)) return atRootOfHost(owner, path)
+    if (route || named) return named
+    const isNamed = written && !written.isAtRoot && /^[a-z0-9]/i.test(written.key)
+    const fallback = isNamed ? undefined : this.#owner(names.hosts.get(EVERY_HOST), root)
+    return fallback && (!root || this.#isBelow(fallback, root)) ? atRootOfHost(fallback, path) : written
+  }
+
+  #names(): OtherNames | undefined {
+    const { configured } = this.#metadata
+    if (this.#indexed?.configured !== configured)
+      this.#indexed = { configured, names: otherNamesOf(this.#metadata.repositories()) }
+    return this.#indexed.names
+  }
+
+  /** undefined: no repository of a fitting format has the name. */
+  #byName(written: RepositoryAddress, { names }: OtherNames): RepositoryAddress | undefined {
+    const candidates = [this.#metadata.repository(written.key), ...(names.get(written.key) ?? [])]
+    const fitting = candidates.filter((record) => {
+      const format = record && this.#formats.get(record.format)
+      return format && leadsTo(written, format)
+    })
+    const record = fitting.find((one) => one?.format === written.format) ?? fitting[0]
+    if (!record) return undefined
+    return { ...written, key: record.key, root: written.isAtRoot ? `/repository/${record.key}` : written.root }
+  }
+
+  /**
+   * Another registry's `library/base` must not be answered by a repository here that happens to be called `library`. The path decides only
+   * where the client means Cairn itself, or was configured with the path of a mirror.
+   */
+  #byRegistry(
+    request: HttpRequest,
+    root: Format,
+    named: RepositoryAddress | undefined,
+    names: OtherNames,
+  ): RepositoryAddress | RegistryError | undefined {
+    const registry = names.registries.size > 0 ? root.mirroredRegistry?.(request) : undefined
+    if (registry === undefined) return undefined
+    const mirror = names.registries.get(registry)?.[0] ?? this.#owner(ownersOf(names, registry), root)
+    if (mirror) return mirror.key === named?.key && mirror.mirrorOf ? named : atRootOfHost(mirror, request.path)
+    const record = named && this.#metadata.repository(named.key)
+    if (registry === hostOf(request) || (record?.public && record.type !== 'local')) return undefined
+    return new RegistryError('missing', `No repository here is a mirror of ${registry.slice(0, 260)}`)
+  }
+
+  /** A host can have two owners: one whose format lives below a top-level segment, and one for all other paths. */
+  #owner(owners: readonly RepositoryRecord[] = [], root: Format | undefined): RepositoryRecord | undefined {
+    const below = owners.find(({ format }) => format === root?.name)
+    return below ?? owners.find(({ format }) => this.#formats.get(format)?.root === undefined)
+  }
+
+  #isBelow({ format }: RepositoryRecord, root: Format): boolean {
+    return format === root.name || this.#formats.get(format)?.sharesRootOf === root.name
+  }
+}
+
+function hostOf({ origin }: HttpRequest): string {
+  return origin.slice(origin.indexOf('//') + 2)
+}
+
+function atRootOfHost({ key, format }: RepositoryRecord, path: string): RepositoryAddress {
+  return { key, name: undefined, root: '', format, rest: path }
+}
