@@ -8,6 +8,7 @@ import { backupCommand } from './commands/backup.js'
 import { benchCommand } from './commands/bench.js'
 import { completionCommand } from './commands/completion.js'
 import { configCommand } from './commands/config.js'
+import { downgradeCommand } from './commands/downgrade.js'
 import { explainCommand } from './commands/explain.js'
 import { getCommand, lsCommand, putCommand, rmCommand } from './commands/files.js'
 import { heldCommand } from './commands/held.js'
@@ -85,6 +86,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     recoveryCommand(terminal),
     rescueCommand(terminal, ended),
     backupCommand(terminal, ended),
+    downgradeCommand(terminal),
     usageCommand(terminal),
     retentionCommand(terminal),
     jobCommand(terminal),

@@ -20,6 +20,7 @@ import { PostgresRows } from '../database/postgres/rows.js'
 import { Supervisor } from '../database/postgres/supervisor.js'
 import { credentialKey } from '../database/sealing.js'
 import { refuseIfShared } from '../database/term.js'
+import { copyBeforeUpgrade, dropOldCopy } from '../database/upgrade-copy.js'
 import { type OpenedContent, openContent } from './content/open.js'
 import { PieceRequests } from './content/piece-requests.js'
 import { packagesOf } from './usage/known-packages.js'
@@ -27,6 +28,7 @@ import { StoredUsage } from './usage/stored-usage.js'
 
 const POOL_CONNECTIONS = 16
 const USAGE_MS = 10_000
+const OLD_COPY_MS = 3_600_000
 /** How long requests and tasks may go on after the primary begins to stop. Then the connections to the database are cut. */
 const STOP_MS = 10_000
 const RESTORED =
@@ -69,6 +71,7 @@ export async function openStorage(
   const sealingKey = await credentialKey(join(keysDir, 'upstreams.key'))
 
   const pool = await openDatabase(settings, root, log, life, role?.admission)
+  life.regularly(() => dropOldCopy(pool, Date.now()), OLD_COPY_MS, 'the backup of the last upgrade was not removed')
   const recent = new RecentRows()
   const rows = new PostgresRows(pool, recent)
   const state = await MetadataState.open(rows, await readHead(pool))
@@ -160,7 +163,7 @@ export async function openDatabase(
     ...(supervisor && { whyAway: () => supervisor.failure }),
   })
   life.onClose(() => pool.end())
-  await migrate(pool, migrations).catch((cause: unknown) => {
+  await migrate(pool, migrations, copyBeforeUpgrade(log)).catch((cause: unknown) => {
     if (cause instanceof RegistryError) throw cause
     const sentence = `The database cannot be used: ${cause instanceof Error ? cause.message : String(cause)}`
     throw new RegistryError('unavailable', sentence, { cause, code: 'database_unavailable' })

@@ -7,12 +7,8 @@ import { crc32 } from 'node:zlib'
 import pg from 'pg'
 import { to as copyTo } from 'pg-copy-streams'
 import type { TableShape } from '../../database/postgres/contents.js'
+import { DERIVED, PLACE } from '../../database/tables.js'
 import type { VaultManifest } from './manifest.js'
-
-/** They follow from others. A restored primary makes them anew. */
-const LEFT_OUT = ['blob_use', 'package_use', 'repository_use', 'usage_position']
-/** Say where this primary keeps its files. */
-export const PLACE = ['content_place', 'bucket_blob', 'bucket_upload']
 
 const MIN_CHUNK = 64 * 1024
 const MAX_CHUNK = 4 * 1024 * 1024
@@ -21,7 +17,7 @@ const ROWS_PER_CHUNK = 512
 
 /** `hasBlobs`: whether the backup has the files, too. */
 export function isBackedUp(table: string, hasBlobs: boolean): boolean {
-  return !LEFT_OUT.includes(table) && !(hasBlobs && PLACE.includes(table))
+  return !DERIVED.includes(table) && !(hasBlobs && PLACE.includes(table))
 }
 
 /** Condition for the rows that a growing table has gained since a backup. undefined: the table is always read whole. */

@@ -7,10 +7,16 @@ import pg from 'pg'
 import { from as copyFrom } from 'pg-copy-streams'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
-import { columnsOf, continueNumbers, makeSchema, withClient } from '../../database/postgres/contents.js'
+import {
+  columnsOf,
+  continueNumbers,
+  type DatabaseShape,
+  makeSchema,
+  type TableShape,
+  withClient,
+} from '../../database/postgres/contents.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
-import type { VaultManifest, VaultTable } from '../contents/manifest.js'
-import { PLACE } from '../contents/table-rows.js'
+import { PLACE } from '../../database/tables.js'
 
 export const RESTORED = 'cairn_restored'
 /** Tables that have the same row several times after several incremental backups, and which of two is outdated. */
@@ -30,11 +36,11 @@ export async function withRestoredSchema<T>(url: string, use: (client: pg.Client
 }
 
 /** Replaces what an interrupted restore left behind. `rows`: the contents of a table. */
-export async function fillRestoredSchema(
+export async function fillRestoredSchema<Table extends TableShape>(
   url: string,
   migrations: string,
-  manifest: VaultManifest,
-  rows: (table: VaultTable) => AsyncIterable<Uint8Array>,
+  manifest: Pick<DatabaseShape, 'migrations'> & { tables: Table[] },
+  rows: (table: Table) => AsyncIterable<Uint8Array>,
 ): Promise<void> {
   await withClient(url, async (client) => {
     await client.query('begin')

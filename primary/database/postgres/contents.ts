@@ -40,7 +40,7 @@ export async function withSnapshot<T>(url: string, use: (client: pg.Client) => P
 }
 
 /** Throws `missing` if no primary has ever used the database. */
-export async function shapeOf(client: pg.Client): Promise<DatabaseShape> {
+export async function shapeOf(client: pg.ClientBase): Promise<DatabaseShape> {
   if (!(await isUsed(client))) throw new RegistryError('missing', 'The database holds no primary')
   const migrations = await client.query<DatabaseShape['migrations'][number]>(
     'select name, sha256 from migration order by name',
@@ -60,7 +60,7 @@ export function rowsOf(client: pg.Client, table: TableShape): Readable {
 }
 
 /** Tells whether a primary has used this database. */
-export async function isUsed(client: pg.Client): Promise<boolean> {
+export async function isUsed(client: pg.ClientBase): Promise<boolean> {
   const { rows } = await client.query<{ used: boolean }>("select to_regclass('migration') is not null as used")
   return rows[0]?.used === true
 }

@@ -11,8 +11,11 @@ const LOCK = 7_236_001
 export const MIGRATION_TABLE =
   'create table if not exists migration (name text primary key, sha256 text not null, at timestamptz not null default now())'
 
+/** Runs in the transaction of the first migration that a used database lacks, before it. `target`: the names of all migrations. */
+export type BeforeUpgrade = (client: pg.PoolClient, target: string[]) => Promise<void>
+
 /** Throws `invalid` if a newer program has used the database, or its migrations differ from this program's. */
-export async function migrate(pool: pg.Pool, folder: string): Promise<void> {
+export async function migrate(pool: pg.Pool, folder: string, beforeUpgrade?: BeforeUpgrade): Promise<void> {
   const client = await pool.connect()
   try {
     const applied = await withMigrationLock(client, async () => {
@@ -21,13 +24,16 @@ export async function migrate(pool: pg.Pool, folder: string): Promise<void> {
     })
     const files = await filesIn(folder)
     refuseUnknown(files, applied)
+    const first = applied.size > 0 ? files.find((name) => !applied.has(name)) : undefined
     for (const name of files) {
       const sql = await readFile(join(folder, name), 'utf8')
       const sha256 = createHash('sha256').update(sql).digest('hex')
       // Another process may have applied the migration in the meantime, so the list is read again under the lock.
       if (!isApplied(name, sha256, applied))
         await withMigrationLock(client, async () => {
-          if (!isApplied(name, sha256, await appliedIn(client))) await apply(client, name, sha256, sql)
+          if (isApplied(name, sha256, await appliedIn(client))) return
+          if (name === first) await beforeUpgrade?.(client, files)
+          await apply(client, name, sha256, sql)
         })
     }
   } finally {
@@ -49,7 +55,7 @@ function refuseUnknown(files: readonly string[], applied: ReadonlyMap<string, st
     if (!files.includes(name))
       throw new RegistryError(
         'invalid',
-        `The database was written by a newer version of Cairn (it knows ${name}); start that version`,
+        `The database was written by a newer version of Cairn (it knows ${name}); start that version, or run its \`cairn downgrade\``,
       )
 }
 

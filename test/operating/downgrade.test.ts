@@ -1,0 +1,131 @@
+/** The way back from an upgrade. The next release is this program with two more migrations, of which the second can be made to fail. */
+import assert from 'node:assert/strict'
+import { cp, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
+import { withDatabase, withPool } from '../../primary/backups/database.js'
+import { downgrade } from '../../primary/backups/downgrade/downgrade.js'
+import { copyBeforeUpgrade, dropOldCopy, readCopy } from '../../primary/database/upgrade-copy.js'
+import { startPrimary } from '../../primary/main.js'
+import { parseRecoveryKey, type RecoveryKey } from '../../protocol/recovery/key.js'
+import type { PrimarySettings } from '../../protocol/settings.js'
+import { cairn } from '../deploy/scripted.js'
+import { until } from '../support/fleet.js'
+import { type ProcessFleet, processFleet } from '../support/processes.js'
+
+const EXPAND = `create table next_thing (id bigint generated always as identity);
+  create index audit_next on audit (action);
+  alter table record add column next text;
+  delete from password`
+
+describe('a downgrade', () => {
+  let fleet: ProcessFleet
+  let settings: PrimarySettings
+  let next: string
+
+  const command = (...words: string[]) =>
+    cairn(words, {
+      folder: fleet.dir,
+      environment: { CAIRN_URL: fleet.primary.url, CAIRN_TOKEN: fleet.admin.slice('Bearer '.length) },
+    })
+  const inDatabase = <T>(use: Parameters<typeof withPool<T>>[1]) => withDatabase(settings, (url) => withPool(url, use))
+  const rowsOf = (text: string) => inDatabase(async (pool) => (await pool.query(text)).rows)
+  const startNext = () => startPrimary(settings, { root: next, version: 'next' })
+  const back = (recovery?: RecoveryKey) =>
+    downgrade(settings, {
+      ...{ migrations: join(next, 'migrations'), recovery, isDryRun: false, shareKeys: undefined },
+      onEpoch: async () => undefined,
+      now: () => new Date().toISOString(),
+    })
+  const put = async (name: string) => {
+    const headers = { authorization: fleet.admin }
+    const reply = await fetch(`${fleet.primary.url}/repository/files/${name}`, { method: 'PUT', headers, body: name })
+    assert.equal(reply.status, 201)
+  }
+  const status = async (url: string | undefined, name: string) =>
+    (await fetch(`${url}/repository/files/${name}`, { method: 'HEAD' })).status
+
+  before(async () => {
+    fleet = await processFleet({ nodes: 1 })
+    settings = fleet.primary.settings as PrimarySettings
+    next = join(fleet.dir, 'next')
+    await cp(join(packageRoot(), 'migrations'), join(next, 'migrations'), { recursive: true })
+    await writeFile(join(next, 'migrations', '9998_expand.sql'), EXPAND)
+    await fleet.api('POST', '/api/v1/repositories', { key: 'files', format: 'generic', is_public: true })
+    await put('old')
+    // The node must not see the changes that are taken back without a recovery key.
+    await fleet.nodes[0]?.kill('SIGTERM')
+    await fleet.primary.kill('SIGTERM')
+  })
+  after(() => fleet?.close())
+
+  it('undoes an upgrade that broke off twice, and leaves the tables of others alone', async () => {
+    const passwords = await rowsOf('table password')
+    assert.equal(passwords.length, 1)
+    await writeFile(join(next, 'migrations', '9999_last.sql'), 'select 1 / 0')
+    await assert.rejects(startNext(), /division by zero/)
+    await assert.rejects(startNext(), /division by zero/)
+    await rowsOf('create table not_ours as select 1 as one')
+    assert.equal((await back()).nodes, 'nothing')
+    assert.deepEqual(await rowsOf('table password'), passwords)
+    assert.deepEqual(await rowsOf('table not_ours'), [{ one: 1 }])
+    await assert.rejects(back(), { kind: 'missing' })
+  })
+
+  it('lists what was published since, and without a recovery key says that nodes cannot follow', async () => {
+    await inDatabase(async (pool) => {
+      const client = await pool.connect()
+      await client.query('begin')
+      await copyBeforeUpgrade({ warn: () => undefined })(client, [])
+      await client.query('commit')
+      client.release()
+    })
+    await fleet.primary.start()
+    await put('lost')
+    await fleet.primary.kill('SIGTERM')
+    const tried = await command('downgrade', '--data', settings.data, '--dry-run')
+    assert.match(tried.out, /^files +lost\b[\s\S]*would be taken back[\s\S]*nodes must be joined again/m, tried.err)
+    assert.match((await command('downgrade', '--data', settings.data)).out, /Start the earlier release now/)
+    await fleet.primary.start()
+    assert.deepEqual([await status(fleet.primary.url, 'old'), await status(fleet.primary.url, 'lost')], [200, 404])
+  })
+
+  it('lets the earlier release go on, with nodes that take back what was published since', async () => {
+    const [node = assert.fail()] = fleet.nodes
+    await node.start()
+    const keyFile = join(fleet.dir, 'recovery.key')
+    assert.equal((await command('recovery', 'create', '--out', keyFile)).code, 0)
+    await fleet.primary.kill('SIGTERM')
+    await writeFile(join(next, 'migrations', '9999_last.sql'), 'select 1')
+    const upgraded = await startNext()
+    try {
+      await put('new')
+      await until(async () => (await status(node.url, 'new')) === 200)
+    } finally {
+      await upgraded.close()
+    }
+    await assert.rejects(fleet.primary.start(), /cairn downgrade/)
+    await assert.rejects(back(), /--recovery-key-file/)
+
+    const { published } = await back(parseRecoveryKey(await readFile(keyFile, 'utf8')))
+    assert.deepEqual(published, [{ repository: 'files', package: 'new', version: '' }])
+    await fleet.primary.start()
+    await put('later')
+    await until(async () => (await status(node.url, 'later')) === 200)
+    for (const { url } of [fleet.primary, node])
+      assert.deepEqual([await status(url, 'old'), await status(url, 'new')], [200, 404])
+    assert.equal((await command('audit', 'verify')).code, 0)
+  })
+
+  it('can be followed by the same upgrade, whose copy is removed after 30 days', async () => {
+    await fleet.primary.kill('SIGTERM')
+    await (await startNext()).close()
+    await inDatabase(async (pool) => {
+      await dropOldCopy(pool, Date.now() + 29 * 86_400_000)
+      assert.ok(await readCopy(pool))
+      await dropOldCopy(pool, Date.now() + 31 * 86_400_000)
+      assert.equal(await readCopy(pool), undefined)
+    })
+  })
+})
