@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { claim } from '../../deploy/claim.js'
 import { packageRoot } from '../../deploy/root.js'
 import { withDatabase, withPool } from '../../primary/backups/database.js'
 import { downgrade } from '../../primary/backups/downgrade/downgrade.js'
@@ -49,6 +50,9 @@ describe('a downgrade', () => {
   before(async () => {
     fleet = await processFleet({ nodes: 1 })
     settings = fleet.primary.settings as PrimarySettings
+    // The command marks a data folder as its own; the test's processes do not.
+    await (await claim(join(fleet.dir, 'empty'), 'primary')).release()
+    await cp(join(fleet.dir, 'empty', 'version'), join(settings.data, 'version'))
     next = join(fleet.dir, 'next')
     await cp(join(packageRoot(), 'migrations'), join(next, 'migrations'), { recursive: true })
     await writeFile(join(next, 'migrations', '9998_expand.sql'), EXPAND)
@@ -95,7 +99,8 @@ describe('a downgrade', () => {
     const [node = assert.fail()] = fleet.nodes
     await node.start()
     const keyFile = join(fleet.dir, 'recovery.key')
-    assert.equal((await command('recovery', 'create', '--out', keyFile)).code, 0)
+    const made = await command('recovery', 'create', '--out', keyFile)
+    assert.equal(made.code, 0, made.err)
     await fleet.primary.kill('SIGTERM')
     await writeFile(join(next, 'migrations', '9999_last.sql'), 'select 1')
     const upgraded = await startNext()
