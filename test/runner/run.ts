@@ -20,6 +20,8 @@ import { processorSeconds } from './processor-time.js'
 import type { FileReport } from './reporter.js'
 
 const MOST_LISTED = 10
+/** These tests need a Docker engine or a cluster, and run only when their folder is named: see .ci/platforms. */
+const PLATFORMS = 'platforms/'
 const COMPILER = 'node_modules/typescript/bin/tsc'
 const root = packageRoot()
 const print = (text: string): void => void process.stdout.write(`${text}\n`)
@@ -56,11 +58,11 @@ function readArguments() {
 }
 
 function isOfSize(file: string): boolean {
-  return isAll || isLong(file) === isRest
+  return !file.startsWith(PLATFORMS) && (isAll || isLong(file) === isRest)
 }
 
 function hasWord(file: string): boolean {
-  return positionals.some((word) => file.includes(word))
+  return positionals.some((word) => file.includes(word) && (!file.startsWith(PLATFORMS) || word.includes('platforms')))
 }
 
 /** Long tests only run with `--all`, or when they have changed themselves. Says what it leaves out. */
@@ -73,7 +75,7 @@ function affected(revision: string | undefined): string[] {
   const { files: changed, since } = change
   const tests = testsOf(changed)
   const sourceOf = (file: string) => `test/${file.replace(/js$/, 'ts')}`
-  const reached = known.filter((file) => tests?.has(sourceOf(file)) ?? true)
+  const reached = known.filter((file) => !file.startsWith(PLATFORMS) && (tests?.has(sourceOf(file)) ?? true))
   const chosen = reached.filter((file) => isOfSize(file) || changed.includes(sourceOf(file)))
   const why = tests ? 'import one of them' : 'may read one of them that is no module'
   print(
