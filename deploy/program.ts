@@ -10,6 +10,7 @@ import { completionCommand } from './commands/completion.js'
 import { configCommand } from './commands/config.js'
 import { downgradeCommand } from './commands/downgrade.js'
 import { explainCommand } from './commands/explain.js'
+import { exportCommand } from './commands/export.js'
 import { getCommand, lsCommand, putCommand, rmCommand } from './commands/files.js'
 import { heldCommand } from './commands/held.js'
 import { providerCommand, trustCommand } from './commands/identity.js'
@@ -87,6 +88,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     rescueCommand(terminal, ended),
     backupCommand(terminal, ended),
     downgradeCommand(terminal),
+    exportCommand(terminal),
     usageCommand(terminal),
     retentionCommand(terminal),
     jobCommand(terminal),

@@ -22,6 +22,7 @@ import { removeChart, removeReference, restoredWithChart } from './helm/remove.j
 import { postChart, postProvenance, putFile } from './helm/upload.js'
 import { upstream } from './helm/upstream.js'
 import { compareVersions } from './helm/version.js'
+import { layout } from './oci/export-layout.js'
 import { errorReply } from './oci/failure.js'
 import { isBlobs } from './oci/name.js'
 import { removedWith } from './oci/remove-manifest.js'
@@ -99,4 +100,5 @@ export const helm: Format = {
   environment,
   bareFiles,
   clients,
+  layout: { place: layout.place },
 }

@@ -9,6 +9,7 @@ import { problem } from '../protocol/http/status.js'
 import { bareFiles } from './maven/bare-file.js'
 import { clients } from './maven/clients.js'
 import { isComplete, isPluginVersion } from './maven/entry.js'
+import { layout } from './maven/export-layout.js'
 import { facts } from './maven/facts.js'
 import { get } from './maven/get.js'
 import { folderOf } from './maven/layout.js'
@@ -53,6 +54,7 @@ export const maven: Format = {
   }),
   bareFiles,
   clients,
+  layout,
 }
 
 /** Maven settings that declare one repository as the mirror of all others. */

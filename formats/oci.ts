@@ -12,6 +12,7 @@ import { getBlob, removeBlob } from './oci/blob.js'
 import { catalogOfAll, catalogOfOne } from './oci/catalog.js'
 import { TOKEN_PATH } from './oci/challenge.js'
 import { clients } from './oci/clients.js'
+import { layout } from './oci/export-layout.js'
 import { facts } from './oci/facts.js'
 import { errorReply } from './oci/failure.js'
 import { getManifest } from './oci/get-manifest.js'
@@ -89,4 +90,6 @@ export const oci: Format = {
   environment: ({ base, key }) => ({ variables: { CAIRN_IMAGES: `${new URL(base).host}/${key}` } }),
   bareFiles,
   clients,
+  inventory: async () => (await import('./oci/inventory.js')).inventory,
+  layout,
 }

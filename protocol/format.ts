@@ -11,6 +11,8 @@ import type { ClientGuide, GuideTarget } from './format/client-guide.js'
 import type { VersionFacts } from './format/facts.js'
 import type { Grammar } from './format/grammar.js'
 import type { IndexSetSupport } from './format/index-set.js'
+import type { Inventory } from './format/inventory.js'
+import type { ExportLayout } from './format/layout.js'
 import type { ProvenanceSupport } from './format/provenance.js'
 import type { PackageUrlRules } from './format/purl.js'
 import type { FormatRoute } from './format/route.js'
@@ -127,6 +129,10 @@ export interface Format {
   readonly lock?: LockSupport
   /** How to publish a file that arrives without the ecosystem's client. Default: not possible. */
   readonly bareFiles?: BareFileSupport
+  /** Loads the code that lists another registry of the ecosystem for an import. Default: its protocol cannot do that. */
+  inventory?(): Promise<Inventory>
+  /** How files lie in an export. Default: under their paths. */
+  readonly layout?: ExportLayout
   /** Points the ecosystem's clients at a repository without changing their configuration. Default: not possible. */
   environment?(repository: ClientTarget): ClientEnvironment
   /** How each of the ecosystem's clients is used with a repository. */

@@ -58,6 +58,8 @@ const FIELDS = {
   isVersion: callable.optional(),
   isComplete: callable.optional(),
   withNotice: callable.optional(),
+  inventory: callable.optional(),
+  layout: having({ place: callable, documents: callable }).partial().optional(),
   parts: having({ packageOf: callable, namesOf: callable }).optional(),
   settings: z.record(text, having({ description: text }), must('an object')).optional(),
   upkeep: callable.optional(),

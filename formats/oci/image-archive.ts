@@ -40,7 +40,7 @@ export const IMAGE_LIMITS: TgzLimits = {
 const DOCUMENTS_BYTES = 64 * 1024 * 1024
 const TYPE = 'application/vnd.oci.image.'
 const CONTAINERD_NAME = 'io.containerd.image.name'
-const REF_NAME = 'org.opencontainers.image.ref.name'
+export const REF_NAME = 'org.opencontainers.image.ref.name'
 
 /** Throws `invalid`. */
 export async function readImageArchive(bytes: Bytes, signal: AbortSignal): Promise<ImageArchive> {

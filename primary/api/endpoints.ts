@@ -18,6 +18,7 @@ import { backupEndpoints } from './backups.js'
 import { copiesEndpoint } from './copies.js'
 import { diskEndpoint } from './disk.js'
 import { expiringEndpoints } from './expiring.js'
+import { exportEndpoint } from './export.js'
 import { grantEndpoints } from './grants.js'
 import { groupEndpoints, roleEndpoints } from './groups.js'
 import { heldEndpoints } from './held.js'
@@ -80,6 +81,7 @@ const PRIMARY_ENDPOINTS = [
   pluginFactsEndpoint,
   subscriptionEndpoints,
   backupEndpoints,
+  exportEndpoint,
   activityEndpoints,
   usageEndpoints,
   diskEndpoint,

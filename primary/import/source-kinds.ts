@@ -1,10 +1,12 @@
 /** Every kind of source, in the order in which a place is tried: products first, then bare protocols, and a plain folder last. */
+import { formats } from '../../formats/index.js'
 import type { SourceKind } from './source.js'
+import { ownProtocolKinds } from './sources/own-protocol.js'
 
 export const sourceKinds: readonly SourceKind[] = [
   // Products with an API or a folder of their own.
   //
   // Registries that list themselves by the protocol of a format.
-  //
+  ...ownProtocolKinds(formats),
   // Bundles and folders.
 ]

@@ -75,6 +75,7 @@ const ASKS: Record<string, Asks> = {
   // Whoever has such a token can provision users.
   'provider_tokens.list': 'administrator',
   // Users see their own data, administrators that of others; the handlers check that.
+  'export.create': 'authenticated',
   'access.what': 'authenticated',
   'plugin_logs.list': 'administrator',
   'traffic.list': 'authenticated',

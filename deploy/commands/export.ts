@@ -1,0 +1,118 @@
+/** `cairn export`. */
+
+import { createWriteStream, existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import type { Command } from 'commander'
+import { RegistryError } from '../../protocol/errors.js'
+import { MANIFEST_NAME } from '../../protocol/export/manifest.js'
+import { type ExportSummary, readManifest, summarize } from '../../protocol/export/read-manifest.js'
+import { momentIn } from '../../protocol/moment.js'
+import { bodyBytes, printable } from '../client.js'
+import { usageError } from '../exit-code.js'
+import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'
+import { ExportFolder } from '../transfer/export-folder.js'
+import { progress } from '../transfer/progress.js'
+import { clientCommand, repeatable } from './options.js'
+
+interface ExportFlags extends ClientFlags {
+  package?: string[]
+  since?: string
+}
+
+const AT_ONCE = 8
+
+const HELP = `
+The folder gets one folder for each local repository: a Maven tree, an OCI layout for each image, or plain
+package files. Remote and virtual repositories come as settings only. ${MANIFEST_NAME} has dates, tags,
+deprecations, yanks, properties and all checksums, and is signed by the key of the log. A file whose name
+the disk cannot hold lies in .cairn/sha256. Versions that are blocked or held for review stay out.
+
+An increment has the versions that were published or changed, and names those that were removed. After an
+earlier export, it keeps that export's --package.
+
+  cairn export all
+  cairn export week-1 maven-local 'docker-*' --package 'com.example:*' --package 'shop/*'
+  cairn export week-2 maven-local 'docker-*' --since week-1`
+
+export function exportCommand(terminal: Terminal): Command {
+  return clientCommand('export', 'write all that you may read into a folder; repeat the command to continue')
+    .argument('<folder>', 'a new folder')
+    .argument('[repositories...]', 'keys or globs; default: all')
+    .option('--package <glob>', 'only packages with such a name; can be repeated', repeatable)
+    .option('--since <when>', 'only changes after a moment (2026-01-31T18:00Z), or after the export in that folder')
+    .addHelpText('after', HELP)
+    .action(async (name: string, repositories: string[], flags: ExportFlags) => {
+      const body = JSON.stringify({ repositories, ...(await selectionOf(flags, terminal)) })
+      const client = await connect(flags, terminal)
+      const root = resolve(terminal.folder, name)
+      const folder = await ExportFolder.open(root, client)
+      const reply = await client.raw('POST', '/api/v1/export', {
+        headers: { 'content-type': 'application/json' },
+        body,
+      })
+      await pipeline(bodyBytes(reply), createWriteStream(folder.manifest, { flush: true }))
+      const summary = await summarize(folder.manifest)
+      await downloadFiles(folder, summary, terminal)
+      for await (const line of readManifest(folder.manifest))
+        if (line.kind === 'document') await folder.addDocument(line.repository, line.place, line.text)
+      await folder.finish()
+      const { versions, files, bytes } = summary
+      const { withheld, key } = summary.signature
+      print(terminal, flags, { folder: root, versions, files, bytes, withheld, key }, () =>
+        [
+          `Exported to ${root}: versions ${versions}, files ${files}, ${size(bytes)}`,
+          ...(withheld === 0 ? [] : [`Left out because they are blocked or held for review: versions ${withheld}`]),
+          `Signed by ${printable(key)}`,
+        ].join('\n'),
+      )
+    })
+}
+
+async function selectionOf({ since, package: packages }: ExportFlags, terminal: Terminal): Promise<object> {
+  if (since === undefined) return { packages }
+  const given = resolve(terminal.folder, since)
+  const manifest = given.endsWith(MANIFEST_NAME) ? given : join(given, MANIFEST_NAME)
+  if (existsSync(manifest)) {
+    const { fleet, epoch, number, at, packages: before } = (await summarize(manifest)).head
+    if (packages && packages.join('\n') !== before.join('\n'))
+      throw usageError('An increment has the same --package as the export before it')
+    return { packages: before, since: { fleet, epoch, number, at } }
+  }
+  const moment = existsSync(given) ? undefined : momentIn(since)
+  if (moment === undefined) throw usageError(`--since ${since} is neither a moment nor the folder of a complete export`)
+  return { packages, since: moment }
+}
+
+/** A file that the registry refuses does not stop the others. A registry that does not answer, or a full disk, does. */
+async function downloadFiles(folder: ExportFolder, { bytes }: ExportSummary, terminal: Terminal): Promise<void> {
+  const shown = progress('export', bytes, terminal)
+  const files = filesIn(folder.manifest)
+  let done = 0
+  let failed = 0
+  const work = async () => {
+    for await (const { repository, file, publishedAt } of files) {
+      try {
+        await folder.addFile(repository, file, publishedAt)
+      } catch (error) {
+        if (!(error instanceof RegistryError && ['missing', 'forbidden', 'corrupt'].includes(error.kind))) throw error
+        terminal.err.write(`${printable(`${repository}/${file.path}`)}: ${error.message}\n`)
+        failed++
+      }
+      done += file.size
+      shown.at(done)
+    }
+  }
+  const results = await Promise.allSettled(Array.from({ length: AT_ONCE }, work))
+  shown.end()
+  for (const result of results) if (result.status === 'rejected') throw result.reason
+  if (failed > 0)
+    throw new RegistryError('missing', `The export lacks files: ${failed}. Repeat the command to continue`)
+}
+
+async function* filesIn(manifest: string) {
+  for await (const line of readManifest(manifest))
+    if (line.kind === 'version')
+      for (const file of line.files)
+        yield { repository: line.repository, file, publishedAt: new Date(line.published_at) }
+}

@@ -1,0 +1,186 @@
+/**
+ * Writes the manifest of an export (protocol/export/manifest.ts) as a stream. It shows the repositories as they were at one place in the
+ * log, and has only versions that the principal may download.
+ */
+import { createHash } from 'node:crypto'
+import type pg from 'pg'
+import type { Gate } from '../../protocol/access/gate.js'
+import { readProperties } from '../../protocol/api/properties.js'
+import {
+  type ExportedVersion,
+  type ExportHead,
+  type ExportLine,
+  SIGNATURE_CONTEXT,
+} from '../../protocol/export/manifest.js'
+import { isIndexSet } from '../../protocol/format/index-set.js'
+import { type Format, formatMissingError } from '../../protocol/format.js'
+import { verifierKey } from '../../protocol/log/checkpoint.js'
+import type { Principal } from '../../protocol/ports.js'
+import type { HeldFile, Package, RepositoryRecord, VersionRecord } from '../../protocol/records.js'
+import { matchesAny } from '../../protocol/runtime/glob.js'
+import type { RepositoryMember } from '../../protocol/serving/views.js'
+import { signed } from '../../protocol/trust/signed.js'
+import type { SigningKeys } from '../database/log/signing.js'
+import { changedPackages, changesIn } from './changes.js'
+
+export interface ExportParts {
+  pool: Pick<pg.Pool, 'query'>
+  gate: Gate
+  formats: readonly Format[]
+  members: (record: RepositoryRecord) => RepositoryMember[]
+  signing: Pick<SigningKeys, 'newest' | 'publicKeys'>
+}
+
+export interface ExportOrder {
+  head: ExportHead
+  /** The log number after which changes count; 0: all do. */
+  since: number
+  repositories: readonly RepositoryRecord[]
+  principal: Principal
+  signal: AbortSignal
+}
+
+export async function* manifestBytes(parts: ExportParts, order: ExportOrder): AsyncGenerator<Buffer, void, undefined> {
+  const hash = createHash('sha256')
+  const encode = (line: ExportLine) => {
+    const bytes = Buffer.from(`${JSON.stringify(line)}\n`)
+    hash.update(bytes)
+    return bytes
+  }
+  yield encode(order.head)
+  let withheld = 0
+  for (const record of order.repositories) {
+    if (record.type !== 'local') continue
+    const exported = new RepositoryExport(parts, order, record)
+    for await (const line of exported.lines()) yield encode(line)
+    withheld += exported.withheld
+  }
+  const { newest, publicKeys } = parts.signing
+  yield encode({
+    kind: 'signature',
+    withheld,
+    key: verifierKey(publicKeys.fleet, publicKeys.newest),
+    successions: publicKeys.successions.map(({ note }) => note),
+    ...signed(SIGNATURE_CONTEXT, { sha256: hash.copy().digest('hex'), withheld }, newest),
+  })
+}
+
+class RepositoryExport {
+  /** Number of versions that rules or reviews keep out. */
+  withheld = 0
+  readonly #parts: ExportParts
+  readonly #order: ExportOrder
+  readonly #record: RepositoryRecord
+  readonly #format: Format
+  readonly #repository: RepositoryMember['repository']
+
+  constructor(parts: ExportParts, order: ExportOrder, record: RepositoryRecord) {
+    const format = parts.formats.find(({ name }) => name === record.format)
+    const [member] = parts.members(record)
+    if (!format || !member) throw formatMissingError(record)
+    this.#parts = parts
+    this.#order = order
+    this.#record = record
+    this.#format = format
+    this.#repository = member.repository
+  }
+
+  /** Parts, such as layers, come first, so that an import never shows a version without them. */
+  async *lines(): AsyncGenerator<ExportLine, void, undefined> {
+    const { head, since, signal } = this.#order
+    const { parts, grammar } = this.#format
+    const globs = head.packages.map((glob) => grammar?.name?.(glob) ?? glob)
+    for (const wantsParts of parts || grammar?.release ? [true, false] : [false])
+      for await (const one of changedPackages(this.#parts.pool, this.#record.scope, since)) {
+        signal.throwIfAborted()
+        const owner = parts?.packageOf(one.name) ?? one.name
+        const name = grammar?.release?.(owner)?.package ?? owner
+        if (isIndexSet(one.name) || (name !== one.name) !== wantsParts) continue
+        if (globs.length === 0 || matchesAny(globs, name)) yield* this.#linesOf(one)
+      }
+  }
+
+  async *#linesOf(known: Package): AsyncGenerator<ExportLine, void, undefined> {
+    const { head, since } = this.#order
+    const { name } = known
+    const { key, scope } = this.#record
+    const of = { repository: key, package: name }
+    const changes = await changesIn(this.#parts.pool, { scope, name }, { since, until: head.number })
+    const versions: VersionRecord[] = []
+    for (const version of changes.versions) {
+      if (!this.#mayRead(version) || this.#isBackdated(version)) continue
+      if (version.removedAt !== undefined) {
+        const sha256 = heldFiles(version)[0]?.digest
+        if (since > 0) yield { kind: 'removed', ...of, version: version.version, sha256 }
+      } else if (this.#repository.judge?.(version)) this.withheld++
+      else {
+        versions.push(version)
+        yield { kind: 'version', ...of, ...this.#describe(version, known) }
+      }
+    }
+    if (versions.length === 0 && (since === 0 || !this.#mayRead({ package: name, files: [] }))) return
+    const tags = await this.#usableTags(name, changes.tags, new Set(versions.map(({ version }) => version)))
+    if (known.meta !== '' || Object.keys(tags).length > 0) yield { kind: 'package', ...of, tags, notes: known.meta }
+    if (versions.length === 0) return
+    const named = Object.fromEntries(Object.entries(tags).flatMap(([tag, one]) => (one === null ? [] : [[tag, one]])))
+    const documents = this.#format.layout?.documents?.({ repository: this.#repository, name, versions, tags: named })
+    for await (const document of documents ?? [])
+      if (this.#mayReadPath(document.place)) yield { kind: 'document', repository: key, ...document }
+  }
+
+  #describe(version: VersionRecord, known: Package): Omit<ExportedVersion, 'kind' | 'repository' | 'package'> {
+    const { deprecated, withdrawn } = this.#format.facts?.(version, known) ?? {}
+    const properties = readProperties(version.meta)
+    return {
+      version: version.version,
+      published_at: version.publishedAt,
+      files: heldFiles(version).map(({ path, size, digest }) => {
+        const place = this.#format.layout?.place?.(path)
+        return { path, place: place === path ? undefined : place, size, sha256: digest }
+      }),
+      deprecated,
+      withdrawn,
+      properties: Object.keys(properties).length === 0 ? undefined : properties,
+      entry: version.meta,
+    }
+  }
+
+  /** Leaves out tags of versions that are removed or withheld, or that the principal may not read. */
+  async #usableTags(
+    name: string,
+    tags: Record<string, string | null>,
+    exported: ReadonlySet<string>,
+  ): Promise<Record<string, string | null>> {
+    const usable: [string, string | null][] = []
+    for (const [tag, version] of Object.entries(tags))
+      if (version === null || exported.has(version) || (await this.#isUsable(name, version)))
+        usable.push([tag, version])
+    return Object.fromEntries(usable)
+  }
+
+  async #isUsable(name: string, version: string): Promise<boolean> {
+    const found = await this.#repository.recorded(name, version)
+    return found !== undefined && this.#mayRead(found) && !this.#repository.judge?.(found)
+  }
+
+  /** An imported version arrives late with its original date, and that date counts when a moment is asked for. */
+  #isBackdated({ first, publishedAt }: VersionRecord): boolean {
+    const { since, head } = this.#order
+    if (!head.since || head.since.number !== undefined) return false
+    return first > since && Date.parse(publishedAt) <= Date.parse(head.since.at)
+  }
+
+  #mayRead({ package: name, files }: Pick<VersionRecord, 'package' | 'files'>): boolean {
+    if (files.length > 0) return files.every(({ path }) => this.#mayReadPath(path))
+    const pathOf = this.#format.grammar?.path
+    return this.#mayReadPath((pathOf ? pathOf(name) : name) ?? '')
+  }
+
+  #mayReadPath(path: string): boolean {
+    return this.#parts.gate.decide(this.#order.principal, 'read', this.#record, path).allowed
+  }
+}
+
+function heldFiles({ files }: VersionRecord): HeldFile[] {
+  return files.filter((file): file is HeldFile => 'digest' in file)
+}
