@@ -35,7 +35,7 @@ export async function* pagesFrom(
     yield page
     const [, link] = /<([^>]+)>[^,]*;\s*rel="?next\b/.exec(page.headers.get('link') ?? '') ?? []
     if (link === undefined) return
-    const next = URL.canParse(link, page.url) ? new URL(link, page.url) : page.url
+    const next = URL.canParse(link, page.url.href) ? new URL(link, page.url) : page.url
     if (next.href === page.url.href || count >= MAX_PAGES)
       throw new RegistryError('upstream', `The pages of ${page.url.pathname} at the source do not end`)
     // Behind a proxy, registries name their inner address.

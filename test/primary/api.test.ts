@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { primaryApi, primaryEndpoints } from '../../primary/api/endpoints.js'
 import type { UpstreamEndpointsParts } from '../../primary/api/upstreams.js'
+import type { SigningKeys } from '../../primary/database/log/signing.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { Leases } from '../../primary/fleet/leases.js'
@@ -751,7 +752,7 @@ async function build({ pool }: TestDatabase) {
     copiesOf: async () => ({ primary: true, nodes: [], silent: 0 }),
     whereabouts: async () => ({ share: 1, silent: 0, places: [], repositories: [] }),
     keys,
-    signing: { successor: async () => Promise.reject(new Error('no key is replaced here')) },
+    signing: over({}) as SigningKeys,
     exchange: identity.exchange,
     formats: [files],
     registry,
