@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { Client, printable, records } from './client.js'
 import { type ResolvedSettings, readConfigFile, resolveSettings } from './config/resolve.js'
+import { withSecretFiles } from './config/secret-files.js'
 import type { ProgramPart } from './config/table.js'
 import { credentialFor, type Home, lastLogin } from './credentials.js'
 import { usageError } from './exit-code.js'
@@ -31,7 +32,8 @@ export async function settingsFor(
   options: Record<string, string | undefined>,
   terminal: Terminal,
 ): Promise<ResolvedSettings> {
-  const { environment, folder } = terminal
+  const { folder } = terminal
+  const environment = await withSecretFiles(part, terminal.environment, folder)
   return resolveSettings(part, { options, environment, folder, file: await readConfigFile(environment, folder) })
 }
 

@@ -7,6 +7,7 @@ import { formats } from '../formats/index.js'
 import { Gate } from '../protocol/access/gate.js'
 import { TokenUses } from '../protocol/access/uses.js'
 import { clientPort, createApp } from '../protocol/app/app.js'
+import { drainPorts } from '../protocol/app/drain.js'
 import { Scrubber } from '../protocol/blobs/scrub.js'
 import { Cache } from '../protocol/cache/cache.js'
 import { openCatalogue } from '../protocol/catalogue/open.js'
@@ -377,7 +378,7 @@ async function compose(
     },
     'node is ready',
   )
-  return { url: listening.url, close: () => life.close() }
+  return { url: listening.url, drain: () => drainPorts(listening), close: () => life.close() }
 }
 
 /** Proxies may use HTTP/1.0, and the requests that they pass on must be parsed strictly. */

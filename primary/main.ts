@@ -5,6 +5,7 @@
 
 import { join } from 'node:path'
 import { formats } from '../formats/index.js'
+import { drainPorts } from '../protocol/app/drain.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
 import type { Digest } from '../protocol/records.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
@@ -126,7 +127,7 @@ async function compose(
   const plugins = await openPlugins({ storage, repositories, jobs, outside, log, life })
 
   // The fleet, and what nodes can give back after a loss.
-  const fleet = openFleet(settings, { storage, access, upstreams, repositories, snapshots, webhooks, log })
+  const fleet = await openFleet(settings, { storage, access, upstreams, repositories, snapshots, webhooks, log, life })
   const retentions = openRetentions(settings, { storage, repositories, fleet, jobs })
   const escrow = new Escrow({ pool, ledger, metadata: state, keys: keysDir, nowMs: Date.now })
   life.regularly(() => escrow.refresh(), ESCROW_MS, 'what changed was not sealed to the recovery key')
@@ -205,6 +206,7 @@ async function compose(
   return {
     url: clients.url,
     adminPassword: access.adminPassword,
+    drain: () => drainPorts(clients, nodes),
     close: () => life.close(),
     listening: (count, timeoutMs) => pieceRequests.waitForNodes(count, timeoutMs),
     fetchMissing: (onProgress) => fetchMissing(missing, onProgress),

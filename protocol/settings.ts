@@ -51,6 +51,8 @@ export interface PrimarySettings extends PartSettings {
   databaseUrl: string | undefined
   /** undefined: this is the only primary. */
   several?: SeveralPrimaries | undefined
+  /** Nodes with the same secret join by themselves; undefined: every node needs a join token. */
+  joinSecret?: string | undefined
   /** Initial password of `admin`; undefined: one is generated and shown once. */
   adminPassword: string | undefined
   /** Whether requests without credentials may read public repositories. */
@@ -136,11 +138,21 @@ export interface Bandwidth {
   windows: { from: string; to: string; bytesPerSecond: number }[]
 }
 
+/** For a node that joins by itself. */
+export interface SharedJoin {
+  /** The TLS port of the primary, such as https://primary.example:9080 */
+  url: string
+  /** The primary is given the same one. */
+  secret: string
+}
+
 export interface NodeSettings extends PartSettings {
   /** The node's name in the fleet; undefined: the name that its join token was made for. */
   name: string | undefined
   /** Join token. Required until the node has an identity in `data`, ignored afterwards. */
   join: string | undefined
+  /** Used instead of a join token if there is none. */
+  sharedJoin?: SharedJoin | undefined
   /** Disk space for cached blobs. */
   cacheBytes: number
   meshHost: string
@@ -173,5 +185,7 @@ export interface NodeSettings extends PartSettings {
 export interface RunningPart {
   /** URL of its HTTP server, without a trailing slash. */
   url: string
+  /** Asks balancers and clients to go elsewhere. Requests are still answered until `close`. */
+  drain(): void
   close(): Promise<void>
 }

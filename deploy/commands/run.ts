@@ -1,8 +1,10 @@
 /** `cairn up`, `cairn primary` and the action of `cairn node`: commands that run until they are stopped. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { Command } from 'commander'
 import type { RunningPart } from '../../protocol/settings.js'
 import { claim, type PartName } from '../claim.js'
 import { nodeSettings, primarySettings } from '../config/parts.js'
+import type { SettingValues } from '../config/table.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { EXIT } from '../exit-code.js'
 import { loadFormats } from '../format-modules/setting.js'
@@ -56,7 +58,7 @@ export function primaryCommand(terminal: Terminal): Command {
     const settings = primarySettings(values)
     await runPart(
       'primary',
-      settings.data,
+      values,
       async () => {
         const { host, port, fleetHost, fleetPort } = settings
         await requireFreePorts([
@@ -91,7 +93,7 @@ async function runNode(typed: Record<string, string>, terminal: Terminal): Promi
   const settings = nodeSettings(values)
   await runPart(
     'node',
-    settings.data,
+    values,
     async () => {
       const { host, port, meshHost, meshPort, bulkPort } = settings
       await requireFreePorts([
@@ -114,7 +116,7 @@ async function runNode(typed: Record<string, string>, terminal: Terminal): Promi
  */
 async function runPart<R extends RunningPart>(
   part: PartName,
-  data: string,
+  { data, drainSeconds }: Pick<SettingValues, 'data' | 'drainSeconds'>,
   start: () => Promise<R>,
   ready: (running: R) => void,
 ): Promise<void> {
@@ -125,6 +127,10 @@ async function runPart<R extends RunningPart>(
     const running = await start()
     ready(running)
     await ending.first
+    if (drainSeconds > 0) {
+      running.drain()
+      await delay(drainSeconds * 1000)
+    }
     await running.close()
   } finally {
     await claimed.release()

@@ -1,13 +1,15 @@
 /** Builds the settings of a primary and of a node from the resolved values, with the defaults that depend on other settings. */
 
 import { isIPv4 } from 'node:net'
+import { fleetAddress } from '../../primary/fleet/address.js'
 import type { RateLimits } from '../../protocol/http/rate-limit.js'
 import type { TlsFiles } from '../../protocol/http/tls-files.js'
-import type { NodeSettings, PrimarySettings } from '../../protocol/settings.js'
+import type { NodeSettings, PrimarySettings, SharedJoin } from '../../protocol/settings.js'
 import { usageError } from '../exit-code.js'
 import type { SettingValues } from './table.js'
 
 const FLEET_PORT_OFFSET = 1000
+const DEFAULT_FLEET_PORT = 9080
 const MAX_PORT = 65_535
 
 /** Settings that need no change have the same name there. */
@@ -42,7 +44,15 @@ export function primarySettings(values: SettingValues): PrimarySettings {
 
 export function nodeSettings(values: SettingValues): NodeSettings {
   const meshHost = values.meshHost ?? meshHostOf(values.host)
-  return { ...values, ...servedBy(values), meshHost, mdns: values.mdns ?? !meshHost.startsWith('127.') }
+  const mdns = values.mdns ?? !meshHost.startsWith('127.')
+  return { ...values, ...servedBy(values), meshHost, mdns, sharedJoin: sharedJoinOf(values) }
+}
+
+/** Throws `invalid` for a secret without the address of the primary. */
+function sharedJoinOf({ joinSecret: secret, fleetUrl, join }: SettingValues): SharedJoin | undefined {
+  if (secret === undefined || join !== undefined) return undefined
+  if (fleetUrl === undefined) throw usageError('CAIRN_JOIN_SECRET needs the address of the primary in CAIRN_FLEET_URL')
+  return { secret, url: `https://${fleetAddress({ fleetHost: fleetUrl, fleetPort: DEFAULT_FLEET_PORT }, fleetUrl)}` }
 }
 
 function servedBy(values: SettingValues): { tls: TlsFiles | undefined; rates: RateLimits } {

@@ -10,6 +10,7 @@ import { describeJsonError } from '../../protocol/runtime/json-error.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { usageError } from '../exit-code.js'
 import { nearest } from './nearest.js'
+import { FILE_VARIABLES } from './secret-files.js'
 import {
   KEYS,
   optionOf,
@@ -151,7 +152,7 @@ function isNeeded(key: SettingKey, part: ProgramPart): boolean {
 }
 
 function refuseUnknown(part: ProgramPart, { environment, file }: SettingSources): void {
-  const variables = KEYS.map(variableOf)
+  const variables = [...KEYS.map(variableOf), ...FILE_VARIABLES]
   for (const name of Object.keys(environment))
     if (name.startsWith('CAIRN_') && !variables.includes(name) && !FOREIGN_VARIABLE.test(name))
       refuse(name, 'environment', nearest(name, [...variables, 'CAIRN_CONFIG']))

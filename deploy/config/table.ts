@@ -97,10 +97,17 @@ export const SETTINGS = {
   scrubRate: setting(kinds.bytes, SERVERS, '16MB', {
     help: 'Bytes per second for the daily check of stored blobs for damage; 0: no check',
   }),
+  drainSeconds: setting(kinds.seconds, ['primary', 'node'], '0', {
+    help: 'How long a stopping process still answers, while /ready sends balancers elsewhere',
+  }),
+  joinSecret: optional(kinds.sharedSecret, ['primary', 'node'], 'none', {
+    secret: true,
+    help: 'Secret with which nodes join by themselves',
+  }),
   fleetPort: optional(kinds.port, PRIMARY, 'port + 1000', { help: 'TLS port for nodes' }),
   fleetHost: optional(kinds.host, PRIMARY, 'as host', { help: 'Address that the TLS port listens on' }),
-  fleetUrl: optional(kinds.fleetHost, PRIMARY, 'fleet host, or the name of this machine', {
-    help: 'Address of the TLS port in join tokens, as nodes reach it',
+  fleetUrl: optional(kinds.fleetHost, SERVERS, 'fleet host, or the name of this machine', {
+    help: 'Address of the primary’s TLS port, as nodes reach it',
   }),
   databaseUrl: optional(kinds.databaseUrl, PRIMARY, 'an embedded Postgres below data', {
     secret: true,

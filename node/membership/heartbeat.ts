@@ -9,6 +9,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { TokenUses } from '../../protocol/access/uses.js'
+import { RegistryError } from '../../protocol/errors.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
 import type { DownloadTally } from '../../protocol/observe/tally.js'
 import type { TrafficTally } from '../../protocol/observe/traffic.js'
@@ -69,6 +70,8 @@ export interface HeartbeatOptions {
   uses: TokenUses
   /** Called with the stored reply at the start, and with every new one. */
   learn: (learned: HeartbeatReply) => void | Promise<void>
+  /** Called when the primary does not know this node, if the node can join again by itself. */
+  rejoin?: (() => Promise<void>) | undefined
   onError: (error: unknown) => void
 }
 
@@ -110,11 +113,18 @@ export class HeartbeatSender {
   }
 
   async now(): Promise<void> {
-    const learned = await this.#tell()
+    const learned = await this.#tell().catch((error: unknown) => this.#rejoinAfter(error))
     this.#everyMs = learned.everyMs ?? EVERY_MS
     await this.#options.learn(learned)
     const { cosign: _, ...lasting } = learned
     await this.#remember(JSON.stringify(lasting))
+  }
+
+  async #rejoinAfter(error: unknown): Promise<HeartbeatReply> {
+    const { rejoin } = this.#options
+    if (!rejoin || !(error instanceof RegistryError && error.kind === 'unauthenticated')) throw error
+    await rejoin()
+    return await this.#tell()
   }
 
   async #tell(): Promise<HeartbeatReply> {

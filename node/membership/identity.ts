@@ -4,13 +4,15 @@
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { mkdir, readFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { parseJoinToken } from '../../protocol/access/join-token.js'
+import { nodeProof } from '../../protocol/access/join-secret.js'
+import { type JoinToken, parseJoinToken } from '../../protocol/access/join-token.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { rawPublicKey } from '../../protocol/log/checkpoint.js'
 import { LogKeys } from '../../protocol/log/keys.js'
-import { IDENTITY_FILE } from '../../protocol/settings.js'
+import { IDENTITY_FILE, type SharedJoin } from '../../protocol/settings.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import { hasRoom } from '../disk/room.js'
@@ -19,6 +21,7 @@ import { privateKeyOf, seedOf } from './key.js'
 
 /** More than an identity needs. */
 const ROOM_BYTES = 1024 * 1024
+const MAX_NAME = 63
 
 const schema = z.object({
   node: z.string(),
@@ -44,21 +47,27 @@ export interface NodeIdentity extends StoredIdentity {
   publicKey: Uint8Array
 }
 
-/** Returns the identity on disk, or joins with the token to create one. Throws `invalid` with instructions if there is neither. */
+/** Returns the identity on disk, or joins to create one. Throws `invalid` with instructions if it cannot. */
 export async function identity(
   dir: string,
   joinToken: string | undefined,
   name: string | undefined,
+  sharedJoin?: SharedJoin,
 ): Promise<NodeIdentity> {
-  const path = join(dir, IDENTITY_FILE)
-  const text = await readFile(path, 'utf8').catch(() => undefined)
+  const text = await readFile(join(dir, IDENTITY_FILE), 'utf8').catch(() => undefined)
   if (text !== undefined) return complete(schema.parse(JSON.parse(text)))
-  if (joinToken === undefined)
+  const way = joinToken ?? sharedJoin
+  if (way === undefined)
     throw new RegistryError(
       'invalid',
       'This node has not joined a fleet: start it once with --join <token> (made by `cairn node create`)',
     )
-  return complete(await joinFleet(dir, joinToken, name))
+  return complete(await joinFleet(dir, way, name))
+}
+
+/** Joins again with the same key, after the primary has taken this node for gone (primary/fleet/self-joined.ts). */
+export async function rejoin(link: PrimaryLink, { name, publicKey }: NodeIdentity, secret: string): Promise<void> {
+  await askToJoin(link, publicKey, name, nodeProof(secret, Buffer.from(publicKey).toString('base64url')))
 }
 
 /** Throws a refusal if the disk accepts no writes (disk-refusal.ts). */
@@ -66,27 +75,34 @@ export async function saveIdentity(dir: string, stored: StoredIdentity): Promise
   await machineDisk.replace(join(dir, IDENTITY_FILE), JSON.stringify(schema.parse(stored), null, 2))
 }
 
-async function joinFleet(dir: string, joinToken: string, name: string | undefined): Promise<StoredIdentity> {
-  const token = parseJoinToken(joinToken)
+/** Learns with the shared secret what a join token would say. */
+async function tokenFor(publicKey: Uint8Array, sharedJoin: SharedJoin): Promise<JoinToken> {
+  const { primaryKeys } = await import('./primary-keys.js')
+  const { logKey, tlsPin } = await primaryKeys(sharedJoin)
+  const secret = nodeProof(sharedJoin.secret, Buffer.from(publicKey).toString('base64url'))
+  return { url: sharedJoin.url, logKey, tlsPin, secret, node: hostname().slice(0, MAX_NAME) }
+}
+
+async function askToJoin(link: PrimaryLink, publicKey: Uint8Array, name: string, secret: string) {
+  const node = { name, peer: peerIdOf(publicKey), publicKey: Buffer.from(publicKey).toString('base64url') }
+  return replySchema.parse(await link.json('POST', '/fleet/v1/join', { secret, ...node }))
+}
+
+/** `way`: a join token, or the secret that the primary has, too. */
+async function joinFleet(dir: string, way: string | SharedJoin, name: string | undefined): Promise<StoredIdentity> {
+  const { privateKey } = generateKeyPairSync('ed25519')
+  const publicKey = rawPublicKey(createPublicKey(privateKey))
+  const token = typeof way === 'string' ? parseJoinToken(way) : await tokenFor(publicKey, way)
   await mkdir(dir, { recursive: true, mode: 0o700 })
-  // The token can be used only once, with the key that is about to be created, so that key must not be lost.
+  // The token can be used only once, with this key, so that key must not be lost.
   if (!(await hasRoom(dir, ROOM_BYTES)))
     throw new RegistryError(
       'unavailable',
       `There is no room on the disk for this node's data, or nothing can be written there`,
     )
-  const { privateKey } = generateKeyPairSync('ed25519')
-  const publicKey = rawPublicKey(createPublicKey(privateKey))
   const link = new PrimaryLink({ url: token.url, pin: token.tlsPin, identity: undefined, now: Date.now })
   try {
-    const reply = replySchema.parse(
-      await link.json('POST', '/fleet/v1/join', {
-        secret: token.secret,
-        name: name ?? token.node,
-        peer: peerIdOf(publicKey),
-        publicKey: Buffer.from(publicKey).toString('base64url'),
-      }),
-    )
+    const reply = await askToJoin(link, publicKey, name ?? token.node, token.secret)
     // The pinned key may have been replaced since the token was issued.
     const keys = new LogKeys(reply.fleet, Buffer.from(token.logKey, 'base64url'), reply.successions)
     if (Buffer.from(keys.newest).toString('base64url') !== reply.logKey)

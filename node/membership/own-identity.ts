@@ -16,8 +16,8 @@ export class OwnIdentity {
   }
 
   /** Joins the fleet if the node has no identity yet. */
-  static async open({ data, join, name }: Pick<NodeSettings, 'data' | 'join' | 'name'>): Promise<OwnIdentity> {
-    return new OwnIdentity(data, await identity(data, join, name))
+  static async open({ data, join, name, sharedJoin }: NodeSettings): Promise<OwnIdentity> {
+    return new OwnIdentity(data, await identity(data, join, name, sharedJoin))
   }
 
   get current(): NodeIdentity {

@@ -1,5 +1,6 @@
 /** Composes the heartbeats of a node: what it reports to the primary, and what it does with the reply. */
 import { isDeepStrictEqual } from 'node:util'
+import { hasJoinedItself } from '../../protocol/access/join-secret.js'
 import type { TokenUses } from '../../protocol/access/uses.js'
 import type { Cache } from '../../protocol/cache/cache.js'
 import { witnessOf } from '../../protocol/log/cosignature.js'
@@ -16,6 +17,7 @@ import type { Mesh, PeerStatus } from '../mesh/mesh.js'
 import type { LogFollower } from '../replica/follow.js'
 import type { Replica } from '../replica/replica.js'
 import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
+import { rejoin } from './identity.js'
 import type { OwnIdentity } from './own-identity.js'
 import { Witnessing } from './witness.js'
 
@@ -61,6 +63,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     const onRenewed = () => mesh.renew()
     await own.renew(reply.repositories, { link, keyring, logTime, logKey: replica.keys.newest, onRenewed })
   }
+  const { sharedJoin } = settings
   return new HeartbeatSender({
     dir: settings.data,
     link,
@@ -87,6 +90,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
       cosignature: witnessing.cosignature,
     }),
     learn,
+    rejoin: sharedJoin && hasJoinedItself(node) ? () => rejoin(link, own.current, sharedJoin.secret) : undefined,
     onError: (error) => link.reachable && log.warn(errorFields(error), 'the heartbeat was not taken'),
   })
 }

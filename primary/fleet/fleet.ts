@@ -1,8 +1,9 @@
 /**
- * The endpoints for nodes, on the primary's TLS port below /fleet/v1/. All but `join` and `time` need the signature of a member, and a node
- * gets only what belongs to the repositories in its record. Every other request on that port is a client's that a node forwards
+ * The endpoints for nodes, on the primary's TLS port below /fleet/v1/. All but `keys`, `join` and `time` need the signature of a member, and
+ * a node gets only what belongs to the repositories in its record. Every other request on that port is a client's that a node forwards
  * (listening.ts).
  *
+ *     GET  keys                                            -> {logKey, tlsPin, proof}: self-joined.ts
  *     POST join          {secret, name, peer, publicKey}   -> {node, certificate, fleet, logKey, successions}
  *     POST renew                                           -> {certificate}
  *     POST heartbeat     {position, addresses, cache, …}   -> {peers, everyMs, policies, cosign?, …}
@@ -54,6 +55,7 @@ import type { HoldingsSurvey } from './holdings-survey.js'
 import type { LeaseReturns } from './lease-returns.js'
 import type { LockSurveys } from './lock-surveys.js'
 import { NodeAuthenticator } from './node-authenticator.js'
+import type { SelfJoinedNodes } from './self-joined.js'
 import { FleetUpstreams, type FleetUpstreamsParts } from './upstreams.js'
 import type { Witnesses } from './witnesses.js'
 
@@ -73,6 +75,8 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   holdings: HoldingsSurvey
   lockSurveys: LockSurveys
   members: FleetMembers
+  /** undefined: every node needs a join token. */
+  selfJoined?: Pick<SelfJoinedNodes, 'keys' | 'admit'> | undefined
   witnesses: Witnesses
   snapshots: SnapshotPublisher
   /** Takes in what nodes published under their leases. */
@@ -121,6 +125,7 @@ export class Fleet {
     const query = new URLSearchParams(request.query)
     if (request.method === 'POST' && verb === 'join') return this.#join(request)
     if (verb === 'time') return empty()
+    if (verb === 'keys' && this.#options.selfJoined) return json(this.#options.selfJoined.keys())
     const node = await this.authenticate(request)
     // Evaluated for each entry of a feed, so that a change of the node's rights takes effect while the feed is open.
     const principal = this.#options.gate.node(node.id)
@@ -222,8 +227,8 @@ export class Fleet {
     // Otherwise a node could make peers take it for another one.
     if (draft.peer !== peerIdOf(Buffer.from(draft.publicKey, 'base64url')))
       throw new RegistryError('invalid', 'The peer id is not that of the key')
-    const node = await this.#options.members.redeem(secret, draft)
-    const { keys, issue } = this.#options
+    const { selfJoined, members, keys, issue } = this.#options
+    const node = await (selfJoined?.admit(secret, draft) ?? members.redeem(secret, draft))
     const { fleet, newest, successions } = keys
     const logKey = Buffer.from(newest).toString('base64url')
     return json({

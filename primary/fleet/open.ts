@@ -2,6 +2,7 @@
 import { formats } from '../../formats/index.js'
 import type { Logger } from '../../protocol/observe/log.js'
 import type { Digest, NodeRecord } from '../../protocol/records.js'
+import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { issueCertificate } from '../../protocol/trust/certificate.js'
 import type { SigningKeys } from '../database/log/signing.js'
@@ -19,10 +20,12 @@ import { LeaseReturns } from './lease-returns.js'
 import { Leases } from './leases.js'
 import { LockSurveys } from './lock-surveys.js'
 import { Nodes } from './nodes.js'
+import type { SelfJoinedNodes, SelfJoinedOptions } from './self-joined.js'
 import { onlyAt, type Whereabouts, type WhereaboutsOptions, whereabouts } from './whereabouts.js'
 import { Witnesses } from './witnesses.js'
 
 const CERTIFICATE_SECONDS = 24 * 3600
+const GONE_NODES_MS = 15_000
 
 export interface OpenFleet {
   /** Members: they join, report and are removed here. */
@@ -50,16 +53,24 @@ export interface OpenFleetParts {
   snapshots: SnapshotPublisher
   webhooks: { reportNew(event: Omit<RegistryEvent, 'id' | 'time'>): void }
   log: Logger
+  life: Lifetime
 }
 
-export function openFleet(
+export async function openFleet(
   settings: PrimarySettings,
-  { storage, access, upstreams, repositories, snapshots, webhooks, log }: OpenFleetParts,
-): OpenFleet {
+  { storage, access, upstreams, repositories, snapshots, webhooks, log, life }: OpenFleetParts,
+): Promise<OpenFleet> {
   const { pool, state, rows, ledger, blobs, keys, signing, signer, pieceRequests } = storage
   const { accounts, gate } = access
   const { registry, downloads, traffic, indexer, admission } = repositories
 
+  const primary = {
+    url: `https://${fleetAddress(settings, settings.fleetUrl)}`,
+    get logKey() {
+      return Buffer.from(signing.publicKeys.newest).toString('base64url')
+    },
+    tlsPin: keys.tls.pin,
+  }
   const nodes = new Nodes({
     pool,
     ledger,
@@ -67,18 +78,17 @@ export function openFleet(
     downloads,
     traffic,
     lastUses: accounts.lastUses,
-    primary: {
-      url: `https://${fleetAddress(settings, settings.fleetUrl)}`,
-      get logKey() {
-        return Buffer.from(signing.publicKeys.newest).toString('base64url')
-      },
-      tlsPin: keys.tls.pin,
-    },
+    primary,
     onAlarm: ({ id, name }, sentence) => {
       log.error({ alarm: true, node: name }, sentence)
       webhooks.reportNew({ type: 'node.alarm', subject: name, data: { node: id, name, alarm: sentence } })
     },
   })
+  const { joinSecret: secret } = settings
+  const selfJoined =
+    secret === undefined
+      ? undefined
+      : await openSelfJoined({ secret, primary, nodes, pool, ledger, metadata: state, nowMs: Date.now }, log, life)
   const leases = new Leases({
     metadata: state,
     ledger,
@@ -114,6 +124,7 @@ export function openFleet(
     blobs: upstreams.blobs,
     signer,
     members: nodes,
+    selfJoined,
     witnesses,
     snapshots,
     open: (record) => registry.repository(record, gate.anonymous),
@@ -141,6 +152,15 @@ export function openFleet(
     endpoints,
     blobBytes: () => blobBytes,
   }
+}
+
+async function openSelfJoined(options: SelfJoinedOptions, log: Logger, life: Lifetime): Promise<SelfJoinedNodes> {
+  const nodes = new (await import('./self-joined.js')).SelfJoinedNodes(options)
+  const forgetGone = async () => {
+    for (const node of await nodes.forgetGone()) log.info({ node }, 'a node is gone, and has left the list')
+  }
+  life.regularly(forgetGone, GONE_NODES_MS, 'nodes that are gone were not taken off the list')
+  return nodes
 }
 
 /** Peers judge a node by this certificate. Only that of an ephemeral node names the key, since its record is shared. */

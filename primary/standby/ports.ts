@@ -59,11 +59,16 @@ export class StandbyPort {
       get running() {
         return opened.running
       },
+      drain: (first) => opened.drain(first),
       close: async (patience) => {
         if (this.#parts.ending.aborted) await opened.close(patience)
         if (this.#active === active) this.#active = undefined
       },
     }
+  }
+
+  drain(first: Parameters<Listening['drain']>[0]): void {
+    this.#opened.drain(first)
   }
 
   async close(graceMs: number): Promise<void> {

@@ -5,6 +5,7 @@
  */
 import { join } from 'node:path'
 import { clientPort, ownPaths } from '../../protocol/app/app.js'
+import { drainPorts } from '../../protocol/app/drain.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import { Metrics } from '../../protocol/observe/metrics.js'
@@ -112,6 +113,7 @@ export async function standBy(
   return {
     url: clients.url,
     adminPassword: terms.running?.adminPassword,
+    drain: () => drainPorts(clients, nodes),
     close: () => life.close(),
     listening: async (...wait) => (await terms.running?.listening(...wait)) ?? 0,
     fetchMissing: (onProgress) => {

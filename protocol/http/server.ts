@@ -45,6 +45,8 @@ export interface Listening {
   readonly url: string
   /** Number of requests that are being handled. */
   readonly running: number
+  /** From now on every reply ends its connection, and `first` may answer a request before the handler does. */
+  drain(first: (request: HttpRequest) => Reply | undefined): void
   /** Stops accepting requests, waits for running ones for at most `graceMs` (default 10,000), then cuts them off. */
   close(options?: { graceMs?: number }): Promise<void>
 }
@@ -57,7 +59,9 @@ const PATIENCE: Patience = { idleMs: 30_000, lingerMs: 5_000, lingerBytes: 64 * 
 export async function serve(options: ServeOptions, handle: HttpHandler): Promise<Listening> {
   const { host, tls } = options
   const engine = options.engine ?? nodeEngine
-  const dispatcher = new Dispatcher(handle, {
+  let answer = handle
+  let isClosed = false
+  const dispatcher = new Dispatcher((request) => answer(request), {
     patience: { ...PATIENCE, ...options.patience },
     maxBodies: options.maxBodies ?? 512,
     log: options.log,
@@ -85,8 +89,13 @@ export async function serve(options: ServeOptions, handle: HttpHandler): Promise
     get running() {
       return dispatcher.running
     },
+    drain(first) {
+      dispatcher.closing = true
+      answer = (request) => first(request) ?? handle(request)
+    },
     async close({ graceMs = 10_000 } = {}) {
-      if (dispatcher.closing) return
+      if (isClosed) return
+      isClosed = true
       dispatcher.closing = true
       // A running renewal opens the port again, so wait for it first.
       await watching?.close()

@@ -1,0 +1,105 @@
+/**
+ * Nodes that join by themselves, with the secret that they share with the primary (protocol/access/join-secret.ts). They are ordinary
+ * members, except that they also leave by themselves: when they have been silent for an hour, or a node of the same name has replaced them.
+ * Leaving bars nobody. A node that returns joins again, under the same id.
+ */
+import type pg from 'pg'
+import {
+  hasJoinedItself,
+  isSameProof,
+  nodeProof,
+  type PinnedKeys,
+  primaryProof,
+  selfJoinedId,
+} from '../../protocol/access/join-secret.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { Ledger } from '../../protocol/ledger.js'
+import type { Metadata } from '../../protocol/ports.js'
+import { FLEET, type NodeRecord } from '../../protocol/records.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
+import type { NodeView } from './node-views.js'
+import type { Nodes } from './nodes.js'
+
+export interface SelfJoinedOptions {
+  secret: string
+  /** The keys of the primary at the moment. */
+  primary: PinnedKeys
+  nodes: Pick<Nodes, 'redeem' | 'list'>
+  pool: Pick<pg.Pool, 'query'>
+  ledger: Ledger
+  metadata: Pick<Metadata, 'accessAll'>
+  nowMs: () => number
+}
+
+type JoiningNode = Parameters<Nodes['redeem']>[1]
+
+const GONE_MS = 3_600_000
+
+export class SelfJoinedNodes {
+  readonly #options: SelfJoinedOptions
+  readonly #turn = new SerialQueue()
+  /** Silence counts from here at the earliest, since no node could report while there was no primary. */
+  readonly #startedMs: number
+
+  constructor(options: SelfJoinedOptions) {
+    this.#options = options
+    this.#startedMs = options.nowMs()
+  }
+
+  /** The keys that a join token would pin, and the proof that a holder of the secret names them. */
+  keys(): PinnedKeys & { proof: string } {
+    const { logKey, tlsPin } = this.#options.primary
+    return { logKey, tlsPin, proof: primaryProof(this.#options.secret, { logKey, tlsPin }) }
+  }
+
+  /** undefined: the proof was not made with the shared secret. Throws `unauthenticated` for a node that an administrator has removed. */
+  admit(proof: string, node: JoiningNode): Promise<NodeRecord> | undefined {
+    const { secret, pool, nodes, nowMs } = this.#options
+    if (!isSameProof(proof, nodeProof(secret, node.publicKey))) return undefined
+    const id = selfJoinedId(node.publicKey)
+    return this.#turn.run(async () => {
+      const { rows } = await pool.query<{ revoked: boolean }>(
+        `insert into node_join (id, secret_hash, name, repositories, created_at, expires_at, public_key)
+         values ($1, $2, $3, '{*}', $4, $4, $5) on conflict (id) do update set secret_hash = excluded.secret_hash returning revoked`,
+        [id, sha256(proof), node.name, new Date(nowMs()).toISOString(), node.publicKey],
+      )
+      if (rows[0]?.revoked)
+        throw new RegistryError('unauthenticated', 'This node was removed from the fleet', { code: 'node_revoked' })
+      return await nodes.redeem(proof, node)
+    })
+  }
+
+  /** Takes the nodes that are gone off the list, and returns their names. */
+  forgetGone(): Promise<string[]> {
+    return this.#turn.run(async () => {
+      const all = await this.#options.nodes.list()
+      const gone = all.filter((node) => hasJoinedItself(node.id) && this.#isGone(node) && !this.#hasRole(node))
+      for (const { id } of gone) await this.#forget(id)
+      return gone.map(({ name }) => name)
+    })
+  }
+
+  #isGone({ state, replacedBy, heardAt, createdAt }: NodeView): boolean {
+    const silentMs = this.#options.nowMs() - Math.max(Date.parse(heardAt ?? createdAt), this.#startedMs)
+    return state !== 'revoked' && (replacedBy !== undefined || silentMs > GONE_MS)
+  }
+
+  /** What an administrator has decided about a node would be lost with it. */
+  #hasRole({ id, witness, policies, repositories }: NodeView): boolean {
+    const hasLease = this.#options.metadata.accessAll('lease').some(({ node }) => node === id)
+    return hasLease || witness || policies.length > 0 || !repositories.includes('*')
+  }
+
+  /** The record goes first: as long as the rows are there, an interrupted attempt is repeated. */
+  async #forget(id: string): Promise<void> {
+    const { ledger, pool } = this.#options
+    await ledger.commit({
+      scope: FLEET,
+      steps: [{ kind: 'access', subject: 'node', id, record: null }],
+      by: `node:${id}`,
+    })
+    for (const table of ['node_status', 'node_policy', 'node_join'])
+      await pool.query(`delete from ${table} where id = $1`, [id])
+  }
+}
