@@ -221,7 +221,7 @@ export class HttpExchange {
     this.#inbox?.discard()
     const { strict } = this.#out
     // Parsers are known to disagree about chunked bodies. Only a strict parser reliably finds the request after one.
-    if (!close && unread <= KEEP_LIMIT && (strict || !this.incoming.chunked)) return this.#context.closing
+    if (!close && !this.#context.closing && unread <= KEEP_LIMIT && (strict || !this.incoming.chunked)) return false
     // A lenient parser also parses pipelined requests from the same TCP segment before it returns to its event loop. If the reply were sent
     // before that, such a request would be executed; while the reply is outstanding, the parser closes the connection instead.
     if (!strict) await setImmediate()
