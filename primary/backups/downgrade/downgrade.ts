@@ -8,7 +8,7 @@ import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
-import { makeSchema, rowsOf, shapeOf, withClient } from '../../database/postgres/contents.js'
+import { type DatabaseShape, makeSchema, rowsOf, shapeOf, withClient } from '../../database/postgres/contents.js'
 import { refuseNewer } from '../../database/postgres/migrate.js'
 import { DERIVED } from '../../database/tables.js'
 import { isShared } from '../../database/term.js'
@@ -96,8 +96,10 @@ function demandKey(recovery: RecoveryKey | undefined, signing: string | undefine
 }
 
 async function prepareTables(url: string, copy: UpgradeCopy, migrations: string): Promise<void> {
-  const tables = copy.tables.filter(({ name }) => !DERIVED.includes(name))
   await withClient(url, async (source) => {
+    await source.query('begin')
+    const made = new Set((await madeBy(source, migrations, copy)).map(({ name }) => name.replaceAll('"', '')))
+    const tables = copy.tables.filter(({ name }) => made.has(name) && !DERIVED.includes(name))
     // A table is read from the copy if that has it, and otherwise as it is now.
     await source.query(`select set_config('search_path', '${COPY_SCHEMA}, ' || quote_ident(current_schema()), false)`)
     await fillRestoredSchema(url, migrations, { ...copy, tables }, (table) => rowsOf(source, table))
@@ -124,16 +126,10 @@ async function nextEpoch(
 /** Removes what the migrations have made, and nothing else that lies in the schema. The prepared tables and functions take its place. */
 async function replaceSchema(client: pg.Client, migrations: string): Promise<void> {
   await client.query('begin')
-  const shape = await shapeOf(client)
   const { rows } = await client.query<{ schema: string }>('select quote_ident(current_schema()) as schema')
   const schema = rows[0]?.schema
   const prepared = await objectsIn(client, RESTORED)
-
-  await client.query('savepoint trial; create schema cairn_trial; set local search_path = cairn_trial')
-  await makeSchema(client, migrations, shape)
-  const present = await objectsIn(client, 'cairn_trial')
-  await client.query('rollback to trial')
-
+  const present = await madeBy(client, migrations, await shapeOf(client))
   for (const { kind, name } of present) await client.query(`drop ${kind} if exists ${schema}.${name} cascade`)
   for (const { kind, name } of prepared) await client.query(`alter ${kind} ${RESTORED}.${name} set schema ${schema}`)
   await client.query(`drop schema ${RESTORED}`)
@@ -141,8 +137,23 @@ async function replaceSchema(client: pg.Client, migrations: string): Promise<voi
   await client.query('commit')
 }
 
-async function objectsIn(client: pg.Client, schema: string): Promise<{ kind: string; name: string }[]> {
-  const { rows } = await client.query<{ kind: string; name: string }>(
+interface SchemaObject {
+  kind: 'table' | 'function'
+  /** As SQL writes it; a function's includes its arguments. */
+  name: string
+}
+
+/** Finds out what some migrations make by running them in an empty schema. `client` must be in a transaction. */
+async function madeBy(client: pg.Client, migrations: string, shape: DatabaseShape): Promise<SchemaObject[]> {
+  await client.query('savepoint trial; create schema cairn_trial; set local search_path = cairn_trial')
+  await makeSchema(client, migrations, shape)
+  const made = await objectsIn(client, 'cairn_trial')
+  await client.query('rollback to trial')
+  return made
+}
+
+async function objectsIn(client: pg.Client, schema: string): Promise<SchemaObject[]> {
+  const { rows } = await client.query<SchemaObject>(
     `select 'table' as kind, quote_ident(relname) as name from pg_class where relkind = 'r' and relnamespace = $1::regnamespace
      union all
      select 'function', format('%I(%s)', proname, pg_get_function_identity_arguments(oid)) from pg_proc
