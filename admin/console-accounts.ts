@@ -88,6 +88,10 @@ export interface ConsoleAccounts {
   confirmationWays(visitor: Visitor): Promise<ConfirmationWays>
   /** Makes the visitor's session as fresh as after a log-in. Throws `unauthenticated` for a wrong proof. */
   confirm(request: HttpRequest, visitor: Visitor, proof: Proof): Promise<void>
+  /** The user that a password link is for. Throws `forbidden` if it is not valid. */
+  userOfLink(ticket: string): Promise<string>
+  /** Returns the user's name. */
+  setPasswordByLink(request: HttpRequest, ticket: string, password: string): Promise<string>
   /** Whether the user's password is kept here, and not by an identity provider. */
   hasPassword(user: string): Promise<boolean>
   sessions(user: string): Promise<SessionCard[]>

@@ -169,7 +169,7 @@ function viewer({ visitor, administrator, node, address, navigation }: PageLayou
   if (session)
     return html`<div class="own"><p><a href="/admin/account" aria-label="Your account, ${principal.name}">${principal.name}</a>${administrator && html`<span class="hidden">, administrator</span>`}</p>${shortcuts(navigation.find(({ isOwn }) => isOwn)?.links)}</div>
 <form method="post" action="/admin/logout">${csrfField(visitor)}<button>Log out</button></form>`
-  if (path.startsWith('/admin/login')) return undefined
+  if (path.startsWith('/admin/login') || path === '/admin/password') return undefined
   const next = path === '/' ? '' : `?${new URLSearchParams({ next: address })}`
   return html`<a class="way" href="/admin/login${next}">Log in</a>`
 }

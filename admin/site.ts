@@ -33,6 +33,7 @@ import { navigationOf } from './navigation.js'
 import { withNotice } from './notice.js'
 import { oldLink } from './old-links.js'
 import { operationsNow } from './pages/operations/overview.js'
+import { PASSWORD_LINK, PASSWORD_LINK_TITLE, passwordLinkForm } from './password-link.js'
 import { restReader } from './rest.js'
 import { SUGGESTIONS, suggested } from './suggestions.js'
 
@@ -81,10 +82,12 @@ export async function openConsoleSite(source: ConsoleSiteSource): Promise<Consol
     [SUGGESTIONS]: async (request, visitor) =>
       pageReply((await suggested(restReader(source.rest, request, visitor), request)).text),
     [LOGIN]: (request, visitor) => pages.login(request, visitor),
+    [PASSWORD_LINK]: (request, visitor) => pages.passwordLink(request, visitor),
     [ACCOUNT]: (request, visitor) => pages.account(request, visitor),
   }
   const forms: Record<string, Answer> = {
     [LOGIN]: (request, visitor) => pages.enter(request, visitor),
+    [PASSWORD_LINK]: (request, visitor) => pages.passwordLink(request, visitor),
     '/admin/logout': (request, visitor) => pages.leave(request, visitor),
     '/admin/second-factor': (request, visitor) => pages.second(request, visitor),
     [ACCOUNT]: (request, visitor) => pages.changeAccount(request, visitor),
@@ -182,6 +185,26 @@ class Pages {
     } catch (error) {
       const { problem, status, headers } = refused(error)
       return this.#page(request, visitor, { title: 'Log in', content: codeForm({ ticket, problem }), status, headers })
+    }
+  }
+
+  /** Shows the form behind a password link, and takes it. The log-in page follows. */
+  async passwordLink(request: HttpRequest, visitor: Visitor): Promise<Reply> {
+    const isSent = request.method === 'POST'
+    const form = isSent ? await readForm(request) : new URLSearchParams(request.query)
+    const [ticket, password] = [form.get('ticket') ?? '', form.get('password') ?? '']
+    const title = PASSWORD_LINK_TITLE
+    let user: string | undefined
+    try {
+      user = await this.#source.console.userOfLink(ticket)
+      if (!isSent) return this.#page(request, visitor, { title, content: passwordLinkForm(ticket, user) })
+      refuseCrossSite(request)
+      if (password !== form.get('again')) throw new RegistryError('invalid', 'These were two different passwords')
+      await this.#source.console.setPasswordByLink(request, ticket, password)
+      return this.#login(request, visitor, { next: '/', username: user })
+    } catch (error) {
+      const { problem, status } = refused(error)
+      return this.#page(request, visitor, { title, content: passwordLinkForm(ticket, user, problem), status })
     }
   }
 

@@ -252,7 +252,20 @@ export interface UserRecord {
   groups: string[]
   /** Key of the project that owns the account. Such an account is a service account: it has tokens and no password. */
   project?: string
+  /** Set if an import created the account. */
+  imported?: ImportedUser
   createdAt: string
+}
+
+export interface ImportedUser {
+  /** Address or folder of the old registry. */
+  source: string
+  /** As the old registry spells it. */
+  name: string
+  /** Key of the identity provider whose user of that name gets the account at the first log-in. */
+  provider?: string
+  /** The account belongs to a program, so nobody is asked to choose a password for it. */
+  robot?: true
 }
 
 /** Describes a group. Its members are listed in their own user records. */
@@ -304,6 +317,11 @@ export interface TokenRecord {
   expiresAt?: string
   /** Id of the token that replaced this one, which is valid for a while longer. */
   replacedBy?: string
+  /**
+   * The token comes from another registry (access/imported.ts). With `pbkdf2` (SHA-256, the key in hexadecimal) its text was never known
+   * here, and `hash` matches nothing.
+   */
+  imported?: { pbkdf2?: { rounds: number; salt: string; key: string } }
   /**
    * How the token was created: by the user, by a log-in, or by exchanging a workload's token. Tokens of the last two kinds are short-lived
    * and are not listed.

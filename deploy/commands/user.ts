@@ -1,8 +1,8 @@
 /** `cairn user …`: manages the accounts of people. Passwords are asked for or read from standard input, never taken from the command line. */
 import { type Command, Option } from 'commander'
 import { record } from '../client.js'
-import { ask, type ClientFlags, connect, fieldTable, print, readLine, type Terminal } from '../terminal.js'
-import { clientCommand, repeatable } from './options.js'
+import { ask, type ClientFlags, connect, fieldTable, print, readLine, type Terminal, tableOf } from '../terminal.js'
+import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
 import { TOKEN_COLUMNS } from './token.js'
 
@@ -38,6 +38,13 @@ export function userCommand(terminal: Terminal): Command {
       },
     }),
     setPassword(terminal),
+    rest('link [username]', 'POST /password-links', {
+      summary: 'print a link with which a user chooses a password; it works once',
+      arguments: { username: 'default: all imported people without a password' },
+      options: { '--days <count>': { about: 'how long it works (default: 7)', parse: wholeNumber(1, 30) } },
+      says: ({ items }) =>
+        tableOf({ NAME: 'username', 'E-MAIL': 'email', LINK: 'url' }, Array.isArray(items) ? items.map(record) : []),
+    }),
     rest('reset-second-factor <name>', 'DELETE /users/{name}/second-factor', {
       summary: 'remove a second factor that the user has lost',
       says: (_, { name }) => `Removed the second factor of ${name}`,

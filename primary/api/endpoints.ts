@@ -30,6 +30,7 @@ import { nameEndpoint } from './names.js'
 import { nodeEndpoints } from './nodes.js'
 import { overviewEndpoint } from './overview.js'
 import { packageHistoryEndpoint } from './package-history.js'
+import { passwordLinkEndpoints } from './password-links.js'
 import { pluginFactsEndpoint } from './plugin-facts.js'
 import { pluginEndpoints } from './plugins.js'
 import { projectEndpoints } from './projects.js'
@@ -55,6 +56,7 @@ const PRIMARY_ENDPOINTS = [
   authEndpoints,
   tokenEndpoints,
   userEndpoints,
+  passwordLinkEndpoints,
   repositoryEndpoints,
   signingKeyEndpoints,
   artifactEndpoints,

@@ -9,7 +9,8 @@ import { RegistryError } from '../errors.js'
 import type { Access, Decision, Metadata, Principal } from '../ports.js'
 import type { Action, ProjectRecord, RepositoryRecord, TokenRecord, UserRecord } from '../records.js'
 import { lru } from '../runtime/lru.js'
-import { parseCredentials } from './credentials.js'
+import { type ClientCredentials, parseCredentials } from './credentials.js'
+import { ImportedTokens, loginName } from './imported.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
 import { withoutNestedPrefixes } from './path.js'
 import { ACTIONS, actionsOf } from './roles.js'
@@ -67,6 +68,7 @@ export class Gate implements Access {
   readonly #context: RuleContext
   readonly #uses: TokenUses | undefined
   readonly #stale: GateOptions['stale']
+  readonly #imported: ImportedTokens
   readonly #known = new KnownPasswords()
   /** Password checks in progress, so that parallel requests of a client share one. */
   readonly #checking = new Map<string, Promise<boolean>>()
@@ -78,6 +80,7 @@ export class Gate implements Access {
   constructor(metadata: Metadata, passwords: PasswordVerifier, options: GateOptions = {}) {
     this.#metadata = metadata
     this.#passwords = passwords
+    this.#imported = new ImportedTokens(metadata)
     this.#nowMs = options.nowMs ?? Date.now
     this.#isTimeKnown = options.isTimeKnown ?? (() => true)
     this.#context = { metadata, anonymousReads: options.anonymousReads ?? true }
@@ -92,9 +95,19 @@ export class Gate implements Access {
     const now = this.#nowMs()
     if (known && now < known.expiresMs) return this.#used(known, now, remote)
     const credentials = parseCredentials(authorization)
-    if (credentials.kind === 'password') return this.#byUser(credentials.user, credentials.password, remote)
-    if (credentials.value === ANONYMOUS_TOKEN) return this.anonymous
-    return this.#byToken(credentials.value, authorization, remote)
+    if (credentials.kind === 'token' && credentials.value === ANONYMOUS_TOKEN) return this.anonymous
+    const own =
+      credentials.kind === 'token'
+        ? this.#byToken(credentials.value, authorization, remote)
+        : this.#byKnownPassword(credentials)
+    if (own) return own
+    const imported = this.#imported.find(credentials, remote)
+    if (!imported) return this.#byPasswordCheck(credentials, remote)
+    return imported.then((id) => {
+      this.#follow()
+      const token = id === undefined ? undefined : this.#metadata.access('token', id)
+      return token ? this.#holderOf(token, authorization, remote) : this.#byPasswordCheck(credentials, remote)
+    })
   }
 
   /** The data behind the decisions, for code that explains them. */
@@ -202,11 +215,14 @@ export class Gate implements Access {
     return { name: NODE_PRINCIPAL + id, user: undefined, token: undefined }
   }
 
-  #byToken(value: string, authorization: string, remote: string | undefined): Principal {
-    if (isMistyped(value)) throw new RegistryError('unauthenticated', NOT_VALID)
+  #byToken(value: string, authorization: string, remote: string | undefined): Principal | undefined {
+    if (isMistyped(value)) return undefined
     const hash = tokenHash(value)
     const token = this.#metadata.access('token', tokenId(hash))
-    if (!token || !sameHash(token.hash, hash)) throw new RegistryError('unauthenticated', NOT_VALID)
+    return token && sameHash(token.hash, hash) ? this.#holderOf(token, authorization, remote) : undefined
+  }
+
+  #holderOf(token: TokenRecord, authorization: string, remote: string | undefined): Principal {
     const expiresMs = expiry(token)
     if (!(this.#nowMs() < expiresMs)) throw this.#expired()
     const user = this.#metadata.access('user', token.user)
@@ -234,11 +250,21 @@ export class Gate implements Access {
     return principal
   }
 
-  #byUser(name: string, password: string, remote: string | undefined): Principal | Promise<Principal> {
-    const user = this.#metadata.access('user', name)
-    const mark = this.#known.mark(name, password)
-    if (user && !user.disabled && this.#known.has(mark, user, this.#nowMs())) return this.#principalOf(user)
-    return this.#verify(name, password, mark, remote)
+  #byKnownPassword({ user: typed, password }: { user: string; password: string }): Principal | undefined {
+    const user = this.#metadata.access('user', this.#loginName(typed))
+    const isKnown =
+      user && !user.disabled && this.#known.has(this.#known.mark(user.name, password), user, this.#nowMs())
+    return isKnown ? this.#principalOf(user) : undefined
+  }
+
+  #byPasswordCheck(credentials: ClientCredentials, remote: string | undefined): Promise<Principal> {
+    if (credentials.kind === 'token') throw new RegistryError('unauthenticated', NOT_VALID)
+    const name = this.#loginName(credentials.user)
+    return this.#verify(name, credentials.password, this.#known.mark(name, credentials.password), remote)
+  }
+
+  #loginName(typed: string): string {
+    return loginName(typed, (name) => this.#metadata.access('user', name))
   }
 
   async #verify(

@@ -4,6 +4,7 @@
  * need the primary.
  */
 import { parseCredentials } from '../access/credentials.js'
+import { pairToken } from '../access/imported.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { RootCall } from './root-route.js'
@@ -22,6 +23,8 @@ export async function bearerFor(call: RootCall, authorization: string): Promise<
   const credentials = parseCredentials(authorization)
   if (credentials.kind === 'token')
     return { value: credentials.value, expiresInSeconds: undefined, lasting: principal.token?.use === 'api' }
+  if (principal.token)
+    return { value: pairToken(credentials.user, credentials.password), expiresInSeconds: undefined, lasting: false }
   if (call.forward) return call.forward(withCredentials(call.request, authorization))
   return { ...(await call.accounts.session(principal)), lasting: false }
 }

@@ -241,6 +241,8 @@ async function world(secure = false) {
       providerLogin: () => undefined,
       logIn: refuse,
       confirmLogin: refuse,
+      userOfLink: refuse,
+      setPasswordByLink: refuse,
       hasSecondFactor: async () => false,
       beginSecondFactor: refuse,
       confirmSecondFactor: refuse,

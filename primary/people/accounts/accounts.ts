@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import type pg from 'pg'
 import type { LoginStep } from '../../../admin/console-accounts.js'
+import { loginName } from '../../../protocol/access/imported.js'
 import type { PasswordVerifier } from '../../../protocol/access/passwords.js'
 import { scopesAdminister } from '../../../protocol/access/scope.js'
 import { tokenHash, tokenId } from '../../../protocol/access/token.js'
@@ -22,6 +23,7 @@ import { Directory } from './directory.js'
 import { Groups } from './groups.js'
 import { Passkeys } from './passkeys.js'
 import { isPlausible, PasswordHashes } from './password.js'
+import { PasswordLinks } from './password-links.js'
 import { Projects } from './projects.js'
 import { RecoveryCodes } from './recovery-codes.js'
 import { Roles } from './roles.js'
@@ -72,6 +74,7 @@ const CONSOLE_LONGEST_MS = 12 * 60 * 60_000
 export class PrimaryAccounts implements Accounts, PasswordVerifier {
   readonly directory: Directory
   readonly users: Users
+  readonly passwordLinks: PasswordLinks
   readonly groups: Groups
   readonly roles: Roles
   readonly projects: Projects
@@ -114,6 +117,7 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
     const breached = options.breached ?? new BreachedPasswords()
     const parts = { pool, directory, sessions: this.sessions }
     this.users = new Users({ ...parts, hashes, breached, factor, passkeys, nowMs })
+    this.passwordLinks = new PasswordLinks(directory, this.users, options.key, nowMs)
     this.groups = new Groups(this.directory, nowMs)
     this.roles = new Roles(this.directory, nowMs)
     this.projects = new Projects(this.directory, this.users, nowMs)
@@ -311,12 +315,13 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
    * account has one, otherwise with the identity providers.
    */
   async #identify(
-    name: string,
+    typed: string,
     password: string,
     remote: string | undefined,
     elsewhere: (user: string, password: string) => Promise<UserRecord | undefined>,
   ): Promise<UserRecord | undefined> {
     if (!isPlausible(password)) return undefined
+    const name = loginName(typed, (lower) => this.directory.user(lower))
     // Comes before the attempt is counted: a client that must retry because the server is busy has not failed.
     this.#hashes.refuseWhenFull()
     const succeeded = this.#throttle.attempt(name, remote)

@@ -47,6 +47,8 @@ const PHRASES: Readonly<Record<string, string>> = {
   'repositories.rotate_key': 'replace the signing key of $2',
   'retention.preview': 'preview retention rules for $2',
   'retention.restore': 'restore what retention had removed from $2',
+  'password_links.create': 'create password links for {users}',
+  'password_links.use': 'choose a password by a link',
   'retention.set': 'set the retention rules of $2',
   'subscriptions.create': 'subscribe to {repository}',
   'subscriptions.test': 'send a test message',

@@ -75,6 +75,11 @@ export function consoleAccounts({ accounts, audit, metadata, providers }: Consol
         else await passkeys.confirm(name, request.origin, passkey)
         await sessions.renew(visitor)
       }),
+    userOfLink: (ticket) => accounts.passwordLinks.userOf(ticket),
+    setPasswordByLink: async (request, ticket, password) =>
+      audited(await accounts.passwordLinks.userOf(ticket), 'password_links.use', request, () =>
+        accounts.passwordLinks.use(ticket, password),
+      ),
     hasPassword: (user) => passkeys.hasPassword(user),
     sessions: (user) => sessions.list(user),
     hasSecondFactor: (user) => secondFactorPolicy.factor.has(user),

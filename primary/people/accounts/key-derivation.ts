@@ -1,19 +1,26 @@
 /**
- * Derives keys with scrypt, one at a time, in a separate thread (scrypt-worker.ts) that starts on first use. The queue is
- * short, since each key takes 80 ms; when it is full, clients are told to retry later.
+ * Derives keys with scrypt and checks imported hashes, one at a time, in a separate thread (scrypt-worker.ts) that starts on first
+ * use. The queue is short, since each key takes 80 ms; when it is full, clients are told to retry later.
  */
 import type { ScryptOptions } from 'node:crypto'
 import { Worker } from 'node:worker_threads'
 import { RegistryError } from '../../../protocol/errors.js'
 
-export interface KeyRequest {
-  id: number
+export interface ScryptRequest {
   password: string
   salt: Uint8Array
   /** Length of the key. */
   bytes: number
   options: ScryptOptions
 }
+
+/** The key is one byte: 1 if the password matches the hash of another registry (foreign/hash.ts). */
+interface ForeignRequest {
+  password: string
+  foreign: string
+}
+
+export type KeyRequest = { id: number } & (ScryptRequest | ForeignRequest)
 
 export type KeyResult = { id: number; key: Uint8Array } | { id: number; failure: string }
 
@@ -40,7 +47,7 @@ export class KeyDerivation {
   }
 
   /** Throws `throttled`. */
-  async key(request: Omit<KeyRequest, 'id'>): Promise<Buffer> {
+  async key(request: ScryptRequest | ForeignRequest): Promise<Buffer> {
     this.refuseWhenFull()
     const worker = this.#running()
     const id = ++this.#id

@@ -1,6 +1,7 @@
 /**
  * Password hashes in the form `scrypt$N$r$p$salt$hash`, with salt and hash in base64url. A check takes equally long for users
- * with and without a password. Each check needs 32 MiB and 80 ms: see key-derivation.ts.
+ * with and without a password. Each check needs 32 MiB and 80 ms: see key-derivation.ts. An imported account has the hash of
+ * its old registry after the prefix `imported:` until its first log-in, and its checks take that much longer.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { TOKEN_PREFIX } from '../../../protocol/access/token.js'
@@ -14,6 +15,7 @@ interface Parameters {
   p: number
 }
 
+export const IMPORTED_HASH = 'imported:'
 const COST = 2 ** 15
 const MAX_MEMORY = 128 * 1024 * 1024
 const SALT_BYTES = 16
@@ -42,6 +44,11 @@ export class PasswordHashes {
 
   /** Does the same amount of work when `stored` is undefined, and then returns false. */
   async matches(stored: string | undefined, password: string): Promise<boolean> {
+    if (stored?.startsWith(IMPORTED_HASH)) {
+      const [isRight] = await this.#derivation.key({ password, foreign: stored.slice(IMPORTED_HASH.length) })
+      // Some of these hashes take no time, and a quick refusal would show that the account exists.
+      return isRight === 1 || this.matches(undefined, password)
+    }
     const nobody = format(this.#parameters, Buffer.alloc(SALT_BYTES), Buffer.alloc(HASH_BYTES))
     const { parameters, salt, hash } = parse(stored ?? nobody)
     const derived = await this.#derive(password, salt, parameters)

@@ -6,17 +6,24 @@ import { scryptSync } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { KeyRequest, KeyResult } from './key-derivation.js'
 
 /** A third of the usual share when all processors are busy. With much less, log-ins on a busy machine take minutes. */
 const NICE = 5
 
 lowerPriority()
-parentPort?.on('message', (request: KeyRequest) => parentPort?.postMessage(derive(request)))
+const turn = new SerialQueue()
+parentPort?.on('message', (request: KeyRequest) => {
+  void turn.run(async () => parentPort?.postMessage(await derive(request)))
+})
 
-function derive({ id, password, salt, bytes, options }: KeyRequest): KeyResult {
+async function derive(request: KeyRequest): Promise<KeyResult> {
+  const { id, password } = request
   try {
-    return { id, key: scryptSync(password, salt, bytes, options) }
+    if ('salt' in request) return { id, key: scryptSync(password, request.salt, request.bytes, request.options) }
+    const { foreignCheck } = await import('./foreign/hash.js')
+    return { id, key: Uint8Array.of((await foreignCheck(request.foreign)?.(Buffer.from(password))) ? 1 : 0) }
   } catch (error) {
     return { id, failure: error instanceof Error ? error.message : String(error) }
   }

@@ -9,7 +9,7 @@ import type { UserRecord } from '../../../protocol/records.js'
 import type { BreachedPasswords } from './breached.js'
 import type { Directory } from './directory.js'
 import type { Passkeys } from './passkeys.js'
-import { checkNewPassword, isPlausible, type PasswordHashes } from './password.js'
+import { checkNewPassword, IMPORTED_HASH, isPlausible, type PasswordHashes } from './password.js'
 import { dropUsers } from './removal-steps.js'
 import type { SecondFactor } from './second-factor.js'
 import type { Sessions } from './sessions.js'
@@ -22,6 +22,8 @@ export interface UserDraft {
   groups?: string[] | undefined
   /** The project that owns the user, which is then a service account. */
   project?: string | undefined
+  disabled?: boolean | undefined
+  imported?: UserRecord['imported']
 }
 
 export interface UserChanges {
@@ -164,13 +166,32 @@ export class Users {
 
   /** Whether this is the user's password; undefined if the user has none. Takes equally long for unknown users. */
   async hasPassword(name: string, password: string): Promise<boolean | undefined> {
+    const stored = await this.storedHash(name)
+    const matches = await this.#hashes.matches(stored, password)
+    if (matches && stored?.startsWith(IMPORTED_HASH)) {
+      const update = 'update password set hash = $3 where user_name = $1 and hash = $2'
+      await this.#pool.query(update, [name, stored, await this.#hashes.hash(password)])
+    }
+    return stored === undefined ? undefined : matches
+  }
+
+  async storedHash(name: string): Promise<string | undefined> {
     const { rows } = await this.#pool.query<{ hash: string }>('select hash from password where user_name = $1', [name])
-    const matches = await this.#hashes.matches(rows[0]?.hash, password)
-    return rows.length === 0 ? undefined : matches
+    return rows[0]?.hash
+  }
+
+  /** Stores the hash of another registry, unless the user has one that was made here. Returns whether that changed anything. */
+  async importHash(name: string, foreign: string): Promise<boolean> {
+    const { rowCount } = await this.#pool.query(
+      `insert into password (user_name, hash) values ($1, $2) on conflict (user_name)
+       do update set hash = $2, changed_at = now() where starts_with(password.hash, $3) and password.hash <> $2`,
+      [name, IMPORTED_HASH + foreign, IMPORTED_HASH],
+    )
+    return rowCount === 1
   }
 
   async #add(
-    { name, email, admin, groups, project }: UserDraft,
+    { name, email, admin, groups, project, disabled, imported }: UserDraft,
     hash: string | undefined,
     by: string,
   ): Promise<UserRecord> {
@@ -180,9 +201,10 @@ export class Users {
       name,
       email: email ?? '',
       admin: admin ?? false,
-      disabled: false,
+      disabled: disabled ?? false,
       groups: groups ?? [],
       ...(project === undefined ? {} : { project }),
+      ...(imported && { imported }),
       createdAt: new Date(this.#nowMs()).toISOString(),
     }
     if (project !== undefined && !this.#directory.project(project))

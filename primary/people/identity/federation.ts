@@ -82,7 +82,10 @@ export class Federation {
       const row = await this.#identities.get(identity.provider, identity.subject)
       const known = row && this.#directory.user(row.user_name)
       const made =
-        known ?? (await this.#provisionedAccount(identity)) ?? (await this.#accountByEmail(identity, admission))
+        known ??
+        (await this.#provisionedAccount(identity)) ??
+        (await this.#importedAccount(identity)) ??
+        (await this.#accountByEmail(identity, admission))
       // One of the unlisted groups may be denied access, and there is no earlier list to fall back on.
       if (!made && identity.hasUnlistedGroups) throw notInAdmittedGroup(identity)
       const before = made ?? this.#newRecord(identity, row, admission)
@@ -122,7 +125,7 @@ export class Federation {
     const kept: ManagedUpdate[] = []
     for (const identity of people) {
       const row = rows.get(identity.subject)
-      const known = row && this.#directory.user(row.user_name)
+      const known = row ? this.#directory.user(row.user_name) : await this.#importedAccount(identity)
       if (!known && !(makes && identity.active)) continue
       const before = known ?? this.#newRecord(identity, row, admission)
       const given = row?.groups ?? []
@@ -282,6 +285,13 @@ export class Federation {
     const name = await this.#provisioned(identity)
     const user = name === undefined ? undefined : this.#directory.user(name)
     return user && !isService(user) ? user : undefined
+  }
+
+  /** The account that an import has prepared for this provider's user of that name, if nobody has it yet. */
+  async #importedAccount({ provider, name }: ExternalIdentity): Promise<UserRecord | undefined> {
+    const user = this.#directory.user(name.toLowerCase())
+    if (user?.imported?.provider !== provider || user.imported.name.toLowerCase() !== user.name) return undefined
+    return (await this.#identities.hasAny(user.name)) ? undefined : user
   }
 
   /**

@@ -1,0 +1,165 @@
+/**
+ * Plans and writes the people and rights of a source. A round writes only what has changed at the source since the last one, so applying
+ * twice changes nothing, and what an administrator has changed or removed here stays so. Rights that the source has withdrawn are removed,
+ * and users that it has lost are disabled. A round that was interrupted is completed by the next.
+ */
+import type pg from 'pg'
+import type { Step, UserRecord } from '../../../protocol/records.js'
+import type { PrimaryAccounts } from '../../people/accounts/accounts.js'
+import { foreignCheck } from '../../people/accounts/foreign/hash.js'
+import { type Applied, type AppliedUser, readApplied, writeApplied } from './applied.js'
+import type { SourcePeople } from './people.js'
+import { translatePeople, type WantedPeople, type WantedUser } from './translate.js'
+
+export interface PeopleImport {
+  pool: Pick<pg.Pool, 'query'>
+  accounts: Pick<PrimaryAccounts, 'directory' | 'users'>
+  /** Address or folder of the old registry. */
+  source: string
+  options: Readonly<Record<string, string>>
+  /** The keys of the repositories that come along, by their names at the source. */
+  keys: ReadonlyMap<string, string>
+}
+
+export interface PeopleSummary {
+  users: number
+  groups: number
+  grants: number
+  notes: string[]
+}
+
+const STEPS = 500
+const MAX_NOTES = 1000
+
+/** Writes nothing. */
+export async function planPeople(people: SourcePeople, target: PeopleImport): Promise<PeopleSummary> {
+  return (await prepare(people, target)).summary
+}
+
+export async function applyPeople(people: SourcePeople, target: PeopleImport, by: string): Promise<PeopleSummary> {
+  const { pool, source, accounts } = target
+  const { wanted, before, summary } = await prepare(people, target)
+  const after: Applied = {
+    user: new Map(wanted.users.map((user) => [user.name, stateOf(user)])),
+    group: new Map([...before.group.keys(), ...wanted.groups.map(({ name }) => name)].map((name) => [name, true])),
+    grant: new Map(wanted.grants.map(({ id }) => [id, true])),
+  }
+  const { user, group, grant } = before
+  await writeApplied(pool, source, {
+    user: begun(user, after.user),
+    group: begun(group, after.group),
+    grant: begun(grant, after.grant),
+  })
+  for (const one of wanted.users) await applyUser(one, user.get(one.name), target, by)
+  for (const [name, last] of user) {
+    if (after.user.has(name)) continue
+    const gone = { email: '', admin: false, ...last, disabled: true, groups: [] }
+    await updateUser(name, last ?? { ...gone, disabled: false }, gone, target, by)
+    after.user.set(name, gone)
+  }
+  await accounts.directory.turn.run(async () => {
+    const steps = accessSteps(wanted, before, target)
+    for (let i = 0; i < steps.length; i += STEPS) await accounts.directory.commit(steps.slice(i, i + STEPS), by)
+  })
+  await writeApplied(pool, source, after)
+  return summary
+}
+
+async function prepare(people: SourcePeople, { pool, accounts, source, options, keys }: PeopleImport) {
+  const before = await readApplied(pool, source)
+  const notes = new Set(people.losses)
+  const naming = { source, options, directory: accounts.directory, ownGroups: new Set(before.group.keys()) }
+  const wanted = translatePeople(people, keys, { ...naming, note: (sentence) => void notes.add(sentence) })
+  const own = wanted.users.filter(({ joins }) => !joins)
+  const administrators = own.filter(({ user }) => user.admin).map(({ name }) => name)
+  const withoutPassword = own.filter(({ user }) => user.kind === 'person' && !foreignCheck(user.passwordHash ?? ''))
+  const sentences = [
+    ...(administrators.length > 0
+      ? [`These users administer all of this registry: ${administrators.join(', ')}.`]
+      : []),
+    ...(withoutPassword.length > 0
+      ? [
+          `Users without a password: ${withoutPassword.length}. "cairn import secrets" takes hashes and tokens from a file, and "cairn user link" makes links for the others.`,
+        ]
+      : []),
+    ...notes,
+  ]
+  const more = sentences.length > MAX_NOTES ? [`${sentences.length - MAX_NOTES} more notes are not shown.`] : []
+  const counts = { users: wanted.users.length, groups: wanted.groups.length, grants: wanted.grants.length }
+  return { wanted, before, summary: { ...counts, notes: [...sentences.slice(0, MAX_NOTES), ...more] } }
+}
+
+async function applyUser(wanted: WantedUser, last: AppliedUser | null | undefined, target: PeopleImport, by: string) {
+  const { accounts, source, options } = target
+  const { name, user, joins } = wanted
+  const state = stateOf(wanted)
+  if (accounts.directory.user(name)) await updateUser(name, last ?? { ...state, groups: [] }, state, target, by)
+  else if (last) return
+  else {
+    const imported: UserRecord['imported'] = { source, name: user.name }
+    if (user.kind === 'robot') imported.robot = true
+    if (user.kind === 'external' && options.provider !== undefined) imported.provider = options.provider
+    await accounts.users.create({ name, ...state, imported }, by)
+  }
+  const { passwordHash = '' } = user
+  if (!joins && foreignCheck(passwordHash)) await accounts.users.importHash(name, passwordHash)
+}
+
+/** Carries over the difference between two states at the source. An account that was only joined gets its groups. */
+async function updateUser(name: string, last: AppliedUser, next: AppliedUser, target: PeopleImport, by: string) {
+  const { directory, users } = target.accounts
+  const here = directory.user(name)
+  if (!here) return
+  const isOwn = here.imported?.source === target.source
+  const field = <K extends 'email' | 'admin' | 'disabled'>(key: K) =>
+    (isOwn && last[key] !== next[key] ? next : here)[key]
+  const kept = here.groups.filter((group) => next.groups.includes(group) || !last.groups.includes(group))
+  const groups = [...new Set([...kept, ...next.groups.filter((group) => !last.groups.includes(group))])]
+  const changes = { email: field('email'), admin: field('admin'), disabled: field('disabled'), groups }
+  if (JSON.stringify({ ...here, ...changes }) !== JSON.stringify(here)) await users.update(name, changes, by)
+}
+
+/** In an order in which nobody holds more than before or afterwards, wherever the steps are cut off. */
+function accessSteps(
+  { groups, grants }: WantedPeople,
+  before: Applied,
+  { accounts: { directory } }: PeopleImport,
+): Step[] {
+  const createdAt = new Date().toISOString()
+  const newGroups = groups.filter(
+    ({ name, isExternal }) => !isExternal && !before.group.get(name) && !directory.group(name),
+  )
+  const wantedIds = new Set(grants.map(({ id }) => id))
+  const here = directory.all('grant')
+  const hereIds = new Set(here.map(({ id }) => id))
+  const exists = ({ kind, name }: { kind: string; name: string }) =>
+    kind !== 'user' || name === 'anonymous' || directory.user(name)
+  const added = grants.filter(({ id, subject }) => !before.grant.get(id) && !hereIds.has(id) && exists(subject))
+  const removed = here.filter(({ id }) => before.grant.has(id) && !wantedIds.has(id))
+  const add = (effect?: 'deny') =>
+    added
+      .filter((grant) => grant.effect === effect)
+      .map((record): Step => ({ kind: 'access', subject: 'grant', id: record.id, record }))
+  const remove = (effect?: 'deny') =>
+    removed
+      .filter((grant) => grant.effect === effect)
+      .map(({ id }): Step => ({ kind: 'access', subject: 'grant', id, record: null }))
+  const described = newGroups.map(({ name, description = '' }): Step => {
+    return {
+      kind: 'access',
+      subject: 'group',
+      id: name,
+      record: { name, description: description.slice(0, 500), createdAt },
+    }
+  })
+  return [...described, ...remove(), ...add('deny'), ...add(), ...remove('deny')]
+}
+
+function stateOf({ user, groups }: WantedUser): AppliedUser {
+  const email = /^[^\s\p{Cc}]{1,254}$/u.test(user.email ?? '') ? (user.email ?? '') : ''
+  return { email, admin: user.admin ?? false, disabled: user.disabled ?? false, groups: [...groups].sort() }
+}
+
+function begun<V>(before: ReadonlyMap<string, V | null>, after: ReadonlyMap<string, V | null>): Map<string, V | null> {
+  return new Map([...[...after.keys()].map((key): [string, null] => [key, null]), ...before])
+}

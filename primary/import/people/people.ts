@@ -1,0 +1,51 @@
+/** People and rights as a source gives them, under their names there. A source lists no right that is wider than the one it has read. */
+import type { Action } from '../../../protocol/records.js'
+
+export interface SourcePeople {
+  users: SourceUser[]
+  groups: SourceGroup[]
+  rights: SourceRight[]
+  /** What is narrowed or does not come along, a sentence each. */
+  losses: string[]
+}
+
+export interface SourceUser {
+  name: string
+  /** `external`: logs in through a directory or an identity provider. */
+  kind: 'person' | 'robot' | 'external'
+  email?: string | undefined
+  admin?: boolean | undefined
+  disabled?: boolean | undefined
+  /** Without those that a provider assigns. */
+  groups: string[]
+  /** In a form that people/accounts/foreign/hash.ts may know. It never enters a plan. */
+  passwordHash?: string | undefined
+}
+
+export interface SourceGroup {
+  name: string
+  description?: string | undefined
+  /** A provider says who its members are. */
+  isExternal?: boolean | undefined
+}
+
+/** `users`: everybody who has an account at the source. `everybody` needs none. */
+export type RightHolder = { kind: 'user' | 'group'; name: string } | { kind: 'users' | 'everybody' }
+
+export interface SourceRight {
+  holder: RightHolder
+  repository: string
+  actions: Action[]
+  /** Default: all paths. */
+  paths?: RightPath[] | undefined
+  /** Paths that this right leaves out. Another right may cover them. */
+  except?: RightPath[] | undefined
+  /** What the source calls the right, for sentences: `the role devs`. */
+  origin: string
+}
+
+/** As in `GrantRecord`. An exact path has no slash at its end. */
+export interface RightPath {
+  path: string
+  exact?: true
+}

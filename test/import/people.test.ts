@@ -1,0 +1,250 @@
+import assert from 'node:assert/strict'
+import { pbkdf2Sync } from 'node:crypto'
+import { after, before, beforeEach, describe, it } from 'node:test'
+import { planPeople } from '../../primary/import/people/apply.js'
+import { excludedAnt, includedAnt } from '../../primary/import/people/paths.js'
+import type { SourcePeople, SourceRight, SourceUser } from '../../primary/import/people/people.js'
+import { applySecrets } from '../../primary/import/people/secrets.js'
+import { admissionOf } from '../../primary/people/identity/admission.js'
+import { Federation } from '../../primary/people/identity/federation.js'
+import { pairToken } from '../../protocol/access/imported.js'
+import { type TestDatabase, testDatabase } from '../support/postgres.js'
+import { basic, type PeopleWorld, peopleWorld } from './people-world.js'
+
+const PASSWORD = 'pässword long one'
+const HASH = '$apr1$abc$YAVKaC3ywcftJq44LjIHL1'
+
+let database: TestDatabase
+let world: PeopleWorld
+before(async () => {
+  database = await testDatabase()
+})
+beforeEach(async () => {
+  world = await peopleWorld(database.pool)
+})
+after(() => database.close())
+
+function person(name: string, more: Partial<SourceUser> = {}): SourceUser {
+  return { name, kind: 'person', groups: [], ...more }
+}
+
+function reads(holder: SourceRight['holder'], more: Partial<SourceRight> = {}): SourceRight {
+  return { holder, repository: 'libs', actions: ['read'], origin: 'the role r', ...more }
+}
+
+function people(users: SourceUser[], rights: SourceRight[] = []): SourcePeople {
+  const groups = [...new Set(users.flatMap(({ groups }) => groups))].map((name) => ({ name }))
+  return { users, groups, rights, losses: [] }
+}
+
+const DEVS = { kind: 'group', name: 'devs' } as const
+const TEAM = people(
+  [person('Ann', { groups: ['devs'], passwordHash: HASH }), person('bob', { groups: ['devs'] })],
+  [reads(DEVS)],
+)
+
+describe('importing people and rights', () => {
+  it('a plan of people writes nothing, and applying twice changes nothing', async () => {
+    const untouched = world.state.configured
+    const plan = await planPeople(TEAM, { ...world.target, options: {}, keys: new Map([['libs', 'libs']]) })
+    assert.equal(world.state.configured, untouched)
+    assert.deepEqual(await world.apply(TEAM), plan)
+    assert.ok(world.may('ann', 'read', 'libs') && !world.may('ann', 'write', 'libs'))
+    const applied = world.state.configured
+    assert.deepEqual(await world.apply(TEAM), plan)
+    assert.equal(world.state.configured, applied)
+  })
+
+  it('an existing account or group is neither taken over nor given rights, unless an option says so', async () => {
+    await world.accounts.users.create({ name: 'ann', password: 'her own password', groups: ['devs'] }, 'admin')
+    const { notes } = await world.apply(TEAM)
+    assert.match(notes.join('\n'), /The user Ann and their rights are left out.*user\.Ann=NAME/)
+    assert.match(notes.join('\n'), /The group devs is devs-\w{6} here/)
+    assert.ok(!world.may('ann', 'read', 'libs') && world.may('bob', 'read', 'libs'))
+    assert.ok(!world.state.access('user', 'bob')?.groups.includes('devs'))
+    await world.apply({ ...TEAM, users: TEAM.users.map((user) => ({ ...user, admin: true })) }, { 'user.Ann': 'ann' })
+    assert.ok(world.may('ann', 'read', 'libs') && !world.may('ann', 'write', 'libs'))
+    assert.equal(await world.whoIs(basic('ann', PASSWORD)), undefined)
+    assert.match((await applySecrets(`Ann:${HASH}`, world.target, 'admin')).notes[0] ?? '', /no account of that name/)
+  })
+
+  it('two users whose names become the same do not share an account', async () => {
+    const rights = [reads({ kind: 'user', name: 'Ann' })]
+    const { notes } = await world.apply(people([person('Ann'), person('ann'), person('Jo Ünal')], rights))
+    assert.ok(!world.may('ann', 'read', 'libs'))
+    assert.match(notes.join('\n'), /Ann and their rights are left out.*Jo Ünal is jo-unal here/s)
+  })
+
+  it('a later round withdraws what the source has withdrawn', async () => {
+    await world.apply(
+      people([...TEAM.users, person('eve', { admin: true })], [reads(DEVS, { actions: ['read', 'write'] })]),
+    )
+    await world.apply(people([person('Ann', { groups: ['devs'] }), person('eve')], [reads(DEVS)]))
+    assert.ok(
+      world.may('ann', 'read', 'libs') && !world.may('ann', 'write', 'libs') && !world.may('eve', 'read', 'libs'),
+    )
+    assert.equal(world.state.access('user', 'bob')?.disabled, true)
+  })
+
+  it('a later round does not undo what an administrator has done here', async () => {
+    const { accounts, state } = world
+    await world.apply(TEAM)
+    await accounts.users.update('ann', { disabled: true, groups: [] }, 'admin')
+    await accounts.users.remove('bob', 'admin')
+    await accounts.groups.remove('devs', 'admin')
+    const edited = state.configured
+    await world.apply(TEAM)
+    assert.equal(state.configured, edited)
+  })
+
+  it('a round that broke off is completed by the next, without a second group', async () => {
+    let queries = 0
+    const query = (text: string, values: unknown[]) =>
+      text.startsWith('insert into imported_access') && ++queries === 2
+        ? Promise.reject(new Error('cut'))
+        : database.pool.query(text, values)
+    Object.assign(world.target, { pool: { query } })
+    await assert.rejects(world.apply(TEAM), /cut/)
+    await world.apply(TEAM)
+    assert.deepEqual(
+      world.accounts.groups.list().map(({ name, members }) => [name, members]),
+      [['devs', ['ann', 'bob']]],
+    )
+  })
+
+  it('an exception keeps its paths from a group, but not from members who hold them by another right', async () => {
+    const secret = [{ path: 'secret/' }]
+    await world.apply({
+      ...TEAM,
+      rights: [reads(DEVS, { except: secret }), reads({ kind: 'user', name: 'bob' }, { paths: secret })],
+    })
+    const table = ['ann', 'bob'].map((name) =>
+      ['open/a', 'secret/a'].map((path) => world.may(name, 'read', 'libs', path)),
+    )
+    assert.deepEqual(table, [
+      [true, false],
+      [true, true],
+    ])
+  })
+
+  it('an anonymous right with exceptions opens the excepted paths to nobody', async () => {
+    await world.accounts.users.create({ name: 'other' }, 'admin')
+    await world.apply({ ...TEAM, rights: [reads({ kind: 'everybody' }, { except: [{ path: 'secret/' }] })] })
+    for (const name of [undefined, 'other', 'ann']) assert.equal(world.may(name, 'read', 'libs', 'secret/a'), false)
+    assert.ok(world.may('ann', 'read', 'libs', 'open/a'))
+  })
+
+  it('a user of a directory gets the prepared account only through the provider that the plan names', async () => {
+    const source = people([person('Dora', { kind: 'external' })], [reads({ kind: 'user', name: 'Dora' })])
+    assert.equal((await world.apply(source)).users, 0)
+    await world.apply(source, { provider: 'corp' })
+    const { directory, sessions, passwordLinks } = world.accounts
+    const federation = new Federation({ pool: database.pool, directory, sessions, admission: () => admissionOf({}) })
+    const dora = {
+      provider: 'corp',
+      subject: '1',
+      name: 'dora',
+      email: '',
+      emailVerified: false,
+      groups: [],
+      admin: undefined,
+    }
+    await assert.rejects(federation.admit({ ...dora, provider: 'other' }), { code: 'name_taken' })
+    assert.equal((await federation.admit(dora)).name, 'dora')
+    await assert.rejects(federation.admit({ ...dora, subject: '2' }), { code: 'name_taken' })
+    assert.ok(world.may('dora', 'read', 'libs'))
+    assert.deepEqual(await passwordLinks.createForImported(7), [])
+  })
+
+  it('an included pattern is translated only if it covers no more, and an excluded one covers no less', () => {
+    const rows: [string, string, unknown, unknown][] = [
+      ['**/*', 'pypi', { path: '' }, { path: '' }],
+      ['com/acme/**', 'maven', { path: 'com/acme/' }, { path: 'com/acme/' }],
+      ['com/*/lib/**', 'maven', undefined, { path: 'com/*/lib/' }],
+      ['com/acme/*', 'maven', undefined, { path: 'com/acme/' }],
+      ['**/*-sources.jar', 'maven', undefined, { path: '*-sources.jar' }],
+      ['**/docs/**', 'generic', { path: '*/docs/' }, { path: '*docs/' }],
+      ['@acme/**', 'npm', { path: '@acme', exact: true }, { path: '@acme/' }],
+      ['lib/-/**', 'npm', undefined, { path: 'lib', exact: true }],
+      ['team/app/**', 'oci', { path: 'team/app', exact: true }, { path: 'team', exact: true }],
+      ['lib/**', 'pypi', undefined, undefined],
+    ]
+    for (const [pattern, format, included, excluded] of rows)
+      assert.deepEqual([includedAnt(pattern, format), excludedAnt(pattern, format)], [included, excluded], pattern)
+  })
+})
+
+describe('imported passwords and tokens', () => {
+  it('an imported hash works under the old spelling of the name, and is replaced at the first log-in', async () => {
+    const { users } = world.accounts
+    await world.apply(TEAM)
+    assert.equal(await world.whoIs(basic('Ann', 'a wrong one')), undefined)
+    assert.equal(await users.storedHash('ann'), `imported:${HASH}`)
+    assert.equal(await world.whoIs(basic('Ann', PASSWORD)), 'ann')
+    await world.apply(TEAM)
+    assert.match((await users.storedHash('ann')) ?? '', /^scrypt\$/)
+    assert.equal(await users.hasPassword('ann', PASSWORD), true)
+  })
+
+  it('people without a hash get a link that works once, for them alone, and expires', async () => {
+    const { passwordLinks: links } = world.accounts
+    await world.apply(people([...TEAM.users, person('ci', { kind: 'robot' }), person('gone', { disabled: true })]))
+    const [link, ...others] = await links.createForImported(7)
+    assert.deepEqual([link?.user.name, others], ['bob', []])
+    const ticket = link?.ticket ?? ''
+    await assert.rejects(links.use(ticket.replace('bob', 'ci'), PASSWORD), { code: 'link_invalid' })
+    await assert.rejects(links.use(ticket, 'short'), { code: 'password_refused' })
+    const uses = await Promise.allSettled([links.use(ticket, PASSWORD), links.use(ticket, 'another password')])
+    assert.deepEqual(
+      uses.map(({ status }) => status),
+      ['fulfilled', 'rejected'],
+    )
+    assert.equal(await world.whoIs(basic('bob', PASSWORD)), 'bob')
+    const late = await links.create('bob', 1)
+    world.clock.ms += 86_400_000
+    await assert.rejects(links.userOf(late.ticket), { code: 'link_invalid' })
+  })
+
+  it('a token whose value is known works as a bearer token and as a password until it is revoked', async () => {
+    const token = 'NpmToken.00000000-1111-2222-3333-444444444444'
+    await world.apply(TEAM)
+    const file = `name,token,expires\nbob,${token},\nAnn,${token},\nbob,short,\nbob,${token}x,2001-01-01\n`
+    const { tokens, notes } = await applySecrets(file, world.target, 'admin')
+    assert.deepEqual([tokens, notes.length, notes.join().includes('NpmToken')], [1, 3, false])
+    assert.equal((await applySecrets(file, world.target, 'admin')).unchanged, 1)
+    assert.deepEqual([await world.whoIs(`Bearer ${token}`), await world.whoIs(basic('any', token))], ['bob', 'bob'])
+    const principal = await world.gate.authenticate(`Bearer ${token}`)
+    await world.accounts.revokeToken(principal, principal.token?.id ?? '')
+    assert.equal(await world.whoIs(basic('any', token)), undefined)
+  })
+
+  it("a Harbor robot's secret works under its old name until it expires, and cannot be guessed at without end", async () => {
+    const [name, secret] = ['robot$shop+ci', 'Robot0Secret']
+    await world.apply(people([person(name, { kind: 'robot' })]))
+    const key = pbkdf2Sync(secret, 'some salt', 4096, 16, 'sha256').toString('hex')
+    const end = Math.floor(world.clock.ms / 1000) + 3600
+    await applySecrets(`name,secret,salt,expires\n${name},${key},"some salt",${end}`, world.target, 'admin')
+    const parallel = await Promise.all(Array.from({ length: 30 }, () => world.whoIs(basic(name, secret))))
+    assert.deepEqual([...new Set(parallel)], ['robot-shop-ci'])
+    assert.equal(await world.whoIs(`Bearer ${pairToken(name, secret)}`), 'robot-shop-ci')
+    for (let i = 0; i < 10; i++) assert.equal(await world.whoIs(`Bearer ${pairToken(name, `guess ${i}`)}`), undefined)
+    assert.equal(await world.whoIs(`bearer ${pairToken(name, secret)}`), undefined)
+    assert.equal(
+      (await world.gate.authenticate(`bearer ${pairToken(name, secret)}`, '192.0.2.2')).name,
+      'robot-shop-ci',
+    )
+    world.clock.ms += 3_600_000
+    await assert.rejects(async () => world.gate.authenticate(basic(name, secret), '192.0.2.2'), {
+      code: 'token_expired',
+    })
+  })
+
+  it("Harbor's and Artifactory's rows of users become passwords", async () => {
+    await world.apply(TEAM)
+    const key = pbkdf2Sync(PASSWORD, 'saltsaltsalt', 4096, 16, 'sha256').toString('hex')
+    const bcrypt = 'bcrypt$$2y$04$abcdefghijklmnopqrstuu4cIdjdPB6BB8zwiqcdFkQthUzT3vuVG'
+    const file = `NAME,password,salt,password_version\r\nbob,${key},saltsaltsalt,sha256\r\nAnn,${bcrypt},,\r\n`
+    assert.equal((await applySecrets(file, world.target, 'admin')).passwords, 2)
+    for (const name of ['ann', 'bob']) assert.equal(await world.whoIs(basic(name, PASSWORD)), name)
+  })
+})
