@@ -34,6 +34,8 @@ export const cargo: Format = {
   title: 'Rust',
   sign: { letters: 'Rs', colour: '#8a4b1f' },
   hashes: [],
+  // Artifactory has the index in a folder, and downloads without /api.
+  ownPath: (path) => path.replace(/^\/index(?=\/)/, '').replace(/^\/v1\/crates\/(?=.+\/download$)/, '/api/v1/crates/'),
   routes: [
     read('/config.json', readConfig),
     read('/1/:crate', readIndex, { ...OF_CRATE, params: NAME }),

@@ -65,7 +65,7 @@ export const conan: Format = {
     read(`${RECIPE}/search`, searchBinaries, OF_REFERENCE),
     read(`${RECIPE}/files`, readFiles, OF_REFERENCE),
     read(`${RECIPE}/files/:path*`, readFile, OF_REFERENCE),
-    write('PUT', `${RECIPE}/files/:path*`, putFile, OF_REFERENCE),
+    write('PUT', `${RECIPE}/files/:path*`, putFile, { ...OF_REFERENCE, takesChecksum: true }),
     write('DELETE', RECIPE, removeRecipe, DELETES),
     write('DELETE', `${RECIPE}/packages`, removeBinaries, DELETES),
 
@@ -73,7 +73,7 @@ export const conan: Format = {
     read(`${BINARY}/revisions`, readBinaryRevisions, OF_REFERENCE),
     read(`${BINARY_REVISION}/files`, readFiles, OF_REFERENCE),
     read(`${BINARY_REVISION}/files/:path*`, readFile, OF_REFERENCE),
-    write('PUT', `${BINARY_REVISION}/files/:path*`, putFile, OF_REFERENCE),
+    write('PUT', `${BINARY_REVISION}/files/:path*`, putFile, { ...OF_REFERENCE, takesChecksum: true }),
     write('DELETE', BINARY_REVISION, removeBinary, DELETES),
   ],
   logins: [

@@ -11,9 +11,10 @@ import { facts } from './debian/facts.js'
 import { receive } from './debian/incoming.js'
 import { indexSets } from './debian/index-sets.js'
 import { canonicalName, filePath, packageIn, packagePath } from './debian/name.js'
+import { SUITE } from './debian/place.js'
 import { readIndex } from './debian/read.js'
 import { removeFile, removeFromSuite } from './debian/remove.js'
-import { uploadFile, uploadToSuite } from './debian/upload.js'
+import { uploadFile, uploadToDefault, uploadToSuite } from './debian/upload.js'
 import { upstream } from './debian/upstream.js'
 import { compareVersions } from './debian/version.js'
 import { listing } from './generic/listing.js'
@@ -25,6 +26,11 @@ export const debian: Format = {
   title: 'Debian',
   sign: { letters: 'deb', colour: '#a80030' },
   hashes: [],
+  settings: {
+    default_suite: { description: 'The suite for packages that are sent with POST, as to Nexus', values: SUITE },
+  },
+  // Gitea's name for the key
+  ownPath: (path) => (path === '/repository.key' ? '/key.asc' : path),
   routes: [
     read('/:path*', listing, { params: { path: /(?:.*\/)?/ } }),
     // Indexes list all packages, so they are for readers of the whole repository.
@@ -32,6 +38,7 @@ export const debian: Format = {
 
     // The name of the package is in the request's body, so the handler checks access itself.
     write('PUT', '/pool/:suite/:component/upload', uploadToSuite, { checksAccess: true }),
+    write('POST', '/', uploadToDefault, { checksAccess: true }),
     write('PUT', '/incoming/:file', receive, { subject: ({ file = '' }) => packagePath(packageIn(file)) }),
     write('PUT', '/:file*', uploadFile, {
       subject: ({ file = '' }) => packagePath(packageIn(file)),

@@ -18,9 +18,9 @@ export const generic: Format = {
   routes: [
     write('GET', '/-/uploads/:path*', readUpload, { subject: ({ path = '' }) => path }),
     read('/:path*', get),
-    write('PUT', '/:path*', put),
+    write('PUT', '/:path*', put, { takesChecksum: true }),
     // Some upload tools can only send POST.
-    write('POST', '/:path*', put),
+    write('POST', '/:path*', put, { takesChecksum: true }),
     write('DELETE', '/:path*', remove, { action: 'delete' }),
   ],
   // Each path is requested from the upstream as it is, and its bytes never change.

@@ -51,6 +51,8 @@ export const helm: Format = {
   sign: { letters: 'k8s', colour: '#0f1689' },
   hashes: oci.hashes,
   sharesRootOf: oci.name,
+  // Artifactory keeps a chart in any folder.
+  ownPath: (path) => path.replace(/^\/(?!v2\/|api\/).+(?=\/[^/]+\.tgz(?:\.prov)?$)/, '/charts'),
   routes: [
     ...OWN,
     ...oci.routes.filter(({ method, pattern }) => !OWN.some((own) => own.method === method && own.pattern === pattern)),

@@ -26,6 +26,7 @@ import { grammar } from './npm/grammar.js'
 import { lock } from './npm/lock.js'
 import { readLocked } from './npm/locked.js'
 import { NAME } from './npm/name.js'
+import { ownPath } from './npm/other-paths.js'
 import { readPackument, readVersion } from './npm/packument.js'
 import { parseSpec, readAttestations } from './npm/provenance.js'
 import { putPackage } from './npm/publish.js'
@@ -42,7 +43,7 @@ import { upstream } from './npm/upstream.js'
 const OF_PACKAGE = { params: { package: NAME }, subject: ({ package: name = '' }: Record<string, string>) => name }
 const DELETES = { ...OF_PACKAGE, action: 'delete' } as const
 /** The path of another repository, on this registry or another one. */
-const REGISTRY = /(?:repository|npm|artifactory(?:\/api\/npm)?)\/[^/]+/
+const REGISTRY = /(?:(?:nexus\/)?(?:repository|content\/(?:repositories|groups))|npm|artifactory(?:\/api\/npm)?)\/[^/]+/
 const OF_UPSTREAMS = { asksUpstreams: true } as const
 /** Account routes only require read access, because all users may change their own account. */
 const OWN_ACCOUNT = { action: 'read' } as const
@@ -58,6 +59,7 @@ export const npm: Format = {
     rootRoute('PUT', '/-/user/:user', login),
     rootRoute('PUT', '/-/user/:user/-rev/:rev', login),
   ],
+  ownPath,
   routes: [
     read('/-/ping', ok),
     read('/-/whoami', whoami),

@@ -81,13 +81,16 @@ export const nuget: Format = {
     read('/v2/package/:id/:version', download, OF_PACKAGE),
     ...feedAt('/v2'),
     ...feedAt(''),
+    // Nexus has downloads here.
+    read('/:id/:version', download, { ...OF_PACKAGE, params: { version: VERSION } }),
   ],
 
-  /** An API key is a token. Many scripts must send some key and send any text; credentials beside it then count. */
+  /** An API key is a token, or USER:SECRET as for Artifactory. Many scripts must send some key and send any text; credentials beside it then count. */
   credentials: ({ headers }: HttpRequest) => {
     const key = headers.get('x-nuget-apikey')?.trim()
     const authorization = headers.get('authorization')
-    return key && (authorization === undefined || key.startsWith(TOKEN_PREFIX)) ? `Bearer ${key}` : authorization
+    if (!key || (authorization !== undefined && !key.startsWith(TOKEN_PREFIX))) return authorization
+    return key.includes(':') ? `Basic ${Buffer.from(key, 'latin1').toString('base64')}` : `Bearer ${key}`
   },
 
   withNotice: (reply, line) => ({ ...reply, headers: { ...reply.headers, 'x-nuget-warning': line } }),

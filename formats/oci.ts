@@ -24,6 +24,7 @@ import { listReferrers } from './oci/referrers.js'
 import { removedWith, removeManifest } from './oci/remove-manifest.js'
 import { restoredWith } from './oci/restored.js'
 import { parts, retainable } from './oci/retainable.js'
+import { ownPath, SHORT_NAMES } from './oci/short-names.js'
 import { listTags } from './oci/tags.js'
 import { getToken, postToken } from './oci/token.js'
 import { SETTINGS, upkeep } from './oci/upkeep.js'
@@ -40,6 +41,8 @@ export const oci: Format = {
   title: 'Docker',
   sign: { letters: 'OCI', colour: '#1558c0' },
   hashes: [],
+  alias: 'docker',
+  ownPath,
   root: 'v2',
   // containerd names the registry of the image when it asks a mirror.
   mirroredRegistry: ({ query }) =>
@@ -53,6 +56,9 @@ export const oci: Format = {
     { ...rootRoute('GET', '/v2/_catalog', catalogOfAll), spansRepositories: true },
     rootRoute('GET', TOKEN_PATH, getToken),
     rootRoute('POST', TOKEN_PATH, postToken),
+    // Scripts for Harbor ask here without waiting for a challenge.
+    rootRoute('GET', '/service/token', getToken),
+    rootRoute('POST', '/service/token', postToken),
   ],
   routes: [
     read('/v2/', pingRepository),
@@ -84,7 +90,7 @@ export const oci: Format = {
   // The type has no namespaces.
   purl: { name: (image) => image.slice(image.lastIndexOf('/') + 1) },
   isVersion: ({ package: name }) => !isBlobs(name),
-  settings: SETTINGS,
+  settings: { ...SETTINGS, ...SHORT_NAMES },
   upkeep,
   lock,
   environment: ({ base, key }) => ({ variables: { CAIRN_IMAGES: `${new URL(base).host}/${key}` } }),

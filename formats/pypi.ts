@@ -15,6 +15,7 @@ import { facts } from './pypi/facts.js'
 import { readProjectJson, readVersionJson } from './pypi/json-api.js'
 import { lock } from './pypi/lock.js'
 import { normalName } from './pypi/name.js'
+import { ownPath } from './pypi/other-paths.js'
 import { removeFile, removeVersion } from './pypi/remove.js'
 import { moveToRoot, readRoot, readTop } from './pypi/root.js'
 import { moveToProject, readProject } from './pypi/simple.js'
@@ -35,6 +36,7 @@ export const pypi: Format = {
   sign: { letters: 'Py', colour: '#2f6593' },
   hashes: ['md5'],
   rootRoutes: [rootRoute('GET', '/_/oidc/audience', readAudience), rootRoute('POST', '/_/oidc/mint-token', mintToken)],
+  ownPath,
   routes: [
     read('/', readTop),
     write('POST', '/', upload),

@@ -38,6 +38,7 @@ export const rubygems: Format = {
   title: 'Ruby',
   sign: { letters: 'Rb', colour: '#9b1c2e' },
   hashes: ['md5'],
+  alias: 'gems',
   routes: [
     // RubyGems 3.3 looks here to find out whether there is a compact index.
     read('/', async () => said('Gems: this is the address for gem sources and Gemfiles.\n'), { lists: true }),

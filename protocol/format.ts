@@ -30,8 +30,10 @@ import type { RootRoute } from './serving/root-route.js'
 export interface FormatSetting {
   /** One sentence, for the OpenAPI document. */
   description: string
-  /** The allowed texts, or a range of whole numbers. */
-  values: readonly string[] | { from: number; to: number }
+  /** The allowed texts, a pattern for them, or a range of whole numbers. */
+  values: readonly string[] | RegExp | { from: number; to: number }
+  /** Remote and virtual repositories have the setting, too. */
+  isForAllTypes?: true
 }
 
 export interface Format {
@@ -45,6 +47,13 @@ export interface Format {
    * should be the name of the package.
    */
   readonly routes: readonly FormatRoute[]
+  /** Its name in the URLs of other registries, if that is another. */
+  readonly alias?: string
+  /**
+   * Translates a path at which other registries have a file or a route into the one that it has here; returns any other path as it is.
+   * Routes, rights and rules see only the result.
+   */
+  ownPath?(path: string, repository: RepositoryRecord): string
   /** A path segment that this ecosystem's clients require at the root: /{root}/{key}/… means /repository/{key}/{root}/…. */
   readonly root?: string
   /** The format whose `root` leads to repositories of this format, too, because its clients use the same protocol. */
@@ -141,7 +150,13 @@ export interface Format {
 
 /** The client's credentials as an Authorization value. */
 export function credentialsOf(format: Format, request: HttpRequest): string | undefined {
-  return format.credentials?.(request) ?? request.headers.get('authorization')
+  return format.credentials?.(request) ?? commonCredentials(request)
+}
+
+/** Credentials in the headers that every format accepts. Clients of Artifactory send their key in one of its own. */
+export function commonCredentials({ headers }: HttpRequest): string | undefined {
+  const key = headers.get('x-jfrog-art-api')
+  return headers.get('authorization') ?? (key ? `Bearer ${key}` : undefined)
 }
 
 /** The error for a repository whose format comes from a module that this process has not loaded. */

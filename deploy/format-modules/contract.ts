@@ -39,6 +39,8 @@ const FIELDS = {
   title: text.optional(),
   sign: having({ letters: text, colour: matching(/^#[0-9a-f]{6}$/i, 'a colour such as #1f5aa6') }).optional(),
   routes: listOf(route),
+  alias: segment.optional(),
+  ownPath: callable.optional(),
   root: segment.optional(),
   sharesRootOf: text.optional(),
   rootRoutes: listOf(having(routable)).optional(),

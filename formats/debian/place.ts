@@ -7,7 +7,7 @@ export type Place = string
 
 export const FLAT: Place = ''
 
-const SUITE = /^[A-Za-z0-9][A-Za-z0-9.+~_-]{0,63}$/
+export const SUITE = /^[A-Za-z0-9][A-Za-z0-9.+~_-]{0,63}$/
 
 /** Throws `invalid`. */
 export function placeOf(suite: string, component: string): Place {

@@ -3,11 +3,14 @@
  *
  *     PUT /pool/{suite}/{component}/upload                                        as for Gitea
  *     PUT /{path}.deb;deb.distribution=stable;deb.component=main                  as for Artifactory
+ *     POST /                                                                      as for Nexus, into the repository's default_suite
  *     PUT /{path}.deb                                                             into the flat index
  *
  * The control file names the package, so access is checked as soon as that has arrived. Uploading the same bytes again succeeds.
  */
+import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { parsePath } from '../../protocol/http/path.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
 import { type DebControl, fileName } from './control.js'
 import { DebReader } from './deb.js'
@@ -23,8 +26,19 @@ export function uploadToSuite(call: RouteCall<{ suite: string; component: string
   return upload(call, [placeOf(suite, component)])
 }
 
-export function uploadFile(call: RouteCall<{ file: string }>): Promise<Reply> {
-  return upload(call, placesIn(call.params.file))
+/** Properties are read from the path as it was sent, since an address of Artifactory's form leaves them out. */
+export function uploadFile(call: RouteCall<unknown>): Promise<Reply> {
+  return upload(call, placesIn(parsePath(call.request.path).path))
+}
+
+export function uploadToDefault(call: RouteCall<unknown>): Promise<Reply> {
+  const { key, settings } = call.target().record
+  if (settings?.default_suite === undefined)
+    throw new RegistryError(
+      'invalid',
+      `${key} has no setting default_suite; upload with PUT to pool/SUITE/COMPONENT/upload`,
+    )
+  return upload(call, [placeOf(String(settings.default_suite), COMPONENT)])
 }
 
 async function upload(call: RouteCall<unknown>, places: readonly Place[]): Promise<Reply> {

@@ -22,11 +22,17 @@ const FIELD_NAMES: Readonly<Record<string, Algorithm>> = {
   md5: 'md5',
 }
 
+const BY_LENGTH: Readonly<Record<number, keyof Digests>> = { 32: 'md5', 40: 'sha1', 64: 'sha256' }
+
 /** Digests that the request states for the whole file. Throws `invalid`. */
 export function fileDigests(headers: Headers): Digests {
   const found: Digests = {}
   for (const algorithm of ALGORITHMS)
     add(found, algorithm, headers.get(`x-checksum-${algorithm}`)?.trim().toLowerCase())
+  // Artifactory tells the algorithm of X-Checksum by its length.
+  const unnamed = headers.get('x-checksum')?.trim().toLowerCase()
+  const guessed = BY_LENGTH[unnamed?.length ?? 0]
+  if (guessed) add(found, guessed, unnamed)
   for (const [algorithm, hex] of fields(headers.get('repr-digest'))) add(found, algorithm, hex)
   return found
 }

@@ -69,7 +69,9 @@ const LOOKED_THROUGH = 500
 async function mountedFrom(call: ImageCall, digest: string, from: string): Promise<HeldFile | undefined> {
   const { before } = repositoryUrlOf(call)
   const slash = from.indexOf('/')
-  const [key, name] = before === '' ? [call.repository.key, from] : [from.slice(0, slash), from.slice(slash + 1)]
+  const [key, name] = from.startsWith(before)
+    ? [call.repository.key, from.slice(before.length)]
+    : [from.slice(0, slash), from.slice(slash + 1)]
   try {
     return await call.elsewhere(key, name)?.file(blobPath(name, digest))
   } catch (error) {

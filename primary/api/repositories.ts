@@ -98,7 +98,7 @@ function settingsOf(formats: readonly Format[]) {
   const offered = formats.flatMap(({ name: format, settings = {} }) =>
     Object.entries(settings).map(([name, { description }]) => `${name} (${format}): ${description}`),
   )
-  const text = `For local repositories, by format; null removes a setting. ${offered.join('. ')}`
+  const text = `By format, most of them for local repositories only; null removes a setting. ${offered.join('. ')}`
   return z.record(z.string().max(64), setting).optional().meta({ description: text })
 }
 

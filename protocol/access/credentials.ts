@@ -8,7 +8,8 @@ import { TOKEN_PREFIX } from './token.js'
 export type ClientCredentials = { kind: 'token'; value: string } | { kind: 'password'; user: string; password: string }
 
 const MAX_CHARACTERS = 8192
-const BEARER = /^Bearer +([A-Za-z0-9._~+/-]+=*) *$/i
+/** Clients of Gitea write `token`. */
+const BEARER = /^(?:Bearer|token) +([A-Za-z0-9._~+/-]+=*) *$/i
 const BASIC = /^Basic +([A-Za-z0-9+/_-]+={0,2}) *$/i
 
 /** Throws `unauthenticated` for anything else, for empty passwords and for control characters. */

@@ -46,7 +46,7 @@ function answering(options: AppOptions): (request: HttpRequest) => Promise<Reply
   const handlers = [ownPaths(options), ...options.handlers]
   return (request) => {
     try {
-      for (const handler of handlers) {
+      for (const handler of options.registry.precedes(request) ? [] : handlers) {
         const reply = handler(request)
         if (reply) return reply instanceof Promise ? reply.catch((error) => fail(error, request, options.log)) : reply
       }

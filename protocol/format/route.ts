@@ -108,6 +108,8 @@ export interface FormatRoute {
   readonly asksUpstreams?: boolean | ((request: HttpRequest) => boolean) | undefined
   /** The request is based on a list that the client has read, so the handler does not see held versions. Other write routes do. */
   readonly seesAsReader?: boolean | undefined
+  /** The handler understands X-Checksum-Deploy. Other routes answer it with 404, so that the client sends the bytes. */
+  readonly takesChecksum?: boolean | undefined
   handle(call: RouteCall): Promise<Reply>
 }
 
@@ -121,6 +123,7 @@ export interface RouteOptions {
   whole?: boolean
   lists?: boolean
   seesAsReader?: boolean
+  takesChecksum?: boolean
   asksUpstreams?: FormatRoute['asksUpstreams']
 }
 

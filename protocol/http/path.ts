@@ -93,5 +93,7 @@ function isInside(location: string): boolean {
 
 /** Whether a path belongs to the console. No package client uses these paths. */
 export function isConsolePath(path: string): boolean {
-  return /^\/(?:(?:admin|browse|search|ui|webapp|nexus)(?:\/|$)|artifactory\/webapp\/?$|$)/.test(path)
+  return /^\/(?:(?:admin|browse|search|ui|webapp|nexus(?!\/(?:repository|content|service)\/))(?:\/|$)|artifactory\/webapp\/?$|$)/.test(
+    path,
+  )
 }

@@ -39,8 +39,11 @@ export class Addresses {
     this.#rootRoute = rootRoute
     this.#formats = new Map(formats.map((format) => [format.name, format]))
     this.#roots = new Map(formats.flatMap((format) => (format.root === undefined ? [] : [[format.root, format]])))
+    const aliases = new Map(formats.flatMap(({ alias, name }) => (alias === undefined ? [] : [[alias, name]])))
     this.#forms = {
       isFormat: (name) => this.#formats.has(name) || metadata.repositories().some(({ format }) => format === name),
+      aliased: (name) => aliases.get(name),
+      isKey: (name) => metadata.repository(name) !== undefined,
       rootOf: (segment) => this.#roots.get(segment)?.name,
     }
   }
@@ -59,6 +62,11 @@ export class Addresses {
     if (!names || !host || !ownersOf(names, host) || host === hostOf(request))
       return path === request.path ? request : withRequestView(request, { path })
     return withRequestView(request, { path, origin: request.origin.replace(/\/\/.*/, `//${host}`), prefix: '' })
+  }
+
+  /** Whether any repository has the root of a host. */
+  get hasHosts(): boolean {
+    return (this.#names()?.hosts.size ?? 0) > 0
   }
 
   /** The address in a path that names a repository by its key. */

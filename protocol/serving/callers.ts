@@ -2,7 +2,7 @@
 import { parseCredentials } from '../access/credentials.js'
 import type { Gate } from '../access/gate.js'
 import { RegistryError } from '../errors.js'
-import type { Format } from '../format.js'
+import { commonCredentials, type Format } from '../format.js'
 import { type HttpRequest, isRead } from '../http/request.js'
 import type { Principal } from '../ports.js'
 
@@ -57,6 +57,6 @@ export class Callers {
   #credentials(request: HttpRequest, format: Format | undefined): string | undefined {
     const formats = format ? [format] : this.#formats
     const own = formats.map((each) => each.credentials?.(request)).find((each) => each !== undefined)
-    return own ?? request.headers.get('authorization')
+    return own ?? commonCredentials(request)
   }
 }

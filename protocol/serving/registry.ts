@@ -62,6 +62,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   nowMs?: () => number
 }
 
+const REST = '/api/v1/'
+
 export class Registry {
   readonly #options: RegistryOptions
   readonly #addresses: Addresses
@@ -115,6 +117,24 @@ export class Registry {
     const format = this.#roots.formatAt(request.path)
     if (address) return this.#refuse(address, request, format)
     return format && this.#roots.handle(request).catch((error: unknown) => this.#refuse(error, request, format))
+  }
+
+  /**
+   * Whether the request is for a repository at the root of a host, although the console or the REST interface has such paths: some clients
+   * upload to the root itself, and some protocols lie below /api/v1/. Only the routes that a format has there count.
+   */
+  precedes(sent: HttpRequest): boolean {
+    const isUpload = sent.path === '/' && !isRead(sent)
+    if (!(isUpload || sent.path.startsWith(REST)) || !this.#addresses.hasHosts) return false
+    const request = this.#addresses.normalized(sent)
+    const address = this.#addresses.of(request)
+    if (!address || address instanceof RegistryError) return false
+    const target = this.#resolver.resolve(request, address)
+    if (isUpload) return target?.route?.pattern === '/'
+    return (
+      target !== undefined &&
+      (target.route?.pattern.startsWith(REST) || this.#roots.login(request, address, target.format) !== undefined)
+    )
   }
 
   /**
@@ -210,6 +230,9 @@ export class Registry {
     else if (!route?.checksAccess) requireAccess(access, principal, route?.action ?? 'read', record, subject)
     if (route?.whole && record.type === 'virtual') requireAllMembers(access, principal, record, this.members(record))
     if (target.allow) return refuseMethod(request, target.allow, format)
+    // Artifactory's clients offer a checksum in place of the body first, and send the body after a 404.
+    if (route?.writes && !route.takesChecksum && request.headers.get('x-checksum-deploy')?.toLowerCase() === 'true')
+      throw new RegistryError('missing', 'A checksum is not enough here; send the bytes')
     const call = this.#call(request, address, target, principal)
     const { configured } = metadata
     let reply: Reply | undefined

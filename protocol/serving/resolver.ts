@@ -52,10 +52,11 @@ export class Resolver {
     const key = `${method} ${address.key} ${address.rest}`
     const known = this.#targets.get(key)
     if (known?.configured === configured) return leadsTo(address, known.format) ? known : undefined
-    const { path } = parsePath(address.rest)
+    const { path: written } = parsePath(address.rest)
     const record = this.#metadata.repository(address.key)
     const entry = record && this.#formats.get(record.format)
-    if (!entry || !leadsTo(address, entry.format)) return undefined
+    if (!record || !entry || !leadsTo(address, entry.format)) return undefined
+    const path = entry.format.ownPath?.(written, record) ?? written
     const target = { configured, record, format: entry.format, path, ...routeOf(entry.matcher, method, path) }
     this.#targets.set(key, target)
     return target

@@ -1,13 +1,10 @@
 /**
- * The URL forms that lead to a repository. Every form is resolved to one repository and one path inside it.
+ * The paths that lead to a repository. Every form is resolved to one name and one path inside the repository. Cairn's own are
  *
- *     /repository/{key}/…   /{format}/{key}/…   /artifactory/{key}/…   /artifactory/api/{format}/{key}/…
+ *     /repository/{key}/…   /{format}/{key}/…
  *
- * and /{root}/{key}/… for a format that owns a top-level segment (`Format.root`). Some clients of other registries put a part of the path
- * before the key:
- *
- *     /api/repository/{key}/charts       ChartMuseum   /repository/{key}/api/charts
- *     /artifactory/api/nuget/v3/{key}    Artifactory   /repository/{key}/index.json
+ * and /{root}/{key}/… for a format that owns a top-level segment (`Format.root`). The others are those of the registries that people move
+ * in from, so that their build files and lock files stay as they are.
  */
 
 export interface RepositoryAddress {
@@ -23,32 +20,62 @@ export interface RepositoryAddress {
   rest: string
 }
 
+export interface AddressForms {
+  isFormat(name: string): boolean
+  /** The format that other registries call by this name. */
+  aliased(name: string): string | undefined
+  /** The format that owns a top-level segment. */
+  rootOf(segment: string): string | undefined
+  isKey(name: string): boolean
+}
+
+interface UrlForm {
+  /** Matches the repository's own path. */
+  pattern: RegExp
+  /** The format, where the pattern has no group for it. */
+  format?: string
+  /** The format may go by its alias. */
+  hasAliases?: true
+  /** What the repository's own path stands for. */
+  entry?: string
+  /** Paths may carry Artifactory's properties, as in /libs;build=7/a.jar;os=linux. They are no part of a name. */
+  hasProperties?: true
+}
+
+function form(template: string, more: Omit<UrlForm, 'pattern'> = {}): UrlForm {
+  const source = template.replace('{key}', '(?<key>[^/]*)').replace('{format}', '(?<format>[^/]+)')
+  return { pattern: new RegExp(`^${source}(?=/|$)`), ...more }
+}
+
+/** The first form that matches decides. A group `unless` is a segment that is taken for the key if a repository has that key. */
+const FORMS: readonly UrlForm[] = [
+  form('(?:/nexus)?/repository(?:/{key}|$)'),
+  // Followed by another version, 'v3' is the key.
+  form('/artifactory/api/nuget/v3/(?!v[23](?:/|$)|/|$){key}', { format: 'nuget', entry: '/index.json' }),
+  form('/artifactory/api/{format}(?:/{key}|$)', { hasAliases: true }),
+  form('/artifactory/(?<unless>list|simple)/{key}'),
+  form('/artifactory(?:/{key}|$)', { hasProperties: true }),
+  // Nexus 2
+  form('(?:/nexus)?/content/(?:repositories|groups|sites)/{key}'),
+  form('(?:/nexus)?/service/local/(?:repositories|repo_groups)/{key}/content'),
+  form('(?:/nexus)?/service/local/nuget/{key}', { format: 'nuget' }),
+  // Harbor
+  form('/chartrepo/{key}', { format: 'helm' }),
+  // Gitea and Forgejo, where the owner's name stands for one repository of each format
+  form('/api/packages/{key}/{format}'),
+  form('/{format}(?:/{key}|$)'),
+]
+
+/** Properties that are a segment of their own take their slash with them. */
+const PROPERTIES = /\/?;[\w.-]+=[^/]*/g
 /** What clients put between a repository's URL and a path. */
 const JOINT = /^\/(?:\/(?!\/)|\.\/(?!\.?\/))/
 
-/** Followed by another version, 'v3' is the key. */
-const VERSION_BEFORE_KEY = /^\/artifactory\/api\/nuget\/v3\/(?!v[23](?:\/|$))[^/]/
-
-export interface AddressForms {
-  isFormat(name: string): boolean
-  /** The format that owns a top-level segment. */
-  rootOf(segment: string): string | undefined
-}
-
 /** `raw`: the path as sent. undefined: it has none of these forms. */
 export function addressOf(raw: string, forms: AddressForms): RepositoryAddress | undefined {
-  const [, first = '', second = '', third = '', fourth = '', fifth = ''] = raw.split('/', 6)
-  if (first === 'repository') return address(raw, second, 2)
-  if (first === 'api') return beforeAddress(raw, forms)
-  if (VERSION_BEFORE_KEY.test(raw) && forms.isFormat(third)) {
-    const found = address(raw, fifth, 5, third)
-    return found.rest === '/' ? { ...found, rest: '/index.json' } : found
-  }
-  if (first === 'artifactory' && second === 'api' && forms.isFormat(third)) return address(raw, fourth, 4, third)
-  if (first === 'artifactory') return address(raw, second, 2)
-  const owner = forms.rootOf(first)
-  if (owner !== undefined) return rootAddress(raw, second, owner)
-  return forms.isFormat(first) ? address(raw, second, 2, first) : undefined
+  const owner = forms.rootOf(firstSegment(raw))
+  if (owner !== undefined) return rootAddress(raw, owner)
+  return inForms(raw, forms) ?? behindApi(raw, forms)
 }
 
 /**
@@ -60,36 +87,38 @@ export function singleSlashed(raw: string, find: (path: string) => RepositoryAdd
   if (!raw.includes('//') && !raw.includes('/./')) return raw
   const path = raw.replace(/^\/\/(?!\/)/, '/')
   const found = find(path)
-  return found && JOINT.test(found.rest) ? found.root + found.rest.replace(JOINT, '/') : path
+  return found && JOINT.test(found.rest) ? found.root + path.slice(found.root.length).replace(JOINT, '/') : path
 }
 
 export function firstSegment(path: string): string {
   return path.split('/', 2)[1] ?? ''
 }
 
-/** /api/{address of a repository}/… */
-function beforeAddress(raw: string, forms: AddressForms): RepositoryAddress | undefined {
-  const path = raw.slice('/api'.length)
-  const found = path.startsWith('/api/') ? undefined : addressOf(path, forms)
+function inForms(raw: string, forms: AddressForms): RepositoryAddress | undefined {
+  for (const { pattern, format: fixed, entry = '/', hasAliases, hasProperties } of FORMS) {
+    const path = hasProperties && raw.includes(';') ? raw.replace(PROPERTIES, '') : raw
+    const found = pattern.exec(path)
+    if (!found) continue
+    const { key = '', format: named = fixed, unless } = found.groups ?? {}
+    const format = (hasAliases && forms.aliased(named ?? '')) || named
+    if ((format !== undefined && !forms.isFormat(format)) || (unless !== undefined && forms.isKey(unless))) continue
+    const [root] = found
+    const rest = path.slice(root.length)
+    return { key, name: key, root, format, rest: rest.length > 1 ? rest : entry }
+  }
+  return undefined
+}
+
+/** ChartMuseum's clients put /api before the address: /api/chartrepo/{key}/charts means /chartrepo/{key}/api/charts. */
+function behindApi(raw: string, forms: AddressForms): RepositoryAddress | undefined {
+  const found = raw.startsWith('/api/') ? inForms(raw.slice('/api'.length), forms) : undefined
   return found && { ...found, rest: `/api${found.rest}` }
 }
 
-function address(raw: string, key: string, segments: number, format?: string): RepositoryAddress {
-  let at = 0
-  for (let i = 0; i <= segments && at >= 0; i++) at = raw.indexOf('/', at + (i === 0 ? 0 : 1))
-  return { key, name: key, root: at < 0 ? raw : raw.slice(0, at), format, rest: at < 0 ? '/' : raw.slice(at) }
-}
-
 /** Repository keys never begin with an underscore, so the format's own root routes, which do, are not mistaken for one. */
-function rootAddress(raw: string, key: string, format: string): RepositoryAddress | undefined {
+function rootAddress(raw: string, format: string): RepositoryAddress | undefined {
+  const [, root = '', key = ''] = raw.split('/', 3)
   if (key === '' || key.startsWith('_')) return undefined
-  const { rest } = address(raw, key, 2)
-  return {
-    key,
-    name: key,
-    root: `/repository/${key}`,
-    format,
-    isAtRoot: true,
-    rest: raw.slice(0, raw.indexOf('/', 1)) + rest,
-  }
+  const rest = raw.slice(`/${root}/${key}`.length) || '/'
+  return { key, name: key, root: `/repository/${key}`, format, isAtRoot: true, rest: `/${root}${rest}` }
 }

@@ -59,7 +59,7 @@ export const helmScript: Script = {
       name: 'stores a chart whose version has leading zeros where helm cm-push sends it',
       run: async (place) => {
         const { origin, pathname } = new URL(place.writeTo)
-        const url = `${origin}/api${pathname}/charts`
+        const url = `${origin}/api${pathname.replace(/^\/$/, '')}/charts`
         const headers = { authorization: place.authorization, 'content-type': FORM }
         await saved(await place.send(url, { method: 'POST', body: chartForm({ chart: bytesOf(dated) }), headers }))
         const { status } = await read(place, '/charts/matrix-dated-25.08.0.tgz', 'writeTo')
@@ -254,7 +254,9 @@ export const helmScript: Script = {
           const { version } = (await (await read(place, `/v2/${draft.name}/blobs/${config.digest}`)).json()) as Listed
           assert.equal(version, draft.version)
         }
-        const host = place.readFrom.replace('/repository/', '/v2/')
+        const host = new URL(place.readFrom).pathname.startsWith('/repository/')
+          ? place.readFrom.replace('/repository/', '/v2/')
+          : `${place.readFrom}/v2`
         const { tags } = (await (await place.send(`${host}/matrix-app/tags/list`, authorized(place))).json()) as {
           tags: string[]
         }

@@ -354,7 +354,9 @@ export const npmScript: Script = {
     {
       name: 'serves a tarball below the path of another registry, as npm 10 requests it from a lock file',
       run: async (place) => {
-        for (const before of ['repository/other', 'npm/other', 'artifactory/api/npm/other'])
+        // At the root of a host, /repository/ keeps its meaning.
+        const nexus = new URL(place.readFrom).pathname === '/' ? 'nexus/repository/other' : 'repository/other'
+        for (const before of [nexus, 'npm/other', 'artifactory/api/npm/other'])
           for (const file of ['matrix-plain/-/matrix-plain-1.0.0.tgz', '@matrix/scoped/-/scoped-2.1.0.tgz'])
             assert.equal((await read(place, `/${before}/${file}`)).status, 200, `${before}/${file}`)
         assert.equal((await read(place, '/elsewhere/other/matrix-plain/-/matrix-plain-1.0.0.tgz')).status, 404)

@@ -6,6 +6,7 @@ import { properties } from '../../table.js'
 import { bytes } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { addressHandlers, addressSection } from './addresses.js'
 import { type RepositoryJson, repositoryOf } from './kinds.js'
 import { memberHandlers, memberSection } from './members.js'
 import { quotaEffect, quotaField, quotaOf } from './quota.js'
@@ -20,6 +21,7 @@ const settings: AdminPage = {
       title: `Settings of ${known.key}`,
       content: html`${known.repo_type === 'virtual' && (await memberSection(known, context))}
 ${configures(known.key) ? description(known, context) : described(known)}
+${addressSection(known, context)}
 ${administers ? systemSettings(known, context) : systemFacts(known)}`,
     }
   },
@@ -41,6 +43,7 @@ ${administers ? systemSettings(known, context) : systemFacts(known)}`,
       })
       return { redirect: `${address.repository(repository)}/settings`, notice: `Saved the settings of ${repository}.` }
     },
+    ...addressHandlers,
     ...memberHandlers,
     remove: async ({ rest, params: { repository = '' } }) => {
       await rest.send('DELETE', api`/repositories/${repository}`)

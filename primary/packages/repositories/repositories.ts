@@ -246,9 +246,10 @@ export class Repositories {
     changes: SettingChanges = {},
     before: FormatSettings = {},
   ): Pick<RepositoryRecord, 'settings'> {
-    if (type !== 'local' && Object.keys(changes).length > 0)
-      throw new RegistryError('invalid', 'Only a local repository has settings')
-    const settings = changedSettings(this.#options.settings?.(format) ?? {}, before, changes)
+    const offered = this.#options.settings?.(format) ?? {}
+    if (type !== 'local' && Object.keys(changes).some((name) => !offered[name]?.isForAllTypes))
+      throw new RegistryError('invalid', 'Only a local repository has settings of that name')
+    const settings = changedSettings(offered, before, changes)
     return Object.keys(settings).length === 0 ? {} : { settings }
   }
 

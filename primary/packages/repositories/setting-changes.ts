@@ -25,11 +25,13 @@ export function changedSettings(
 }
 
 function fits({ values }: FormatSetting, value: string | number): boolean {
+  if (values instanceof RegExp) return typeof value === 'string' && values.test(value)
   if (!('from' in values)) return values.some((one) => one === value)
   return typeof value === 'number' && Number.isInteger(value) && value >= values.from && value <= values.to
 }
 
 function allowed({ values }: FormatSetting): string {
+  if (values instanceof RegExp) return `a text that matches ${values.source}`
   return 'from' in values ? `a whole number from ${values.from} to ${values.to}` : `one of ${values.join(', ')}`
 }
 

@@ -22,7 +22,7 @@ before(async () => {
   fleet = await MemoryFleet.open()
   ann = `Bearer ${await fleet.token('ann')}`
   await fleet.repository('hub', 'oci', { mirrorOf: ['hub.example'], hosts: ['*'] })
-  await fleet.repository('quay', 'oci', { mirrorOf: ['quay.example:5000'] })
+  await fleet.repository('quay', 'oci', { mirrorOf: ['quay.example:5000'], settings: { short_names: 'library' } })
   await fleet.repository('library', 'oci', { formerNames: ['Old.Library'] })
   await fleet.repository('closed', 'oci', {
     public: false,
@@ -50,6 +50,9 @@ const PULLS: [string, string | number][] = [
   ['/v2/library/base/manifests/v1', 'library'],
   ['/v2/Old.Library/base/manifests/v1', 'library'],
   ['/v2/team/app/manifests/v1', 'hub'],
+  ['/v2/quay/base/manifests/v1', 'quay'],
+  ['/v2/hub/base/manifests/v1', 404],
+  ['/artifactory/api/docker/Old.Library/v2/base/manifests/v1', 'library'],
   ['/v2/closed/library/base/manifests/v1', 401],
   ['http://docker.example:8082/v2/library/base/manifests/v1', 401],
   ['http://docker.example/v2/library/base/manifests/v1', 'library'],

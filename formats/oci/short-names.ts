@@ -1,0 +1,18 @@
+/**
+ * Docker's clients turn `base` into `library/base` only for their default registry. Behind the name of another host they ask for `base`,
+ * which that registry does not have. The path is completed before access and rules are checked, so both spellings are one image.
+ */
+import type { Format, FormatSetting } from '../../protocol/format.js'
+
+export const SHORT_NAMES: Readonly<Record<string, FormatSetting>> = {
+  short_names: {
+    description: 'The namespace of images whose name has no slash, for upstreams that keep their official images there',
+    values: ['library'],
+    isForAllTypes: true,
+  },
+}
+
+const SHORT = /^\/v2\/(?=[^/]+\/(?:(?:manifests|blobs|tags|referrers)\/[^/]+|blobs\/uploads\/[^/]*)$)/
+
+export const ownPath: NonNullable<Format['ownPath']> = (path, { settings }) =>
+  settings?.short_names === undefined ? path : path.replace(SHORT, `/v2/${settings.short_names}/`)
