@@ -16,7 +16,7 @@ import { PUSH_TYPE, packageOf, pushForm } from '../support/nuget-package.js'
 import { FORM_TYPE, sdist, uploadForm, wheel } from '../support/python-package.js'
 import { ORIGIN } from '../support/request.js'
 
-const NAMES = { formerNames: ['Old.Name', 'old.name'], hosts: ['own.example'] }
+const NAMES = { formerNames: ['Old.Name'], hosts: ['own.example'] }
 /** Images have their addresses in test/protocol/serving/mirror.test.ts. */
 const EVERY = scripts.map(({ format }) => format).filter((format) => format !== 'oci')
 
@@ -37,7 +37,6 @@ const BASES: [product: string, url: string, formats: string[]][] = [
   ['Artifactory', '/artifactory/simple/Old.Name', ['maven']],
   ['Artifactory', '/artifactory/api/FORMAT/Old.Name', ['npm', 'pypi', 'nuget', 'helm', 'cargo', 'go', 'conan']],
   ['Artifactory', '/artifactory/api/gems/Old.Name', ['rubygems']],
-  ['Artifactory', '/artifactory/api/docker/old.name', ['oci']],
   ['Harbor', '/chartrepo/Old.Name', ['helm']],
   ['Gitea', '/api/packages/Old.Name/FORMAT', EVERY],
   ['Verdaccio and others with one repository', 'http://own.example', EVERY],
