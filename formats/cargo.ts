@@ -74,6 +74,7 @@ export const cargo: Format = {
 
   grammar: { name: idOf, compare: compareSemver },
   facts,
+  advisories: { ecosystems: ['crates'] },
   lock,
   upstream,
 

@@ -101,6 +101,7 @@ export const conan: Format = {
     },
   },
   facts,
+  advisories: { ecosystems: ['ConanCenter'] },
   purl: { name: (recipe) => recipe.replace(/^([^/]+)\/([^/]+)\/.*$/, '$2/$1') },
   isVersion: ({ package: name }) => !parseReference(name) && !uploadedTo(name),
   lock,

@@ -5,6 +5,7 @@
 
 import { read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
+import { advisories } from './debian/advisories.js'
 import { bareFiles } from './debian/bare-file.js'
 import { clients } from './debian/clients.js'
 import { facts } from './debian/facts.js'
@@ -54,6 +55,7 @@ export const debian: Format = {
   indexSets,
   grammar: { name: canonicalName, path: packagePath, compare: compareVersions },
   facts,
+  advisories,
   purl: { type: 'deb' },
   upstream,
 

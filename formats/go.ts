@@ -40,6 +40,7 @@ export const go: Format = {
   upstream,
   grammar: { path: escapeCase, compare: compareTexts },
   facts,
+  advisories: { ecosystems: ['Go'], comparable: (version) => version.replace(/\+incompatible$/, '') },
   purl: { type: 'golang' },
   lock,
 

@@ -43,6 +43,7 @@ export const maven: Format = {
   upkeep,
   grammar: { path: folderOf, compare: compareVersions },
   facts,
+  advisories: { ecosystems: ['Maven'] },
   purl: { name: (coordinates) => coordinates.replace(':', '/') },
   isVersion: ({ version }) => !isPluginVersion(version),
   isComplete,

@@ -113,6 +113,7 @@ export const npm: Format = {
   upstream,
   grammar,
   facts,
+  advisories: { ecosystems: ['npm'] },
   provenance,
   lock,
 

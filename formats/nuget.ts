@@ -97,6 +97,7 @@ export const nuget: Format = {
   upstream,
   grammar: { name: idOf, compare: compareVersions, licence: licenceOf },
   facts,
+  advisories: { ecosystems: ['NuGet'] },
   removedWith,
   restoredWith,
   lock,

@@ -68,6 +68,7 @@ export const pypi: Format = {
 
   grammar: { name: normalName, compare: compareTexts },
   facts,
+  advisories: { ecosystems: ['PyPI'] },
   provenance,
   lock,
   upstream,

@@ -6,6 +6,7 @@
 import { read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
 import { eachVersion } from '../protocol/retention.js'
+import { advisories } from './rpm/advisories.js'
 import { bareFiles } from './rpm/bare-file.js'
 import { clients } from './rpm/clients.js'
 import { putExtra, removeExtra } from './rpm/extras.js'
@@ -45,4 +46,5 @@ export const rpm: Format = {
   bareFiles,
   clients,
   facts,
+  advisories,
 }

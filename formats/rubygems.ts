@@ -80,6 +80,7 @@ export const rubygems: Format = {
     licence: (meta) => readEntry(meta).licenses?.join(' OR '),
   },
   facts,
+  advisories: { ecosystems: ['RubyGems'] },
   purl: { type: 'gem' },
 
   environment: ({ base, token, folder }) => {

@@ -2,10 +2,12 @@
  * Composes a node. It joins the parts in this order: identity, link to the primary, replica, cache and mesh, gate,
  * repositories (each a remote of the primary), and the port for clients. A node starts without its primary.
  */
+
 import { join } from 'node:path'
 import { formats } from '../formats/index.js'
 import { Gate } from '../protocol/access/gate.js'
 import { TokenUses } from '../protocol/access/uses.js'
+import { observeAdvisories } from '../protocol/advisories/gauges.js'
 import { clientPort, createApp } from '../protocol/app/app.js'
 import { drainPorts } from '../protocol/app/drain.js'
 import { Scrubber } from '../protocol/blobs/scrub.js'
@@ -29,6 +31,7 @@ import { Lifetime } from '../protocol/runtime/lifetime.js'
 import { Registry } from '../protocol/serving/registry.js'
 import type { NodeSettings, RunningPart } from '../protocol/settings.js'
 import type { Keyring } from '../protocol/trust/certificate.js'
+import { openAdvisories } from './advisories.js'
 import { NodeBlobs } from './cache/blobs.js'
 import { Prefetch } from './cache/prefetch.js'
 import { machineDisk } from './disk/machine-disk.js'
@@ -240,7 +243,10 @@ async function compose(
     handle: (request) => registry.handle(request),
   })
   const indexed = new Set(formats.filter((one) => one.indexSets || one.upstream?.indexSets).map(({ name }) => name))
+  const advisories = await openAdvisories(settings.data, { state, blobs, nowMs: () => replica.nowMs, log, life })
+  observeAdvisories(metrics, state, advisories.lists)
   const registry = new Registry({
+    advisories,
     metadata: state,
     access: gate,
     accounts: () => accounts,
@@ -311,6 +317,7 @@ async function compose(
     replica,
     catalogue,
     prover,
+    advisories,
     version,
     forwarding,
   })
@@ -365,6 +372,7 @@ async function compose(
   state.onChange((change) => change.kind === 'access' && change.subject === 'node' && mesh.review())
   replica.start()
   logSources.start()
+  void advisories.lists.start()
   await heartbeats.start()
   life.onClose(() => heartbeats.close())
   publishes.start()

@@ -1,4 +1,5 @@
 /** The interfaces for people and their tools: REST, the console, and SCIM for directories that provision accounts. */
+
 import { join } from 'node:path'
 import { type ConsoleSite, openConsoleSite } from '../admin/site.js'
 import { archiveReader } from '../formats/contents.js'
@@ -12,6 +13,7 @@ import { errorFields, type Logger } from '../protocol/observe/log.js'
 import type { Principal } from '../protocol/ports.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
+import type { Advisories } from './advisories/advisories.js'
 import { primaryApi } from './api/endpoints.js'
 import type { BackupWatch } from './backups/jobs.js'
 import type { RepositoryRestores } from './backups/repository/job.js'
@@ -56,6 +58,7 @@ export interface InterfacesParts {
   backups: BackupWatch
   repositoryRestores: RepositoryRestores
   retentions: Retentions
+  advisories: Advisories
   webhooks: Webhooks
   plugins: OpenPlugins
   subscriptions: LoadSubscriptions
@@ -94,6 +97,7 @@ export async function openInterfaces(settings: PrimarySettings, parts: Interface
     ...repositories,
     ...{ pool, ledger, blobs, signing, prover, catalogue, formats },
     metadata: state,
+    knownAdvisories: parts.advisories.known,
     keys: signing.publicKeys,
     fleet: keys.fleet,
     isOpen: settings.anonymous,

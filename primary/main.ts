@@ -10,6 +10,7 @@ import { type DestinationStream, errorFields, type Logger, logger } from '../pro
 import type { Digest } from '../protocol/records.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings, RunningPart } from '../protocol/settings.js'
+import { openAdvisories, readAdvisories } from './advisories/open.js'
 import { BackupWatch, defineVaultJobs } from './backups/jobs.js'
 import { RepositoryRestores } from './backups/repository/job.js'
 import { Escrow } from './backups/rescue/escrow.js'
@@ -115,9 +116,25 @@ async function compose(
   defineVaultJobs(settings, backups, { storage, jobs, version, nowMs: Date.now })
   life.regularly(() => backups.refresh(), BACKUPS_MS, 'the place with the backups cannot be read')
   void backups.refresh().catch((error) => log.warn(errorFields(error), 'the place with the backups cannot be read'))
-  const repositories = openRepositories(settings, { storage, access, upstreams, admission, jobs, now, log, life })
+  const knownAdvisories = await readAdvisories(storage, log, life)
+  const repositories = openRepositories(settings, {
+    knownAdvisories,
+    storage,
+    access,
+    upstreams,
+    admission,
+    jobs,
+    now,
+    log,
+    life,
+  })
   const repositoryRestores = new RepositoryRestores(backups, jobs)
   repositoryRestores.define(storage, repositories)
+
+  // Sources of advisories, and the versions that they affect.
+  const advisories = await openAdvisories(settings, {
+    ...{ known: knownAdvisories, storage, upstreams, repositories, jobs, now, life },
+  })
 
   // Receivers of events.
   const webhooks = openWebhooks(settings, {
@@ -148,6 +165,7 @@ async function compose(
     backups,
     repositoryRestores,
     retentions,
+    advisories,
     webhooks,
     subscriptions,
     plugins,
@@ -172,7 +190,18 @@ async function compose(
       signer: storage.signer,
       registry: repositories.registry,
       traffic: repositories.traffic,
-      metrics: primaryMetrics({ plugins, storage, fleet, snapshots, maintenance, expiring, jobs, backups, webhooks }),
+      metrics: primaryMetrics({
+        advisories,
+        plugins,
+        storage,
+        fleet,
+        snapshots,
+        maintenance,
+        expiring,
+        jobs,
+        backups,
+        webhooks,
+      }),
       log,
       health: () => ({
         part: 'primary',

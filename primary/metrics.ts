@@ -1,5 +1,7 @@
 /** The metrics of a primary, besides those of its requests. */
+
 import { Metrics } from '../protocol/observe/metrics.js'
+import type { Advisories } from './advisories/advisories.js'
 import type { BackupWatch } from './backups/jobs.js'
 import type { SnapshotPublisher } from './database/log/snapshots.js'
 import type { OpenFleet } from './fleet/open.js'
@@ -20,6 +22,7 @@ export interface MetricsParts {
   backups: BackupWatch
   webhooks: Webhooks
   plugins: OpenPlugins
+  advisories: Advisories
 }
 
 /** The only primary is active, too. */
@@ -39,6 +42,7 @@ export function primaryMetrics({
   backups,
   webhooks,
   plugins,
+  advisories,
 }: MetricsParts): Metrics {
   const { state, ledger, pieceRequests } = storage
   const metrics = new Metrics('primary')
@@ -83,5 +87,6 @@ export function primaryMetrics({
     () => expiring.due.length,
   )
   metrics.gauge('cairn_repositories', 'Repositories.', () => state.repositories().length)
+  advisories.observe(metrics)
   return metrics
 }

@@ -5,6 +5,7 @@
  */
 
 import { RegistryError } from './errors.js'
+import type { AdvisorySupport } from './format/advisories.js'
 import type { BareFileSupport } from './format/bare-file.js'
 import type { ClientEnvironment, ClientTarget } from './format/client-environment.js'
 import type { ClientGuide, GuideTarget } from './format/client-guide.js'
@@ -98,6 +99,8 @@ export interface Format {
   facts?(version: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts
   /** How packages are written in package URLs. Default: like everywhere, with the name of the format. */
   readonly purl?: PackageUrlRules
+  /** How OSV's advisories name its packages. Default: it has none. */
+  readonly advisories?: AdvisorySupport
   /** How to read attestations that are stored with versions. Default: the format has none. */
   readonly provenance?: ProvenanceSupport
   /** False for records that are not versions of a package, such as a list that the format keeps. Default: all records are versions. */

@@ -2,6 +2,7 @@
  * Records that the primary and its nodes share. A version's index entry (`meta`) is kept as the format's JSON text, byte for byte.
  * Everything that happens is a Change; rows hold the resulting state.
  */
+import type { AdvisoryRecords, FindingsStep } from './advisories/records.js'
 
 /** SHA-256 as 64 lowercase hexadecimal digits. It names a blob. */
 export type Digest = string & { readonly sha256: unique symbol }
@@ -447,7 +448,7 @@ export interface EscrowRecord {
   at: string
 }
 
-export interface AccessRecords {
+export interface AccessRecords extends AdvisoryRecords {
   user: UserRecord
   token: TokenRecord
   grant: GrantRecord
@@ -479,6 +480,7 @@ export type Step =
   /** Only in the scope `fleet`. `record: null` deletes the repository. */
   | { kind: 'repository'; key: string; record: RepositoryRecord | null }
   | { [K in AccessKind]: { kind: 'access'; subject: K; id: string; record: AccessRecords[K] | null } }[AccessKind]
+  | FindingsStep
 
 /** Identifies a proposal that a node accepted under a lease. Numbers only grow. */
 export interface LeasedProposal {

@@ -70,6 +70,7 @@ const FIELDS = {
   retainable: callable.optional(),
   upstream: having({ listing: having({ ask: callable, parse: callable, packageOf: callable }).optional() }).optional(),
   indexSets: having({ lists: callable, entries: callable, setOf: callable, files: callable }).optional(),
+  advisories: having({ ecosystems: listOf(text) }).optional(),
   lock: having({ files: listOf(having({ read: callable })), names: text, find: callable }).optional(),
   bareFiles: having({ endings: listOf(text), requests: callable }).optional(),
   environment: callable.optional(),

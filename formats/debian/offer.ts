@@ -3,9 +3,9 @@ import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { writeEntry } from './entry.js'
 import { canonicalName } from './name.js'
 
-/** The fields that are shown (facts.ts). Others take most of the space. */
+/** The fields that are shown (facts.ts), and the source for advisories. Others take most of the space. */
 const SHOWN =
-  /^(?:package|version|architecture|maintainer|section|homepage|pre-depends|depends|recommends|suggests|description)$/i
+  /^(?:package|source|version|architecture|maintainer|section|homepage|pre-depends|depends|recommends|suggests|description)$/i
 
 export function readOffer(stanza: Uint8Array): (OfferedVersion & { name: string }) | undefined {
   const fields = new Map<string, string>()

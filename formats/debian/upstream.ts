@@ -2,11 +2,13 @@
  * Reads other APT repositories as upstreams. Everything is passed on unchanged, because their indexes are signed. A package has no list of
  * its own versions there, and may have any path, so its name and version are read from the package itself.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { MergedPart, NamedList, SignedDocument, UpstreamIndexSupport } from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { Digest, HashName } from '../../protocol/records.js'
 import { readBeginning } from '../archive/beginning.js'
+import { sourceEntry } from './advisories.js'
 import { DebReader } from './deb.js'
 import { FLAT_SET, lastingPath } from './lists.js'
 import { canonicalName } from './name.js'
@@ -76,7 +78,9 @@ export const upstream: UpstreamProtocol = {
   },
   identify: async (body) => {
     const control = await readBeginning(new DebReader(body))
-    return control && { package: canonicalName(control.package), version: control.version, meta: '' }
+    return (
+      control && { package: canonicalName(control.package), version: control.version, meta: sourceEntry(control.text) }
+    )
   },
   mutable: isChanging,
   indexSets,

@@ -34,6 +34,7 @@ export function readOffer(entry: Uint8Array): (OfferedVersion & { name: string }
       ...{ arch, summary: childText(about, 'summary'), description: childText(about, 'description') },
       ...{ url: childText(about, 'url'), packager: childText(about, 'packager') },
       ...{ licence: childText(format, 'rpm:license'), vendor: childText(format, 'rpm:vendor') },
+      sourceRpm: childText(format, 'rpm:sourcerpm'),
       dependencies: { requires: needsIn(child(format, 'rpm:requires')) },
     }),
   }

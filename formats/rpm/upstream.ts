@@ -68,7 +68,13 @@ export const upstream: UpstreamProtocol = {
   },
   identify: async (body) => {
     const about = await readBeginning(new RpmReader(body))
-    return about && { package: about.name, version: versionOf(about), meta: JSON.stringify({ licence: about.licence }) }
+    return (
+      about && {
+        package: about.name,
+        version: versionOf(about),
+        meta: JSON.stringify({ licence: about.licence, sourceRpm: about.sourceRpm }),
+      }
+    )
   },
   indexSets,
   mutable: isMutable,

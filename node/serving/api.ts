@@ -1,7 +1,9 @@
 /** The part of the REST API that a node answers from its replica. All other requests go to the primary. */
+
 import { archiveReader } from '../../formats/contents.js'
 import { formats } from '../../formats/index.js'
 import type { Gate } from '../../protocol/access/gate.js'
+import type { KnownAdvisories } from '../../protocol/advisories/known.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
 import { openApiEndpoint } from '../../protocol/api/openapi.js'
 import { proofEndpoints } from '../../protocol/api/proofs.js'
@@ -26,6 +28,7 @@ export interface RestParts {
   replica: Replica
   catalogue: Catalogue
   prover: Prover
+  advisories: KnownAdvisories
   version: string
   forwarding: (request: HttpRequest) => Promise<Reply>
 }
@@ -45,6 +48,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     contents: archiveReader(),
     holders: (digest) => replica.holders(digest),
     catalogue,
+    knownAdvisories: parts.advisories,
     authorOf: (number) => prover.authorOf(number),
   }
   const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover })]

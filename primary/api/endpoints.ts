@@ -11,6 +11,9 @@ import { type ReadOptions, readEndpoints } from '../../protocol/api/reads.js'
 import { type Api, serveApi } from '../../protocol/api/serve.js'
 import { holdersIn } from '../database/postgres/holders.js'
 import { activityEndpoints } from './activity.js'
+import { advisoryEndpoints } from './advisories.js'
+import { advisoryExceptionEndpoints, advisoryPolicyEndpoints } from './advisory-policy.js'
+import { advisorySourceEndpoints } from './advisory-sources.js'
 import { artifactEndpoints } from './artifacts.js'
 import { auditEndpoints } from './audit.js'
 import { authEndpoints } from './auth.js'
@@ -91,6 +94,10 @@ const PRIMARY_ENDPOINTS = [
   upstreamEndpoints,
   withheldEndpoint,
   heldEndpoints,
+  advisoryEndpoints,
+  advisorySourceEndpoints,
+  advisoryPolicyEndpoints,
+  advisoryExceptionEndpoints,
   recoveryEndpoints,
   logKeyEndpoints,
   overviewEndpoint,

@@ -13,6 +13,8 @@ const SENTENCES: Readonly<Record<EventType | 'test', (data: EventData, text: (va
     const what = [data.name ?? data.digest ?? data.licence ?? 'every package', data.versions].filter(Boolean).join(' ')
     return `${data.by} blocked ${text(what)} in ${data.repository}: ${text(data.reason)}`
   },
+  'version.affected': (data, text) =>
+    `${versionOf(data, text)} in ${data.repository} is ${data.blocked ? 'blocked' : 'affected'} by ${text(data.advisory)} (${data.severity})`,
   'version.held': (data, text) => `${versionOf(data, text)} is held in ${data.repository}: ${text(data.reason)}`,
   'version.released': (data, text) => `${data.by} released ${versionOf(data, text)} in ${data.repository}`,
   'version.rejected': (data, text) =>

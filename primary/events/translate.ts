@@ -1,4 +1,5 @@
 /** Translates changes of the log into events. Only the kinds that are named here leave the registry, and only the fields that are listed. */
+import type { AffectedNote } from '../../protocol/advisories/records.js'
 import { repositoryJson } from '../../protocol/api/shapes.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { packageUrl } from '../../protocol/format/purl.js'
@@ -57,6 +58,8 @@ async function ofPackage(
     repository: { key: repository.key, project: repository.project },
     data: { repository: repository.key, format: format.name, package: name, version, by, ...more },
   })
+  if ('findings' in change)
+    return change.findings.map((found) => about('version.affected', found.package, found.version, findingOf(found)))
   const note = 'note' in change ? change.note : undefined
   const reviewed = note
     ? [about(`version.${note.outcome}`, note.shown.package, note.shown.version, reviewOf(note))]
@@ -113,6 +116,11 @@ function tagsAfter({ at, scope, manifest }: Change & { kind: 'publish' }, later:
     if (next.package === manifest.package && next.version === manifest.version) tags.push(next.tag)
   }
   return tags
+}
+
+/** `advisory` and `severity`: those of the most severe one. */
+function findingOf({ advisories, isBlocked }: AffectedNote): object {
+  return { advisory: advisories[0]?.id, severity: advisories[0]?.severity, blocked: isBlocked, advisories }
 }
 
 function reviewOf({ reason, tags, files }: ReviewNote): object {

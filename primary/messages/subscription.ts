@@ -3,6 +3,7 @@ import type { EventType, RegistryEvent } from '../events/event.js'
 
 /** The events that people can ask for, in the order of a message: what needs a person comes first. */
 export const TOPICS = {
+  'version.affected': { when: 'an advisory affects a version', counted: ['version affected', 'versions affected'] },
   'version.held': { when: 'a version is held for review', counted: ['version held', 'versions held'] },
   'version.rejected': { when: 'a version is rejected', counted: ['version rejected', 'versions rejected'] },
   'version.released': { when: 'a held version is released', counted: ['version released', 'versions released'] },

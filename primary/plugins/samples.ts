@@ -33,6 +33,12 @@ const DETAILS: Readonly<Record<string, object>> = {
   'version.published': { tags: ['latest'], files: [FILE] },
   'files.added': { files: [FILE] },
   'files.removed': { files: [{ path: PATH }] },
+  'version.affected': {
+    advisory: 'MAL-0000-1',
+    severity: 'malware',
+    blocked: true,
+    advisories: [{ id: 'MAL-0000-1', severity: 'malware', summary: 'Malicious code in sample' }],
+  },
   'version.held': { reason: 'It names no licence', tags: ['latest'], files: [FILE] },
   'version.released': { reason: 'It was reviewed', tags: ['latest'], files: [FILE] },
   'version.rejected': { reason: 'It names no licence', tags: ['latest'], files: [FILE] },

@@ -2,9 +2,11 @@
  * The endpoints that the primary and every node answer in the same way, even while cut off: repositories, artifacts, search, the current
  * user. They only read replicated data.
  */
+
 import { z } from 'zod'
 import type { Gate } from '../access/gate.js'
 import { refuseStale } from '../access/refusal.js'
+import type { KnownAdvisories } from '../advisories/known.js'
 import type { CatalogueParts } from '../catalogue/candidates.js'
 import type { PackageUses } from '../catalogue/list.js'
 import { snippetText } from '../format/guide-text.js'
@@ -45,6 +47,7 @@ import {
   tokenJson,
   tokenShape,
 } from './shapes.js'
+import { versionAdvisoriesEndpoint } from './version-advisories.js'
 
 export interface ReadOptions extends ExplainContext {
   metadata: Metadata
@@ -61,6 +64,8 @@ export interface ReadOptions extends ExplainContext {
   /** Finds where a digest is recorded, if the store has an index for that. */
   holders?: FindHolders
   catalogue: CatalogueParts['catalogue']
+  /** Default: none are known. */
+  knownAdvisories?: KnownAdvisories
   /** Only at the primary. */
   packageUses?: PackageUses
   /** Finds out who made the change with a log number. */
@@ -86,6 +91,7 @@ export function readEndpoints(reads: ReadOptions): ApiEndpoint[] {
     ...accessEndpoints(reads.metadata, reads.gate),
     ...lockEndpoints(reads),
     ...packageEndpoints(reads),
+    versionAdvisoriesEndpoint(reads),
     ...packageSearchEndpoints(reads),
   ]
 }

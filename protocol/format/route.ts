@@ -1,4 +1,5 @@
 /** The routes of a format, and what their handlers can do. */
+import type { RepositoryAudit } from '../advisories/audit.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Accounts, Principal } from '../ports.js'
@@ -62,6 +63,8 @@ export interface RouteCall<P = Record<string, string>> {
   elsewhere(key: string, path: string): Repository | undefined
   /** A file with this digest in any repository of this format where the principal may read it. Only for write routes. */
   copyOf(digest: Digest): Promise<HeldFile | undefined>
+  /** What advisories say about packages of this format. undefined: no source covers it, so nothing may be called free of them. */
+  audit(): RepositoryAudit | undefined
   /** Searches the packages behind the repository that the client may read. For routes with `lists`. */
   search(search: ClientSearch): Promise<ClientMatches>
   /**

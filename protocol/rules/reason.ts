@@ -6,7 +6,16 @@
 import type { PackageFile, VersionKey, VersionReview } from '../records.js'
 
 /** What can refuse a version. */
-export const REFUSING = ['reserved', 'blocked', 'cooldown', 'withdrawn', 'held', 'rejected'] as const
+export const REFUSING = [
+  'reserved',
+  'blocked',
+  'cooldown',
+  'withdrawn',
+  'held',
+  'rejected',
+  'malware',
+  'vulnerable',
+] as const
 
 export interface VersionRefusal {
   rule: (typeof REFUSING)[number]

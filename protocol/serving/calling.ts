@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
+import type { RepositoryAudit } from '../advisories/audit.js'
 import { RegistryError } from '../errors.js'
 import type { ClientMatches, ClientSearch } from '../format/client-search.js'
 import type { RenderedIndex, RouteCall } from '../format/route.js'
@@ -37,6 +38,7 @@ interface CallParts {
   address: RepositoryAddress
   holders: ((digest: Digest) => Promise<{ scope: string; path: string }[]>) | undefined
   consult: RouteCall['consult']
+  audit: RouteCall['audit']
   search: FindForClient | undefined
   /** Only the primary builds indexes. */
   indexed: ((scope: string) => Promise<void>) | undefined
@@ -144,6 +146,10 @@ export class RepositoryCall implements RouteCall {
     const isAllowed = this.may('read')
     const mayRead = (name: string) => isAllowed || this.may('read', name)
     return this.#parts.search(this.#plain, search, { mayRead, signal: this.request.signal })
+  }
+
+  audit(): RepositoryAudit | undefined {
+    return this.#parts.audit()
   }
 
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]> {

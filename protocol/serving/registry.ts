@@ -12,6 +12,7 @@ import {
   requireAccess,
   requireAllMembers,
 } from '../access/refusal.js'
+import { RepositoryAudit } from '../advisories/audit.js'
 import { RegistryError } from '../errors.js'
 import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
@@ -36,7 +37,7 @@ import type { RepositoryAddress } from './url-forms.js'
 import type { RepositoryMember, ViewOptions } from './views.js'
 import { RepositoryViews } from './views.js'
 
-export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reasons'> {
+export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reasons' | 'advisories'> {
   metadata: Metadata
   access: Gate
   /** Accounts as seen from a client's address. */
@@ -273,6 +274,7 @@ export class Registry {
         holders,
         indexed,
         search: this.search,
+        audit: () => this.#audit(record, principal),
         consult: (names, consult) =>
           consultUpstreams(
             {
@@ -288,6 +290,13 @@ export class Registry {
           ),
       },
     )
+  }
+
+  #audit(record: RepositoryRecord, principal: Principal): RepositoryAudit | undefined {
+    const { advisories: known, metadata, access } = this.#options
+    const all = this.members(record).map((member) => member.record)
+    const members = all.filter((member) => access.decide(principal, 'read', member).allowed)
+    return known && RepositoryAudit.of(record, { known, metadata, members })
   }
 
   /** The error document's format tells what the repository is, so it is only for those who see it. */

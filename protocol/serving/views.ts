@@ -3,6 +3,7 @@
 import { LRUCache } from 'lru-cache'
 import type { Gate } from '../access/gate.js'
 import { staleDataError } from '../access/refusal.js'
+import type { KnownAdvisories } from '../advisories/known.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { UpstreamIndexSupport } from '../format/index-set.js'
@@ -35,6 +36,8 @@ export interface ViewOptions {
    * changes. Default: for no other reason.
    */
   reasons?: (record: RepositoryRecord) => readonly ReasonSource[]
+  /** Default: none are known. */
+  advisories?: KnownAdvisories
   access: Gate
   /** Whether the format has indexes over whole repositories. */
   hasIndexSets: (record: RepositoryRecord) => boolean
@@ -165,6 +168,9 @@ export class RepositoryViews {
     const { grammar, nowMs, reasons } = this.#options
     const { repository, screened } = this.#open(record)
     const sources = [...above, ...this.#rulesOf(record), ...(reasons?.(record) ?? [])]
+    const advisor = this.#options.advisories?.advisor(record)
+    // Malware is the first thing to say about a version.
+    if (advisor) sources.unshift(advisor)
     if (sources.length === 0) return repository
     if (withReviews && hasReviews(record)) sources.push(reviewReasons(record.key))
     const digests = sources.map(({ digest }) => digest).join()

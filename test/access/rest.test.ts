@@ -99,6 +99,9 @@ const ASKS: Record<string, Asks> = {
   // The replies contain only what the visitor may see.
   'repositories.list': 'anyone',
   'overview.get': 'anyone',
+  'advisories.list': 'anyone',
+  'advisories.get': 'anyone',
+  'advisories.versions': 'anyone',
   'search.artifacts': 'anyone',
   'publishes.list': 'anyone',
   'popular.list': 'anyone',
@@ -137,6 +140,7 @@ const QUERIES: Record<string, (flower: string) => string> = {
   'packages.get': (flower) => `package=com.example:${flower}`,
   'versions.list': (flower) => `package=com.example:${flower}`,
   'versions.get': (flower) => `package=com.example:${flower}&version=1.0.0`,
+  'version_advisories.list': (flower) => `package=com.example:${flower}&version=1.0.0`,
   'versions.compare': (flower) => `package=com.example:${flower}&from=1.0.0&to=1.0.0`,
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import type { Advisories } from '../../primary/advisories/advisories.js'
 import { primaryApi, primaryEndpoints } from '../../primary/api/endpoints.js'
 import type { UpstreamEndpointsParts } from '../../primary/api/upstreams.js'
 import type { SigningKeys } from '../../primary/database/log/signing.js'
@@ -738,6 +739,7 @@ async function build({ pool }: TestDatabase) {
     expiring: { list: async () => [] },
     trustRules: identity.trustRules,
     escrow: { refresh: async () => 0 },
+    advisories: over({}) as Advisories,
     retentions: over({}) as Retentions,
     webhooks: over({}) as Webhooks,
     plugins: over({}) as OpenPlugins,

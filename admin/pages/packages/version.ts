@@ -34,6 +34,8 @@ const REFUSED = {
   withdrawn: 'withdrawn',
   held: 'held for review',
   rejected: 'rejected',
+  malware: 'malware',
+  vulnerable: 'vulnerable',
 } as const
 
 /** Crosses out what nobody can get, and says why. */

@@ -15,7 +15,7 @@ type ListedSubscription = z.output<typeof subscriptionShape>
 
 const PATH = '/admin/notifications'
 const CHATS: Readonly<Record<string, string>> = { slack: 'Slack', teams: 'Teams', mattermost: 'Mattermost' }
-const ABOUT_RULES = ['version.held', 'version.rejected', 'version.released', 'version.blocked']
+const ABOUT_RULES = ['version.affected', 'version.held', 'version.rejected', 'version.released', 'version.blocked']
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour)
 
 const list: AdminPage = {

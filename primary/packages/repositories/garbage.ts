@@ -87,14 +87,14 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
   return collected
 }
 
-/** Scopes of the repositories that exist, or were deleted so recently that their files are kept. */
+/** Scopes of the repositories that exist or were deleted so recently that their files are kept, and the fleet's, for its advisories. */
 async function scopesWithFiles({ pool, metadata, nowMs, restoreMs }: GarbageOptions): Promise<string[]> {
   const { rows } = await pool.query<{ scope: string }>(
     `select distinct value::json ->> 'scope' as scope from record join log on number = until
      where kind = 'repository' and record.scope = $1 and until is not null and at > $2`,
     [FLEET, new Date(nowMs() - restoreMs).toISOString()],
   )
-  return [...metadata.repositories().map(({ scope }) => scope), ...rows.map(({ scope }) => scope)]
+  return [FLEET, ...metadata.repositories().map(({ scope }) => scope), ...rows.map(({ scope }) => scope)]
 }
 
 async function unreferenced(

@@ -5,6 +5,7 @@
 
 import { formats } from '../../../formats/index.js'
 import type { Gate } from '../../../protocol/access/gate.js'
+import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import { HostedRepository } from '../../../protocol/kinds/hosted.js'
 import { RemoteRepository } from '../../../protocol/kinds/remote.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
@@ -55,6 +56,7 @@ export interface OpenRepositoriesParts {
     accounts: { at(remote: string): Accounts; directory: { turn: SerialQueue } }
   }
   upstreams: PrimaryUpstreams
+  knownAdvisories: KnownAdvisories
   admission: Admission
   jobs: Jobs
   now: () => string
@@ -109,6 +111,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     count: (record, path, times) => downloads.count(record.scope, path, times),
     holders: holdersIn(pool),
     gateway: upstreams.gateway,
+    advisories: parts.knownAdvisories,
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
     cacheBytes: INDEX_CACHE_BYTES,
     indexed: (scope) => indexer.built(scope),

@@ -110,7 +110,8 @@ export class PackageHistory {
 function requestsIn(events: readonly RegistryEvent[]): RegistryEvent[][] {
   const requests = new Map<string, RegistryEvent[]>()
   for (const event of events) {
-    if (event.data.package === undefined || event.type === 'version.blocked') continue
+    if (event.data.package === undefined || event.type === 'version.blocked' || event.type === 'version.affected')
+      continue
     const { repository, package: name, by } = event.data
     const key = JSON.stringify([event.time, repository, name, by])
     requests.set(key, [...(requests.get(key) ?? []), event])

@@ -1,0 +1,24 @@
+/** Some distributions name binary packages in their advisories, and others the source packages that these are built from. */
+import type { AdvisorySupport } from '../../protocol/format/advisories.js'
+import { parseFileName } from './name.js'
+
+export const advisories: AdvisorySupport = {
+  ecosystems: ['Red Hat', 'AlmaLinux', 'Rocky Linux', 'SUSE', 'openSUSE', 'Mageia', 'openEuler', 'Photon OS'],
+  distribution: {
+    knownAs: ({ package: name, version, meta }) => {
+      const { sourceRpm = '' } = meta === '' ? {} : (JSON.parse(meta) as { sourceRpm?: string })
+      const source = parseFileName(sourceRpm)
+      const own = { package: name, version }
+      if (!source || source.name === name) return [own]
+      // The name of a file has no epoch. The source package usually has that of its binary packages.
+      const [epoch = ''] = /^\d+:/.exec(version) ?? []
+      return [own, { package: source.name, version: epoch + source.version }]
+    },
+    releasesOf: (version) => {
+      const [, el] = /\.(?:module[+_])?el(\d+)/.exec(version) ?? []
+      if (el !== undefined) return [`AlmaLinux:${el}`, `Rocky Linux:${el}`, `Red Hat:enterprise_linux:${el}*`]
+      const [, mageia] = /\.mga(\d+)/.exec(version) ?? []
+      return mageia === undefined ? undefined : [`Mageia:${mageia}`]
+    },
+  },
+}

@@ -1,0 +1,68 @@
+/**
+ * The advisories of a node. It fetches each list like any other blob, and keeps a copy outside its cache, where nothing evicts it. After a
+ * restart it uses the copies before it serves anything, also if the log names newer lists that it cannot get.
+ *
+ *     <data>/advisories/<source>      the list's record in JSON, a line break, and its bytes
+ */
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { formats } from '../formats/index.js'
+import { KnownAdvisories } from '../protocol/advisories/known.js'
+import { AdvisoryLists } from '../protocol/advisories/lists.js'
+import type { ImportedList } from '../protocol/advisories/records.js'
+import { RegistryError } from '../protocol/errors.js'
+import type { MetadataState } from '../protocol/metadata/state.js'
+import { errorFields, type Logger } from '../protocol/observe/log.js'
+import type { Blobs } from '../protocol/ports.js'
+import { FLEET } from '../protocol/records.js'
+import { collect } from '../protocol/runtime/chunks.js'
+import type { Lifetime } from '../protocol/runtime/lifetime.js'
+import { sha256 } from '../protocol/runtime/sha256.js'
+import { machineDisk } from './disk/machine-disk.js'
+
+export interface NodeAdvisoriesParts {
+  state: MetadataState
+  blobs: Pick<Blobs, 'open'>
+  nowMs: () => number
+  log: Logger
+  life: Lifetime
+}
+
+/** `lists.start` of the result begins to fetch what the copies lack. */
+export async function openAdvisories(data: string, parts: NodeAdvisoriesParts): Promise<KnownAdvisories> {
+  const { state, blobs, nowMs, log, life } = parts
+  const folder = join(data, 'advisories')
+  const warn = (sentence: string, source: string) => (error: unknown) =>
+    log.warn({ source, ...errorFields(error) }, sentence)
+  const keep = async (source: string, list: ImportedList, bytes: Buffer) => {
+    await mkdir(folder, { recursive: true })
+    await machineDisk.replace(join(folder, source), [Buffer.from(`${JSON.stringify(list)}\n`), bytes])
+  }
+  const lists = new AdvisoryLists({
+    metadata: state,
+    read: async (source, list) => {
+      const bytes = await collect((await blobs.open(list.blob, FLEET)).read(undefined, life.ending), list.blob.size)
+      await keep(source, list, bytes).catch(warn('a list of advisories is used, but was not kept on disk', source))
+      return bytes
+    },
+    onError: (error, source) => warn('the newest list of advisories could not be fetched', source)(error),
+    ending: life.ending,
+  })
+  const useCopy = async (source: string) => {
+    const path = join(folder, source)
+    if (!state.access('advisorySource', source)) return rm(path)
+    const { list, bytes } = parseCopy(await readFile(path))
+    lists.hold(source, list, bytes)
+  }
+  for (const source of await readdir(folder).catch(() => []))
+    await useCopy(source).catch(warn('the copy of a list of advisories cannot be used', source))
+  return new KnownAdvisories({ lists, metadata: state, nowMs }, formats)
+}
+
+function parseCopy(copy: Buffer): { list: ImportedList; bytes: Buffer } {
+  const end = copy.indexOf('\n')
+  const list = JSON.parse(copy.toString('utf8', 0, end)) as ImportedList
+  const bytes = copy.subarray(end + 1)
+  if (sha256(bytes) !== list.blob.digest) throw new RegistryError('corrupt', 'Its bytes are damaged')
+  return { list, bytes }
+}

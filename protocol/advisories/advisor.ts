@@ -1,0 +1,178 @@
+/**
+ * What advisories mean for the versions in one local or remote repository, under the registry's policy and exceptions. As a source of reasons
+ * it refuses malware, and versions with an advisory of the severity that an administrator chose.
+ */
+import type { Metadata } from '../ports.js'
+import type { RepositoryRecord } from '../records.js'
+import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from '../rules/reason.js'
+import { matches } from '../runtime/glob.js'
+import { sha256 } from '../runtime/sha256.js'
+import { type Advisory, bySeverity, idKey, isAtLeast } from './advisory.js'
+import {
+  type AdvisedFormat,
+  type AdvisedVersion,
+  type AdvisorySubject,
+  canonicalName,
+  entriesFor,
+  fixesFor,
+  isEveryVersion,
+  subjectOf,
+  verdictOn,
+} from './affects.js'
+import type { AdvisoryLists } from './lists.js'
+import { type AdvisoryExceptionRecord, type AdvisoryPolicyRecord, DEFAULT_POLICY } from './records.js'
+
+export interface AdvisorParts {
+  lists: AdvisoryLists
+  metadata: Pick<Metadata, 'access' | 'accessAll' | 'configured'>
+  nowMs: () => number
+}
+
+/** An advisory that affects a version, or may. */
+export interface AdvisoryFinding {
+  advisory: Advisory
+  /** False: the advisory or the version cannot be evaluated, or releases of a distribution differ. Such a finding never blocks. */
+  isCertain: boolean
+  blocks: boolean
+  /** Why the advisory does not block the version although it is severe enough. */
+  exception?: AdvisoryExceptionRecord | undefined
+}
+
+/** The configuration as it applies to the repository at the moment. */
+interface AdvisorState {
+  configured: number
+  revision: number
+  /** When the first of the exceptions ends. */
+  untilMs: number
+  policy: AdvisoryPolicyRecord
+  exceptions: AdvisoryExceptionRecord[]
+  digest: string
+}
+
+export class Advisor implements ReasonSource {
+  readonly format: AdvisedFormat
+  readonly #record: RepositoryRecord
+  readonly #parts: AdvisorParts
+  #known: AdvisorState | undefined
+
+  constructor(record: RepositoryRecord, format: AdvisedFormat, parts: AdvisorParts) {
+    this.format = format
+    this.#record = record
+    this.#parts = parts
+  }
+
+  get digest(): string {
+    return this.#state.digest
+  }
+
+  about(name: string): VersionJudge | undefined {
+    // Only the entry of a distribution's package tells which source package it is built from.
+    if (this.format.advisories?.distribution) return this.#judge
+    const [worst] = this.#parts.lists.about(this.format.name, canonicalName(this.format, name))
+    return worst && isAtLeast(worst.severity, this.#state.policy.blockFrom) ? this.#judge : undefined
+  }
+
+  /** Whether an administrator has said that packages of this name are one's own. */
+  isOwnName(name: string): boolean {
+    return this.#state.policy.ownNames.some((glob) => this.#names(glob, name))
+  }
+
+  /** The advisories about any version of a package. */
+  advisories(name: string): Advisory[] {
+    const subject = subjectOf(this.format, { package: name, version: '' })
+    const all = this.#parts.lists.about(this.format.name, canonicalName(this.format, name))
+    return all.filter((advisory) => !(this.isOwnName(name) && this.#mayBeNamesake(advisory, subject)))
+  }
+
+  /** The most severe one first. */
+  findings(version: AdvisedVersion): AdvisoryFinding[] {
+    return this.findingsOn(version.package, subjectOf(this.format, version))
+  }
+
+  /** Like `findings`, for a version whose entry has been read before. `least`: less severe advisories are left out. */
+  findingsOn(name: string, known: AdvisorySubject, least: Advisory['severity'] = 'unknown'): AdvisoryFinding[] {
+    const { policy, exceptions } = this.#state
+    const subject = this.#placed(known)
+    const named = subject.knownAs.flatMap((one) => this.#parts.lists.about(this.format.name, one.package))
+    const advisories = new Map(named.map((advisory) => [advisory.id, advisory]))
+    return [...advisories.values()].sort(bySeverity).flatMap((advisory) => {
+      const verdict = isAtLeast(advisory.severity, least) ? verdictOn(advisory, this.format, subject) : 'clear'
+      if (verdict === 'clear' || (this.isOwnName(name) && this.#mayBeNamesake(advisory, subject))) return []
+      const isCertain = verdict === 'affected'
+      const isSevere = isCertain && isAtLeast(advisory.severity, policy.blockFrom)
+      const exception = isSevere ? exceptions.find((one) => this.#excepts(one, advisory, name)) : undefined
+      return { advisory, isCertain, blocks: isSevere && !exception, exception }
+    })
+  }
+
+  /** The versions that end the advisory's ranges in which the version is. */
+  fixes(advisory: Advisory, subject: AdvisorySubject): string[] {
+    return fixesFor(advisory, this.format, this.#placed(subject))
+  }
+
+  readonly #judge = (version: AdvisedVersion): VersionRefusal | undefined => {
+    const subject = subjectOf(this.format, version)
+    const found = this.findingsOn(version.package, subject, this.#state.policy.blockFrom).find(({ blocks }) => blocks)
+    return found && this.#refusal(version, found.advisory, subject)
+  }
+
+  #refusal(version: AdvisedVersion, advisory: Advisory, subject: AdvisorySubject): VersionRefusal {
+    const { id, severity, summary } = advisory
+    const said = summary === '' ? '' : `: ${summary.replace(/\.$/, '')}`
+    if (severity === 'malware') {
+      const hint = this.#mayBeNamesake(advisory, subject) ? OWN_NAME_HINT : ''
+      return { rule: 'malware', reason: `${labelOf(version)} is blocked as malware (${id})${said}${hint}` }
+    }
+    const fixes = this.fixes(advisory, subject)
+    const fix = fixes.length === 0 ? '' : `. It is fixed in ${fixes.join(', ')}`
+    return {
+      rule: 'vulnerable',
+      reason: `${labelOf(version)} is blocked for a vulnerability of ${severity} severity (${id})${said}${fix}`,
+    }
+  }
+
+  /** Whoever publishes malware under the name of a company's private package earns that name an advisory about all its versions. */
+  #mayBeNamesake(advisory: Advisory, subject: AdvisorySubject): boolean {
+    if (this.#record.type !== 'local' || advisory.severity !== 'malware') return false
+    return entriesFor(advisory, this.format, subject).some(({ entry }) => isEveryVersion(entry))
+  }
+
+  #excepts({ advisories, package: glob }: AdvisoryExceptionRecord, { id, aliases }: Advisory, name: string): boolean {
+    const ids = [id, ...aliases].map(idKey)
+    return advisories.some((one) => ids.includes(idKey(one))) && (glob === undefined || this.#names(glob, name))
+  }
+
+  #names(glob: string, name: string): boolean {
+    return matches(canonicalName(this.format, glob), canonicalName(this.format, name))
+  }
+
+  /** The releases that an administrator has named count more than those that the version names. */
+  #placed(subject: AdvisorySubject): AdvisorySubject {
+    const { releases } = this.#state.policy
+    return Object.hasOwn(releases, this.#record.key) ? { ...subject, releases: releases[this.#record.key] } : subject
+  }
+
+  get #state(): AdvisorState {
+    const { metadata, lists, nowMs } = this.#parts
+    const known = this.#known
+    const isCurrent = known?.configured === metadata.configured && known.revision === lists.revision
+    if (isCurrent && (known.exceptions.length === 0 || nowMs() < known.untilMs)) return known
+    const policy = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+    const { key } = this.#record
+    const exceptions = metadata
+      .accessAll('advisoryException')
+      .filter(({ repository = key, until }) => repository === key && Date.parse(until) > nowMs())
+    const basis = [lists.digests(this.format.name), policy, exceptions.map(({ id }) => id).sort()]
+    this.#known = {
+      configured: metadata.configured,
+      revision: lists.revision,
+      untilMs: Math.min(...exceptions.map(({ until }) => Date.parse(until))),
+      policy,
+      exceptions,
+      digest: sha256(JSON.stringify(basis)).slice(0, 12),
+    }
+    return this.#known
+  }
+}
+
+const OWN_NAME_HINT = '. If your own package only has the same name, an administrator can add it to the own names'

@@ -1,0 +1,90 @@
+/** What the audit routes of a format ask about the packages behind a repository. Any name can be asked about, held here or not. */
+import type { Metadata } from '../ports.js'
+import type { RepositoryRecord } from '../records.js'
+import type { Advisor, AdvisoryFinding } from './advisor.js'
+import type { Advisory, AffectedPackage } from './advisory.js'
+import { canonicalName, subjectOf } from './affects.js'
+import type { KnownAdvisories } from './known.js'
+
+export interface AuditFinding extends Pick<AdvisoryFinding, 'advisory' | 'isCertain'> {
+  /** What the advisory says about the package. */
+  entries: AffectedPackage[]
+  fixes: string[]
+}
+
+export interface AuditParts {
+  known: KnownAdvisories
+  metadata: Pick<Metadata, 'package'>
+  /** The local and remote repositories behind the repository that the client may read. */
+  members: readonly RepositoryRecord[]
+}
+
+export class RepositoryAudit {
+  /** An archive of the ecosystem is known, so an upstream that cannot be asked need not fail the audit. */
+  readonly isComplete: boolean
+  readonly #advisor: Advisor
+  readonly #parts: AuditParts
+
+  private constructor(advisor: Advisor, parts: AuditParts) {
+    this.#advisor = advisor
+    this.#parts = parts
+    this.isComplete = parts.known.lists.coverage(advisor.format.name) === 'archive'
+  }
+
+  /** undefined: no source covers the format, so that nothing may be reported as free of advisories. */
+  static of(record: RepositoryRecord, parts: AuditParts): RepositoryAudit | undefined {
+    const advisor = parts.known.lists.coverage(record.format) === 'none' ? undefined : parts.known.advisor(record)
+    return advisor && new RepositoryAudit(advisor, parts)
+  }
+
+  /** Changes whenever an answer may have, except that one's own packages come and go. */
+  get stamp(): string {
+    return this.#advisor.digest
+  }
+
+  /** The advisories that affect a version, or may. Exceptions from blocks do not hide them. */
+  async findings(name: string, version: string): Promise<AuditFinding[]> {
+    const advisor = await this.#advisorOf(name)
+    const subject = subjectOf(advisor.format, { package: name, version })
+    return advisor.findingsOn(name, subject).map(({ advisory, isCertain }) => ({
+      advisory,
+      isCertain,
+      entries: this.#entries(advisory, name),
+      fixes: advisor.fixes(advisory, subject),
+    }))
+  }
+
+  /** The advisories about any version of a package. */
+  async about(name: string): Promise<Pick<AuditFinding, 'advisory' | 'entries'>[]> {
+    const advisor = await this.#advisorOf(name)
+    return advisor.advisories(name).map((advisory) => ({ advisory, entries: this.#entries(advisory, name) }))
+  }
+
+  /** The names of all packages that may have advisories. */
+  names(): Promise<Set<string>> {
+    return this.#parts.known.lists.names(this.#advisor.format.name)
+  }
+
+  /** The advisory with this id or alias, with the packages of this format only. */
+  withId(id: string): Advisory | undefined {
+    const isOwn = ({ format }: AffectedPackage) => format === this.#advisor.format.name
+    const found = this.#parts.known.lists.withId(id).find(({ affected }) => affected.some(isOwn))
+    return found && { ...found, affected: found.affected.filter(isOwn) }
+  }
+
+  #entries({ affected }: Advisory, name: string): AffectedPackage[] {
+    const { format } = this.#advisor
+    return affected.filter((entry) => entry.format === format.name && entry.name === canonicalName(format, name))
+  }
+
+  /** A package with one of one's own names is one's own only where a local repository has it. */
+  async #advisorOf(name: string): Promise<Advisor> {
+    const { known, metadata, members } = this.#parts
+    const advisor = this.#advisor
+    if (!advisor.isOwnName(name)) return advisor
+    for (const member of members)
+      if (member.type === 'local' && (await metadata.package(member.scope, canonicalName(advisor.format, name))))
+        return known.advisor(member) ?? advisor
+    return advisor
+  }
+}

@@ -1,0 +1,37 @@
+/** The advisories that a machine knows, for its repositories. A format that no source names has no advisor, and pays nothing for them. */
+import type { Format } from '../format.js'
+import type { RepositoryRecord } from '../records.js'
+import { Advisor, type AdvisorParts } from './advisor.js'
+import type { AdvisoryLists } from './lists.js'
+
+export class KnownAdvisories {
+  readonly lists: AdvisoryLists
+  readonly #parts: AdvisorParts
+  readonly #formats: readonly Format[]
+  readonly #advisors = new WeakMap<RepositoryRecord, Advisor>()
+  /** The formats that the recorded lists name, at one revision of the configuration. */
+  #named = { configured: -1, formats: new Set<string>() }
+
+  constructor(parts: AdvisorParts, formats: readonly Format[]) {
+    this.lists = parts.lists
+    this.#parts = parts
+    this.#formats = formats
+  }
+
+  /** undefined: no advisory names a package of the repository's format. The answer stays until the configuration changes. */
+  advisor(record: RepositoryRecord): Advisor | undefined {
+    if (!this.#namedFormats.has(record.format)) return undefined
+    const known = this.#advisors.get(record)
+    const format = known ? undefined : this.#formats.find(({ name }) => name === record.format)
+    if (format) this.#advisors.set(record, new Advisor(record, format, this.#parts))
+    return known ?? this.#advisors.get(record)
+  }
+
+  get #namedFormats(): ReadonlySet<string> {
+    const { metadata } = this.#parts
+    if (this.#named.configured === metadata.configured) return this.#named.formats
+    const named = metadata.accessAll('advisorySource').flatMap(({ list }) => Object.keys(list?.counts.named ?? {}))
+    this.#named = { configured: metadata.configured, formats: new Set(named) }
+    return this.#named.formats
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * What the log says about advisories. These are access records, which older nodes store without reading them. The list of a source is also
+ * recorded as a listing of the fleet, so that it is backed up, kept and sent to nodes like any other blob.
+ */
+import type { StoredBlob } from '../records.js'
+import type { Severity } from './advisory.js'
+
+export interface AdvisoryRecords {
+  advisorySource: AdvisorySourceRecord
+  advisoryPolicy: AdvisoryPolicyRecord
+  advisoryException: AdvisoryExceptionRecord
+  /** There is no such record: see `FindingsStep`. */
+  finding: never
+}
+
+export interface AdvisorySourceRecord {
+  /** The name that an administrator gave it. */
+  id: string
+  /** undefined: the source consists of uploaded files. */
+  url?: string
+  /** undefined: nothing was imported yet. */
+  list?: ImportedList
+}
+
+export interface ImportedList {
+  /** An `AdvisoryTable`. */
+  blob: StoredBlob
+  /** ISO 8601: when the list last changed. */
+  at: string
+  counts: AdvisoryCounts
+  /** Whether an archive was imported, as opposed to single documents. */
+  hasArchive: boolean
+}
+
+export interface AdvisoryCounts {
+  /** Without the withdrawn ones. */
+  advisories: number
+  malware: number
+  withdrawn: number
+  /** Advisories with a part that cannot be evaluated. */
+  partial: number
+  /** Advisories that name a package of each format. */
+  named: Record<string, number>
+  /**
+   * Advisories that name packages of each format and of no other. The archive of one ecosystem also has those that it shares with others,
+   * and these say nothing about the rest of the other ecosystems.
+   */
+  exclusive: Record<string, number>
+}
+
+export const BLOCKING_SEVERITIES = ['low', 'moderate', 'high', 'critical', 'malware'] as const satisfies Severity[]
+
+export interface AdvisoryPolicyRecord {
+  id: 'policy'
+  /** Advisories of this severity or a higher one block the versions that they affect. */
+  blockFrom: (typeof BLOCKING_SEVERITIES)[number]
+  /** Globs for the names of one's own packages. In local repositories, malware advisories about all versions of them do not count. */
+  ownNames: string[]
+  /** By the key of a repository: globs for the releases of the distribution that it holds. */
+  releases: Record<string, string[]>
+}
+
+export const DEFAULT_POLICY: AdvisoryPolicyRecord = { id: 'policy', blockFrom: 'malware', ownNames: [], releases: {} }
+
+/** For some time, an advisory blocks nothing, or nothing in one package or repository. It is still shown and reported in audits. */
+export interface AdvisoryExceptionRecord {
+  id: string
+  /** The id of the advisory, and its aliases when the exception was made. */
+  advisories: string[]
+  /** A glob. */
+  package?: string
+  /** The key of a local or remote repository. */
+  repository?: string
+  /** Name of the user who answers for it. */
+  owner: string
+  reason: string
+  /** ISO 8601. */
+  until: string
+  createdAt: string
+  createdBy: string
+}
+
+/**
+ * Tells readers of the log that versions in the step's repository have become affected. It removes a record that never exists, so it changes
+ * no row, and older nodes accept it.
+ */
+export interface FindingsStep {
+  kind: 'access'
+  subject: 'finding'
+  id: ''
+  record: null
+  findings: AffectedNote[]
+}
+
+export interface AffectedNote {
+  /** The version as people know it. */
+  package: string
+  version: string
+  /** The most severe one first. */
+  advisories: { id: string; severity: Severity; summary: string }[]
+  isBlocked: boolean
+}

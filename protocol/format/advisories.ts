@@ -1,0 +1,16 @@
+/** How the advisories of OSV name the packages and versions of a format. Their order and spelling come from its grammar. */
+import type { Manifest, VersionKey } from '../records.js'
+
+export interface AdvisorySupport {
+  /** Names of ecosystems in OSV, without the part after a colon. */
+  readonly ecosystems: readonly string[]
+  /** A version as it is compared with those in advisories, and the reverse. Default: as it is. */
+  comparable?(version: string): string
+  /** For distributions, whose advisories are about one release each, and name source packages. */
+  readonly distribution?: {
+    /** The names and versions by which advisories know a package. Its entry may be ''. */
+    knownAs(version: Pick<Manifest, 'package' | 'version' | 'meta'>): VersionKey[]
+    /** Globs for the releases that a version says it was built for, such as `Debian:12`; undefined: it does not say. */
+    releasesOf(version: string): string[] | undefined
+  }
+}
