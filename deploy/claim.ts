@@ -4,6 +4,7 @@
  *     <data>.pid          id of the running process (a killed process leaves the file; the next start notices that it is stale)
  *     <data>/version      owner and layout of the data: 'cairn primary 1', or 'cairn restore 1' while a backup is restored
  */
+import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
@@ -90,10 +91,15 @@ export async function claimFolder(dir: string): Promise<Claim> {
 export async function runningOn(data: string): Promise<number | undefined> {
   const text = await readFile(pidFileOf(data), 'utf8').catch(() => '')
   const pid = /^\d{1,10}\n?$/.test(text) ? Number(text) : 0
-  if (pid <= 0 || pid === process.pid || !isAlive(pid)) return undefined
+  if (pid <= 0 || isOwn(pid) || !isAlive(pid)) return undefined
   const line = await commandLine(pid)
   // The id may belong to another program by now. If that cannot be found out, the data counts as in use.
   return line === undefined || PROGRAM.test(line) ? pid : undefined
+}
+
+/** Ids begin anew in each container, so that of a killed process may now be one of this process's threads, or the container's init. */
+function isOwn(pid: number): boolean {
+  return pid === process.pid || (pid === 1 && process.ppid === 1) || existsSync(`/proc/self/task/${pid}`)
 }
 
 /** Explains an error of the file system in one sentence. */

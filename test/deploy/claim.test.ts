@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, it } from 'node:test'
@@ -62,6 +62,20 @@ it('a pid file whose id belongs to another program counts as stale', async () =>
     await (await claim(data, 'primary')).release()
   } finally {
     await other.end()
+  }
+})
+
+it('a pid file whose id belongs to a thread of this process counts as stale', async () => {
+  const data = join(dir, 'cairn')
+  const title = process.title
+  process.title = 'cairn'
+  try {
+    for (const thread of await readdir('/proc/self/task')) {
+      await writeFile(pidFileOf(data), `${thread}\n`)
+      assert.equal(await runningOn(data), undefined)
+    }
+  } finally {
+    process.title = title
   }
 })
 
