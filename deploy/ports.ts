@@ -1,6 +1,7 @@
 /** Checks that ports are free before anything starts, so that the error can name the setting that changes the port. */
 import { createServer } from 'node:net'
 import { RegistryError } from '../protocol/errors.js'
+import { inheritedSockets } from '../protocol/http/engine/inherited.js'
 import { optionOf, type SettingKey, variableOf } from './config/table.js'
 
 export interface WantedPort {
@@ -10,9 +11,16 @@ export interface WantedPort {
   setting: SettingKey
 }
 
-/** Throws `unavailable` for a port in use, `invalid` for one that this user may not listen on. */
+/** Throws `unavailable` for a port in use, `invalid` for one that this user may not listen on, or that systemd opened in vain. */
 export async function requireFreePorts(ports: readonly WantedPort[]): Promise<void> {
-  for (const wanted of ports) await tryPort(wanted)
+  const inherited = inheritedSockets()
+  for (const { host, port } of inherited)
+    if (!ports.some((wanted) => wanted.host === host && wanted.port === port))
+      throw new RegistryError(
+        'invalid',
+        `systemd listens on port ${port} of ${host}, but the settings name another address; make ListenStream of the socket unit agree with CAIRN_HOST and CAIRN_PORT`,
+      )
+  for (const wanted of ports) if (!inherited.some(({ port }) => port === wanted.port)) await tryPort(wanted)
 }
 
 function tryPort(wanted: WantedPort): Promise<void> {

@@ -21,6 +21,7 @@ import { decodeHeaderValue } from '../outgoing.js'
 import type { TlsFiles } from '../tls-files.js'
 import type { Accept, Engine, ListenOptions, OpenPort, RequestHead } from './engine.js'
 import { HeaderFields } from './fields.js'
+import { inheritedSockets } from './inherited.js'
 import { faultOfError, Http1Outlet, Http2Outlet } from './node-outlet.js'
 
 export const nodeEngine: Engine = { name: 'node', listen }
@@ -136,8 +137,9 @@ async function useCertificate(server: Http2SecureServer, { keyFile, certFile }: 
 }
 
 async function opened(server: Server, host: string, port: number): Promise<void> {
+  const inherited = inheritedSockets().find((socket) => socket.port === port)
   try {
-    server.listen({ host, port, exclusive: true })
+    server.listen(inherited ? { fd: inherited.fd } : { host, port, exclusive: true })
     await once(server, 'listening')
   } catch {
     throw await listenFailure(host, port)

@@ -20,6 +20,7 @@ import { RegistryError } from '../../errors.js'
 import { listenFailure } from '../listen-failure.js'
 import type { Accept, Engine, ListenOptions, OpenPort, RequestHead } from './engine.js'
 import { HeaderFields } from './fields.js'
+import { inheritedSockets } from './inherited.js'
 import { UwsOutlet } from './uws-outlet.js'
 
 /** The library's own limit for headers. It is slightly higher than Cairn's, so that Cairn's check produces the error reply. */
@@ -39,6 +40,8 @@ export async function uwsEngine(): Promise<Engine> {
 }
 
 async function open(library: Library, options: ListenOptions, accept: Accept): Promise<OpenPort> {
+  if (inheritedSockets().some(({ port }) => port === options.port))
+    throw new RegistryError('invalid', `systemd holds port ${options.port}; its socket needs CAIRN_HTTP_ENGINE=node`)
   const create = () =>
     createApp(library, options).any('/*', (response, request) =>
       answer(response, request, options.maxHeaderBytes, accept),
