@@ -37,6 +37,7 @@ import { upstreamCommand } from './commands/upstream.js'
 import { usageCommand } from './commands/usage.js'
 import { userCommand } from './commands/user.js'
 import { verifyCommand } from './commands/verify.js'
+import { versionCommand } from './commands/version.js'
 import { webhookCommand } from './commands/webhook.js'
 import { EXIT, EXIT_HELP, exitCodeOf } from './exit-code.js'
 import type { Terminal } from './terminal.js'
@@ -98,6 +99,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     storageCommand(terminal),
     statusCommand(terminal),
     configCommand(terminal),
+    versionCommand(terminal),
     completionCommand(terminal, () => cairn),
     benchCommand(),
   ]

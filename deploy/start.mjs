@@ -11,6 +11,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const BUILDER = join(root, 'deploy', 'build.mjs')
 const DECLARER = join(root, 'deploy', 'declare.mjs')
+const COMPLETER = join(root, 'deploy', 'packaging', 'complete.mjs')
 const BUNDLER = join(root, 'node_modules', 'esbuild')
 const SOURCES = ['protocol', 'primary', 'node', 'formats', 'admin', 'deploy', 'bench', 'test']
 const parent = process.ppid
@@ -44,8 +45,10 @@ async function install() {
 async function prepare() {
   if (!existsSync(BUNDLER)) return
   await build()
-  if (isPacking() && (await run(process.execPath, [DECLARER, join(root, 'dist')])) !== 0)
-    fail('The types of cairn/format could not be made; the compiler says why above.')
+  if (!isPacking()) return
+  for (const script of [DECLARER, COMPLETER])
+    if ((await run(process.execPath, [script, join(root, 'dist')])) !== 0)
+      fail('The package could not be made; the reason stands above.')
 }
 
 /** npm also packs a clone of its own when it installs from Git. It then works for a project in another folder. */
