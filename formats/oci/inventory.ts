@@ -15,8 +15,13 @@ const NO_DATES = 'The protocol does not tell when an image was pushed; it gets t
 
 export const inventory: Inventory = {
   async repositories(registry) {
-    if (!Array.isArray(fieldsOf(await registry.document(CATALOGUE)).repositories)) return undefined
-    return [{ url: registry.url, name: prefixOf(registry).slice(0, -1) || undefined, losses: [UNTAGGED, NO_DATES] }]
+    const prefix = prefixOf(registry)
+    const { repositories } = fieldsOf(await registry.document(prefix === '' ? CATALOGUE : `${CATALOGUE}&last=${prefix}`))
+    if (!Array.isArray(repositories)) return undefined
+    // One host may serve images and, below a path, something else.
+    const isMeant = prefix === '' || registry.isNamed || stringsIn(repositories).some((name) => name.startsWith(prefix))
+    if (!isMeant) return undefined
+    return [{ url: registry.url, name: prefix.slice(0, -1) || undefined, losses: [UNTAGGED, NO_DATES] }]
   },
   files: (registry) =>
     eachOf(registry, imagesOf(registry), async (image) => {

@@ -1,11 +1,14 @@
 /** Ways to read another registry that the inventories of several formats share (protocol/format/inventory.ts). */
+import { unpackList } from '../../protocol/catalogue/unpack-list.js'
+import { isoTime } from './time.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { InventoryRequest, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
+import type { InventoryFile, InventoryRequest, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
 import type { DocumentSource } from '../../protocol/format/upstream.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { isObject, type JsonObject } from './json.js'
 
 const MAX_PAGES = 100_000
+const PLAIN = { 'accept-encoding': 'identity' }
 
 /** Throws `upstream` if the document does not exist. */
 export async function requireDocument(
@@ -73,4 +76,40 @@ export function documentSources(registry: OtherRegistry): (document: OtherDocume
     async *rest() {},
     part: async (address) => (await requireDocument(registry, new URL(address, url))).body,
   })
+}
+
+/** Adds what the server tells about each file whose index has no date: its time, and its size. */
+export function withFileTimes(
+  registry: OtherRegistry,
+  files: Iterable<InventoryFile> | AsyncIterable<InventoryFile>,
+): AsyncIterable<InventoryFile> {
+  return eachOf(registry, files, async (file) => {
+    if (file.publishedAt || file.location === undefined) return [file]
+    // The download will tell what is wrong with the file.
+    const head = await registry.document(file.location, { method: 'HEAD', headers: PLAIN }).catch(() => undefined)
+    const modified = head?.headers.get('last-modified')
+    const size = Number(head?.headers.get('content-length')) || undefined
+    return [{ ...file, size: file.size ?? size, publishedAt: isoTime(modified), revision: modified }]
+  })
+}
+
+/** The text of a list that may be compressed, as its name says. */
+export function listText(registry: OtherRegistry, path: string): AsyncIterable<Uint8Array> {
+  return unpackList(path, { size: 0, source: 'upstream', read: () => registry.stream(path) })
+}
+
+/** The values of an option such as `suites=stable,testing`. */
+export function optionList({ options }: OtherRegistry, name: string): string[] {
+  return (options[name] ?? '').split(/[\s,]+/).filter((value) => value !== '')
+}
+
+/** All names from a search that answers in pages. It ends with the first page that has no new name. */
+export async function searchAll(page: (found: number, pages: number) => Promise<string[]>): Promise<Set<string>> {
+  const names = new Set<string>()
+  for (let pages = 0; pages < MAX_PAGES; pages++) {
+    const before = names.size
+    for (const name of await page(before, pages)) names.add(name)
+    if (names.size === before) return names
+  }
+  throw new RegistryError('upstream', "The pages of the source's search do not end")
 }

@@ -11,6 +11,8 @@ export interface Inventory {
   files(registry: OtherRegistry): AsyncIterable<InventoryFile>
   /** What the request for a file's bytes needs besides its address. */
   request?(file: Pick<InventoryFile, 'path'>): InventoryRequest
+  /** For registries that take no password with each request: the path that answers a password with a Bearer token. */
+  readonly signIn?: string
 }
 
 export interface OtherRegistry {
@@ -18,6 +20,8 @@ export interface OtherRegistry {
   readonly url: URL
   /** What the administrator has added, such as the suites of a Debian repository. */
   readonly options: Readonly<Record<string, string>>
+  /** The administrator has named the ecosystem, so weak evidence suffices. */
+  readonly isNamed: boolean
   /** How many requests may be open at once. */
   readonly requests: number
   /** undefined: it does not exist. Throws `forbidden` and `upstream` for other failures. */
@@ -27,6 +31,7 @@ export interface OtherRegistry {
 }
 
 export interface InventoryRequest {
+  method?: 'HEAD'
   headers?: Record<string, string>
   /** What a token is for, where the registry demands one for each package. */
   subject?: string
@@ -45,6 +50,8 @@ export interface OtherRepository {
   url: URL
   /** Default: made from the address. */
   name?: string | undefined
+  /** The repository only caches this address. */
+  upstream?: string | undefined
   /** Why it cannot be listed. */
   refusal?: string | undefined
   /** What the protocol does not tell, a sentence each. */
@@ -59,6 +66,7 @@ export interface InventoryFile {
   fields?: Record<string, string> | undefined
   size?: number | undefined
   digests?: PromisedHashes | undefined
+  revision?: string | undefined
   publishedAt?: string | undefined
   mediaType?: string | undefined
   entry?: string | undefined

@@ -3,7 +3,17 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { OtherRegistry, OtherRepository } from '../../../protocol/format/inventory.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Source, SourceAddress, SourceKind, SourceRepository } from '../source.js'
-import { refusalOf } from '../source-http.js'
+import { refusalOf, type SourceRequest } from '../source-http.js'
+
+/** What every request carries. */
+type SignedIn = () => Promise<Pick<SourceRequest, 'bearer'>>
+
+/** The index of a large chart repository. */
+const DOCUMENT_BYTES = 256 * 1024 * 1024
+/** How servers say that they have no such document. */
+const ABSENT = [400, 404, 405, 406, 410]
+/** Registries do not say how long their tokens last. */
+const TOKEN_MS = 60_000
 
 /** One kind for each format that has an inventory, with the format's name. */
 export function ownProtocolKinds(formats: readonly Format[]): SourceKind[] {
@@ -17,18 +27,22 @@ export function ownProtocolKinds(formats: readonly Format[]): SourceKind[] {
 }
 
 /** The source's reader in the form that formats know. */
-export function otherRegistry({ http, options }: SourceAddress, url: URL): OtherRegistry {
+export function otherRegistry(place: SourceAddress, url: URL, signedIn: SignedIn = async () => ({})): OtherRegistry {
+  const { http, options, isNamed } = place
   return {
     url,
     options,
+    isNamed,
     requests: http.requests,
-    document: async (address, request) => {
-      const reply = await http.get(new URL(address, url), request)
+    async document(address, request) {
+      const reply = await http.get(new URL(address, url), { limit: DOCUMENT_BYTES, ...request, ...(await signedIn()) })
       if (reply.status === 200) return reply
-      if ([400, 404, 405, 406, 410].includes(reply.status)) return undefined
+      if (ABSENT.includes(reply.status)) return undefined
       throw refusalOf(reply)
     },
-    stream: (address) => http.bytes(new URL(address, url)),
+    async *stream(address) {
+      yield* http.bytes(new URL(address, url), await signedIn())
+    },
   }
 }
 
@@ -36,21 +50,45 @@ async function detect(format: Format, place: SourceAddress): Promise<Source | un
   const inventory = await format.inventory?.()
   const found = await inventory?.repositories(otherRegistry(place, place.url))
   if (!inventory || !found) return undefined
+  const signedIn = signingIn(place, inventory.signIn)
   const byName = new Map(found.map((one) => [one.name ?? nameOf(one, format), one]))
-  const registryOf = ({ name }: SourceRepository): OtherRegistry => {
-    const url = byName.get(name)?.url
-    if (!url) throw new RegistryError('missing', `The source has no repository ${name}`)
-    return otherRegistry(place, url)
-  }
   return {
-    repositories: async () =>
-      [...byName].map(([name, { refusal, losses }]) => ({ name, type: 'local', format: format.name, refusal, losses })),
-    items: (repository) => inventory.files(registryOf(repository)),
-    read: (_, item) => place.http.bytes(item.location ?? item.path, inventory.request?.(item)),
+    repositories: async () => [...byName].map(([name, one]) => describe(name, one, format)),
+    items({ name }) {
+      const url = byName.get(name)?.url
+      if (!url) throw new RegistryError('missing', `The source has no repository ${name}`)
+      return inventory.files(otherRegistry(place, url, signedIn))
+    },
+    async *read(_, item) {
+      yield* place.http.bytes(item.location ?? item.path, { ...inventory.request?.(item), ...(await signedIn()) })
+    },
   }
+}
+
+/** Exchanges the password for a token, and does so again when that may have expired. Without a password, requests stay anonymous. */
+function signingIn({ http }: SourceAddress, path: string | undefined): SignedIn {
+  let current: { untilMs: number; request: ReturnType<SignedIn> } | undefined
+  return async () => {
+    if (path === undefined) return {}
+    if (current && current.untilMs > Date.now()) return current.request
+    const request = http.get(path).then(({ status, body }) => {
+      const bearer = body.toString('latin1').trim()
+      return status === 200 && /^[\x21-\x7e]+$/.test(bearer) ? { bearer } : {}
+    })
+    current = { untilMs: Date.now() + TOKEN_MS, request }
+    request.catch(() => {
+      current = undefined
+    })
+    return request
+  }
+}
+
+function describe(name: string, { upstream, refusal, losses }: OtherRepository, format: Format): SourceRepository {
+  const type = upstream === undefined ? 'local' : 'remote'
+  return { name, type, format: format.name, settings: { upstream }, refusal, losses }
 }
 
 /** The last segment of the address that says something, or else the name of the format. */
 function nameOf({ url }: OtherRepository, format: Format): string {
-  return url.pathname.split('/').findLast((segment) => !/^(?:|api|simple|index|v\d)$/.test(segment)) ?? format.name
+  return url.pathname.split('/').findLast((segment) => !/^(?:|api|\+?simple|index|v\d)$/.test(segment)) ?? format.name
 }

@@ -1,0 +1,54 @@
+/** Lists another Conan registry: its references, their revisions, the binaries of each, and all their files. */
+import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
+import { encodePath } from '../generic/record.js'
+import { eachOf, fieldsOf, requireDocument } from '../text/inventory.js'
+import { isObject } from '../text/json.js'
+import { folderOf, type Reference } from './reference.js'
+import { parseResults, parseRevisions } from './upstream.js'
+
+const ROOT = 'v2/conans/'
+
+export const inventory: Inventory = {
+  async repositories(registry) {
+    const ping = await registry.document('v1/ping')
+    return ping?.headers.has('x-conan-server-capabilities') ? [{ url: registry.url }] : undefined
+  },
+  async *files(registry) {
+    const { body } = await requireDocument(registry, `${ROOT}search?q=*`)
+    yield* eachOf(registry, parseResults(body), (reference) => filesOfReference(registry, reference))
+  },
+  signIn: 'v2/users/authenticate',
+}
+
+async function filesOfReference(registry: OtherRegistry, reference: Reference): Promise<InventoryFile[]> {
+  const files: InventoryFile[] = []
+  for (const recipe of await revisionsIn(registry, folderOf(reference))) {
+    files.push(...(await filesOf(registry, recipe)))
+    const binaries = fieldsOf(await registry.document(`${ROOT}${encodePath(recipe.folder)}/search?list_only=True`))
+    for (const id of Object.keys(binaries))
+      for (const binary of await revisionsIn(registry, `${recipe.folder}/packages/${id}`))
+        files.push(...(await filesOf(registry, binary)))
+  }
+  return files
+}
+
+interface ListedRevision {
+  folder: string
+  publishedAt: string | undefined
+}
+
+async function revisionsIn(registry: OtherRegistry, folder: string): Promise<ListedRevision[]> {
+  const document = await registry.document(`${ROOT}${encodePath(folder)}/revisions`)
+  return (document ? parseRevisions(document.body).versions : []).map(({ version, publishedAt }) => ({
+    folder: `${folder}/revisions/${version}`,
+    publishedAt: publishedAt || undefined,
+  }))
+}
+
+async function filesOf(registry: OtherRegistry, { folder, publishedAt }: ListedRevision): Promise<InventoryFile[]> {
+  const { files } = fieldsOf(await registry.document(`${ROOT}${encodePath(folder)}/files`))
+  return Object.keys(isObject(files) ? files : {}).map((name) => {
+    const path = `${folder}/files/${name}`
+    return { path, location: new URL(ROOT + encodePath(path), registry.url).href, publishedAt }
+  })
+}

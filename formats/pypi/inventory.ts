@@ -1,0 +1,58 @@
+/** Lists another Python index, such as pypiserver, by its simple pages (PEP 503, 691). devpi is asked in its own way (devpi.ts). */
+import type { Inventory, InventoryFile, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
+import { htmlTags } from '../text/html-tags.js'
+import { eachOf, fieldsOf, requireDocument, withFileTimes } from '../text/inventory.js'
+import { isObject, stringIn } from '../text/json.js'
+import { linkFrom } from '../text/link.js'
+import { devpiFiles, devpiIndexes, devpiProjects } from './devpi.js'
+import { normalName } from './name.js'
+import { ACCEPT } from './upstream.js'
+import { parsePage } from './upstream-page.js'
+
+const SIMPLE = { headers: { accept: ACCEPT } }
+
+export const inventory: Inventory = {
+  async repositories(registry) {
+    const indexes = await devpiIndexes(registry)
+    if (indexes) return indexes
+    const isSimple = registry.url.pathname.endsWith('/simple/')
+    for (const url of isSimple ? [registry.url] : [new URL('simple/', registry.url), registry.url]) {
+      const page = await registry.document(url, SIMPLE)
+      const saysSo = /simple index|pypi:repository-version|"projects"/i.test(page?.body.toString('latin1', 0, 4096) ?? '')
+      if (page && (saysSo || isSimple || registry.isNamed)) return [{ url }]
+    }
+    return undefined
+  },
+  async *files(registry) {
+    const own = await devpiProjects(registry)
+    if (own) return yield* eachOf(registry, own, (name) => devpiFiles(registry, name))
+    const names = projectsIn(await requireDocument(registry, registry.url, SIMPLE))
+    yield* withFileTimes(
+      registry,
+      eachOf(registry, names, (name) => filesOf(registry, name)),
+    )
+  },
+}
+
+function projectsIn(page: OtherDocument): Set<string> {
+  const { projects } = fieldsOf(page)
+  if (Array.isArray(projects)) return new Set(projects.filter(isObject).map(({ name }) => stringIn(name)))
+  const links = [...htmlTags(page.body.toString('utf8'), new Set(['a']))]
+  const paths = links.map(({ attributes }) => linkFrom(page.url, attributes.get('href'))?.pathname ?? '')
+  const below = paths.filter((path) => path.startsWith(page.url.pathname)).map((path) => path.slice(page.url.pathname.length))
+  return new Set(below.flatMap((path) => /^([\w.-]+)(?:\/|\/index\.html)?$/.exec(path)?.[1] ?? []))
+}
+
+async function filesOf(registry: OtherRegistry, written: string): Promise<InventoryFile[]> {
+  const name = normalName(written)
+  const page = await registry.document(`${encodeURIComponent(written)}/`, SIMPLE)
+  // An index that has lost the project meanwhile may lead to the public one.
+  if (page?.url.origin !== registry.url.origin) return []
+  const files: InventoryFile[] = []
+  for (const { file, url, promised, size, uploaded, yanked, provenance } of parsePage(name, page.body, page.url).links) {
+    const attestations = provenance && (await registry.document(provenance))?.body.toString('utf8')
+    const path = `${name}/${file}`
+    files.push({ path, location: url.href, size, digests: promised, publishedAt: uploaded, yanked, attestations })
+  }
+  return files
+}

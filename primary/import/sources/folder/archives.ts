@@ -1,0 +1,46 @@
+/** Tells the format of an archive whose ending several ecosystems use, by the names of the files in it. */
+import { readTarFiles } from '../../../../formats/archive/tar-files.js'
+import { readDirectory } from '../../../../formats/archive/zip.js'
+import { SAVED_LIST } from '../../../../formats/conan/saved-list.js'
+import { pathOf } from '../../../../formats/go/address.js'
+import { DIRECTORY_LIMITS } from '../../../../formats/go/sum.js'
+import { IMAGE_LIMITS, plainPath } from '../../../../formats/oci/image-archive.js'
+import type { Bytes } from '../../../../protocol/ports.js'
+
+export interface RecognizedArchive {
+  format: string
+  /** The path that the format needs. Default: the file's own. */
+  path?: string
+}
+
+/** The first name in a tar archive that matches decides. */
+const IN_TAR: readonly [name: RegExp, format: string][] = [
+  [/^package\/package\.json$/, 'npm'],
+  [/^[^/]+\/PKG-INFO$/, 'pypi'],
+  [/^[^/]+\/Chart\.yaml$/, 'helm'],
+  [/^(?:oci-layout|blobs\/sha256\/[0-9a-f]{64}|[0-9a-f]{64}(?:\/layer\.tar|\.json|\.tar))$/, 'oci'],
+]
+const ZIP_LIMITS = { ...DIRECTORY_LIMITS, irregular: true } as const
+
+/** Throws `invalid` for a broken archive. */
+export async function recognizeTar(bytes: Bytes, name: string): Promise<RecognizedArchive | undefined> {
+  let hasPackageJson = false
+  for await (const file of readTarFiles(bytes, IMAGE_LIMITS)) {
+    const path = plainPath(file.path)
+    const format = path === SAVED_LIST ? 'conan' : IN_TAR.find(([pattern]) => pattern.test(path))?.[1]
+    if (format !== undefined) return { format }
+    hasPackageJson ||= /^[^/]+\/package\.json$/.test(path)
+  }
+  // Some packages of npm have another top folder. A .tar.gz like that is an archive of sources.
+  return hasPackageJson && name.endsWith('.tgz') ? { format: 'npm' } : undefined
+}
+
+/** Throws `invalid` for a broken archive. */
+export async function recognizeZip(bytes: Bytes): Promise<RecognizedArchive | undefined> {
+  const names = (await readDirectory(bytes, ZIP_LIMITS)).map(({ name }) => name)
+  const [top = '', module, version] = /^([^@]+)@(v\d[^/]*)\//.exec(names[0] ?? '') ?? []
+  if (module !== undefined && version !== undefined && names.every((name) => name.startsWith(top)))
+    return { format: 'go', path: pathOf(module, version, 'zip') }
+  if (names.some((name) => /^[^/]+\/PKG-INFO$/.test(name))) return { format: 'pypi' }
+  return names.some((name) => /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/.test(name)) ? { format: 'maven' } : undefined
+}

@@ -1,0 +1,48 @@
+/** Lists an OCI image layout that lies unpacked in a folder, as skopeo and oras write it, and as zot stores each image. */
+import { posix } from 'node:path'
+import { splitReference } from '../../../../formats/oci/bare-file.js'
+import { isDigest } from '../../../../formats/oci/digest.js'
+import { CONTAINERD_NAME, REF_NAME } from '../../../../formats/oci/image-archive.js'
+import { imageFiles } from '../../../../formats/oci/image-inventory.js'
+import { MANIFEST_LIMIT } from '../../../../formats/oci/manifest.js'
+import { isName, manifestPath } from '../../../../formats/oci/name.js'
+import { isObject, parseJson, stringIn } from '../../../../formats/text/json.js'
+import type { SourceItem } from '../../source.js'
+import { servedTree } from './served-tree.js'
+import type { Tree, TreeFolder } from './tree.js'
+
+export const LAYOUT_FILES = ['oci-layout', 'index.json']
+
+/** An image that the index does not name is called like its folder. `top`: the name of the root. Throws `invalid`. */
+export async function* layoutItems(tree: Tree, { path }: TreeFolder, top: string): AsyncIterable<SourceItem> {
+  const own = (path.slice(0, -1) || top).toLowerCase()
+  const images = imagesIn(await tree.whole(`${path}index.json`, MANIFEST_LIMIT), isName(own) ? own : posix.basename(own))
+  const registry = servedTree(tree, (requested) => {
+    const [, algorithm, hex] = /\/(?:blobs|manifests)\/(\w+):(\w+)$/.exec(requested) ?? []
+    return hex === undefined ? undefined : `${path}blobs/${algorithm}/${hex}`
+  })
+  for (const [name, tags] of images) {
+    const tagsAt = new Map([...tags].map(([digest, named]) => [manifestPath(name, digest), named]))
+    for await (const file of imageFiles(registry, { name, as: name, references: [...tags.keys()] }))
+      yield { ...file, location: file.location && registry.locate(file.location), tags: tagsAt.get(file.path) }
+  }
+}
+
+/** The tags of each digest of each image. */
+function imagesIn(index: Uint8Array, own: string): Map<string, Map<string, string[]>> {
+  const document = parseJson(index, 'index.json')
+  const listed = isObject(document) && Array.isArray(document.manifests) ? document.manifests.filter(isObject) : []
+  const entries = listed.map(({ digest, annotations }) => {
+    const said = isObject(annotations) ? stringIn(annotations[CONTAINERD_NAME] ?? annotations[REF_NAME]) : ''
+    const { name, tag } = /[:/]/.test(said) ? splitReference(said) : { name: undefined, tag: said }
+    return { digest: stringIn(digest), name, tag }
+  })
+  const names = new Set(entries.flatMap(({ name }) => name ?? []))
+  const [usual = own] = names.size === 1 ? names : []
+  const images = new Map<string, Map<string, string[]>>()
+  for (const { digest, name = usual, tag } of entries.filter(({ digest }) => isDigest(digest))) {
+    const tags = images.get(name) ?? new Map<string, string[]>()
+    images.set(name, tags.set(digest, [...(tags.get(digest) ?? []), ...(tag ? [tag] : [])]))
+  }
+  return images
+}
