@@ -1,12 +1,12 @@
 /** `cairn export`. */
 
-import { createWriteStream, existsSync } from 'node:fs'
+import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
 import { MANIFEST_NAME } from '../../protocol/export/manifest.js'
-import { type ExportSummary, readManifest, summarize } from '../../protocol/export/read-manifest.js'
+import { type ExportSummary, type ReadLine, readManifest, summarize } from '../../protocol/export/read-manifest.js'
 import { momentIn } from '../../protocol/moment.js'
 import { bodyBytes, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
@@ -52,9 +52,9 @@ export function exportCommand(terminal: Terminal): Command {
         body,
       })
       await pipeline(bodyBytes(reply), createWriteStream(folder.manifest, { flush: true }))
-      const summary = await summarize(folder.manifest)
+      const summary = await summarize(linesOf(folder.manifest))
       await downloadFiles(folder, summary, terminal)
-      for await (const line of readManifest(folder.manifest))
+      for await (const { line } of linesOf(folder.manifest))
         if (line.kind === 'document') await folder.addDocument(line.repository, line.place, line.text)
       await folder.finish()
       const { versions, files, bytes } = summary
@@ -74,7 +74,7 @@ async function selectionOf({ since, package: packages }: ExportFlags, terminal: 
   const given = resolve(terminal.folder, since)
   const manifest = given.endsWith(MANIFEST_NAME) ? given : join(given, MANIFEST_NAME)
   if (existsSync(manifest)) {
-    const { fleet, epoch, number, at, packages: before } = (await summarize(manifest)).head
+    const { fleet, epoch, number, at, packages: before } = (await summarize(linesOf(manifest))).head
     if (packages && packages.join('\n') !== before.join('\n'))
       throw usageError('An increment has the same --package as the export before it')
     return { packages: before, since: { fleet, epoch, number, at } }
@@ -111,8 +111,12 @@ async function downloadFiles(folder: ExportFolder, { bytes }: ExportSummary, ter
 }
 
 async function* filesIn(manifest: string) {
-  for await (const line of readManifest(manifest))
+  for await (const { line } of linesOf(manifest))
     if (line.kind === 'version')
       for (const file of line.files)
         yield { repository: line.repository, file, publishedAt: new Date(line.published_at) }
+}
+
+function linesOf(manifest: string): AsyncIterable<ReadLine> {
+  return readManifest(createReadStream(manifest))
 }

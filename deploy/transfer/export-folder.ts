@@ -7,12 +7,11 @@ import { createReadStream, existsSync, mkdirSync, renameSync } from 'node:fs'
 import { copyFile, link, lstat, mkdir, readdir, rename, rm, rmdir, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
-import { type ExportedFile, MANIFEST_NAME, placesOf } from '../../protocol/export/manifest.js'
+import { type ExportedFile, MANIFEST_NAME, placesOf, UNFINISHED } from '../../protocol/export/manifest.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { Client } from '../client.js'
 import { getFile } from './get.js'
 
-const UNFINISHED = '.cairn/unfinished'
 /** A file of this size is downloaded once, however many paths it has. */
 const SHARED_BYTES = 1024 * 1024
 /** How file systems refuse a name. */

@@ -15,13 +15,12 @@ import { parseRelease } from './upstream.js'
 const IN_SUITE = /\/dists\/([^/]+)\/$/
 const LIST = /^(.*\/)?(Packages|Sources)(?:\.\w+)?$/
 const FLAT_LISTS = ['Packages.gz', 'Packages', 'Packages.xz']
-const KEY = 'Cairn signs the indexes with a key of its own, which clients have to be given'
 
 export const inventory: Inventory = {
   async repositories(registry) {
     const { url } = registry
     const name = new URL(at(registry, '')).pathname.split('/').at(-2) || 'debian'
-    if ((await suitesOf(registry)).size > 0) return [{ url, name, losses: [KEY] }]
+    if ((await suitesOf(registry)).size > 0) return [{ url, name }]
     const refusal = 'The server does not list its suites; name them with the option suites=A,B'
     return registry.isNamed ? [{ url, name, refusal }] : undefined
   },

@@ -9,7 +9,6 @@ import { readOffer } from './offer.js'
 import { type NamedFile, namedFiles } from './upstream.js'
 
 const REPOMD = 'repodata/repomd.xml'
-const KEY = 'Cairn signs the index with a key of its own, which clients with repo_gpgcheck have to be given'
 /** Names of files by their types in repomd.xml. */
 const WRITTEN = new Map([
   ['group', 'comps.xml'],
@@ -20,7 +19,7 @@ const WRITTEN = new Map([
 export const inventory: Inventory = {
   async repositories(registry) {
     const repomd = await registry.document(REPOMD)
-    return repomd?.body.includes('<repomd') ? [{ url: registry.url, losses: [KEY] }] : undefined
+    return repomd?.body.includes('<repomd') ? [{ url: registry.url }] : undefined
   },
   async *files(registry) {
     const named = namedFiles((await requireDocument(registry, REPOMD)).body)

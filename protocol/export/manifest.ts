@@ -7,6 +7,8 @@ import { z } from 'zod'
 export const MANIFEST_NAME = 'cairn-export.jsonl'
 /** A file lies here under its SHA-256 if the file system has no room for its name, as for both `a` and `a/b`. */
 export const BY_DIGEST = '.cairn/sha256'
+/** The manifest and partial files lie here until the export is complete. */
+export const UNFINISHED = '.cairn/unfinished'
 export const SIGNATURE_CONTEXT = 'cairn export\n'
 
 const text = z.string().regex(/^[^\0]*$/)
@@ -112,6 +114,8 @@ export type ExportHead = z.infer<typeof headShape>
 export type ExportedRepository = z.infer<typeof repositoryShape>
 export type ExportedFile = z.infer<typeof fileShape>
 export type ExportedVersion = z.infer<typeof versionShape>
+/** A line that changes a repository. */
+export type ExportedRecord = ExportedVersion | z.infer<typeof removedShape> | z.infer<typeof packageShape>
 export type ExportSignature = z.infer<typeof signatureShape>
 
 function isPlainPath(path: string): boolean {

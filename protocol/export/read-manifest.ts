@@ -1,8 +1,7 @@
-/** Reads the manifest of an export from a file, line by line, and checks its signature. */
+/** Reads the manifest of an export line by line, and checks its signature. */
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
 import { RegistryError } from '../errors.js'
-import { parseVerifierKey } from '../log/checkpoint.js'
+import { parseVerifierKey, verifierKey } from '../log/checkpoint.js'
 import { LogKeys } from '../log/keys.js'
 
 import { jsonIn } from '../runtime/json-in.js'
@@ -11,6 +10,12 @@ import { isSigned } from '../trust/signed.js'
 import { type ExportHead, type ExportLine, type ExportSignature, lineShape, SIGNATURE_CONTEXT } from './manifest.js'
 
 const MAX_LINE_BYTES = 64 * 1024 * 1024
+
+export interface ReadLine {
+  line: ExportLine
+  /** With the line break. */
+  bytes: Buffer
+}
 
 export interface ExportSummary {
   head: ExportHead
@@ -21,11 +26,11 @@ export interface ExportSummary {
 }
 
 /** Throws `corrupt` for a malformed line, and at the end if the manifest is incomplete or has another digest than its last line says. */
-export async function* readManifest(file: string): AsyncGenerator<ExportLine, void, undefined> {
+export async function* readManifest(text: AsyncIterable<Uint8Array>): AsyncGenerator<ReadLine, void, undefined> {
   const hash = createHash('sha256')
   let number = 0
   let isSealed = false
-  for await (const bytes of splitAt(createReadStream(file), '\n', MAX_LINE_BYTES)) {
+  for await (const bytes of splitAt(text, '\n', MAX_LINE_BYTES)) {
     const { data: line } = lineShape.safeParse(jsonIn(bytes.toString('utf8')))
     number++
     if (!line || isSealed || (line.kind === 'export') !== (number === 1))
@@ -33,19 +38,21 @@ export async function* readManifest(file: string): AsyncGenerator<ExportLine, vo
     if (line.kind === 'signature') {
       if (line.text !== JSON.stringify({ sha256: hash.digest('hex'), withheld: line.withheld }))
         throw damaged('was changed after it was signed')
+      // Nothing signs this line itself, so it may have only one spelling.
+      if (bytes.toString('utf8') !== `${JSON.stringify(line)}\n`) throw damaged('was changed after it was signed')
       isSealed = true
     } else hash.update(bytes)
-    yield line
+    yield { line, bytes }
   }
   if (!isSealed) throw damaged('is incomplete')
 }
 
 /** Reads the whole manifest. Throws `corrupt`. */
-export async function summarize(file: string): Promise<ExportSummary> {
+export async function summarize(lines: AsyncIterable<ReadLine>): Promise<ExportSummary> {
   const counts = { versions: 0, files: 0, bytes: 0 }
   let head: ExportHead | undefined
   let signature: ExportSignature | undefined
-  for await (const line of readManifest(file)) {
+  for await (const { line } of lines) {
     if (line.kind === 'export') head = line
     if (line.kind === 'signature') signature = line
     if (line.kind !== 'version') continue
@@ -61,7 +68,8 @@ export async function summarize(file: string): Promise<ExportSummary> {
 export function requireSignedBy(trusted: string, { head, signature }: ExportSummary): void {
   const { fleet, publicKey } = parseVerifierKey(trusted)
   if (fleet !== head.fleet) throw damaged('comes from another registry than the trusted key')
-  if (!isSigned(SIGNATURE_CONTEXT, signature, new LogKeys(fleet, publicKey, signature.successions).newest))
+  const { newest } = new LogKeys(fleet, publicKey, signature.successions)
+  if (signature.key !== verifierKey(fleet, newest) || !isSigned(SIGNATURE_CONTEXT, signature, newest))
     throw damaged('is not signed by the trusted key')
 }
 
