@@ -81,6 +81,7 @@ export const cargo: Format = {
   environment,
   bareFiles,
   clients,
+  inventory: async () => (await import('./cargo/inventory.js')).inventory,
 }
 
 const CHALLENGE = 'Basic realm="Cairn", Bearer realm="Cairn"'

@@ -108,4 +108,5 @@ export const conan: Format = {
   environment,
   clients,
   bareFiles,
+  inventory: async () => (await import('./conan/inventory.js')).inventory,
 }

@@ -61,4 +61,5 @@ export const debian: Format = {
 
   bareFiles,
   clients,
+  inventory: async () => (await import('./debian/inventory.js')).inventory,
 }

@@ -103,4 +103,5 @@ export const helm: Format = {
   bareFiles,
   clients,
   layout: { place: layout.place },
+  inventory: async () => (await import('./helm/inventory.js')).inventory,
 }

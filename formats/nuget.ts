@@ -109,4 +109,5 @@ export const nuget: Format = {
   }),
   bareFiles,
   clients,
+  inventory: async () => (await import('./nuget/inventory.js')).inventory,
 }

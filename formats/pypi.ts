@@ -81,4 +81,5 @@ export const pypi: Format = {
   },
   bareFiles,
   clients,
+  inventory: async () => (await import('./pypi/inventory.js')).inventory,
 }

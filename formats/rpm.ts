@@ -47,4 +47,5 @@ export const rpm: Format = {
   clients,
   facts,
   advisories,
+  inventory: async () => (await import('./rpm/inventory.js')).inventory,
 }

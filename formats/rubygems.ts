@@ -99,4 +99,5 @@ export const rubygems: Format = {
   },
   bareFiles,
   clients,
+  inventory: async () => (await import('./rubygems/inventory.js')).inventory,
 }

@@ -49,7 +49,10 @@ async function* crates(registry: OtherRegistry): AsyncGenerator<InventoryFile, v
 }
 
 /** undefined: the registry has no search, or no such page. */
-async function searchPage(registry: OtherRegistry, page: number): Promise<{ names: string[]; total: number } | undefined> {
+async function searchPage(
+  registry: OtherRegistry,
+  page: number,
+): Promise<{ names: string[]; total: number } | undefined> {
   const { api } = fieldsOf(await registry.document(CONFIG))
   if (typeof api !== 'string' || !URL.canParse(api)) return undefined
   const search = `${api.replace(/\/$/, '')}/api/v1/crates?q=&per_page=100&page=${page}`

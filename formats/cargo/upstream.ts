@@ -35,7 +35,11 @@ export const upstream: UpstreamProtocol = {
 }
 
 /** Skips lines that do not describe a version of this crate, as cargo does. Throws `upstream`. */
-async function parseIndex(name: string, document: Uint8Array, upstreamAsked: DocumentSource): Promise<UpstreamListing> {
+export async function parseIndex(
+  name: string,
+  document: Uint8Array,
+  upstreamAsked: DocumentSource,
+): Promise<UpstreamListing> {
   const lines = new TextDecoder()
     .decode(document)
     .split('\n', MAX_LINES)

@@ -70,7 +70,7 @@ async function firstTime(reference: Reference, source: Pick<DocumentSource, 'rea
 }
 
 /** The upstream lists the newest revision first. */
-function parseRevisions(document: Uint8Array): UpstreamListing {
+export function parseRevisions(document: Uint8Array): UpstreamListing {
   const { revisions } = objectIn(document)
   if (!Array.isArray(revisions)) throw new RegistryError('upstream', "The upstream's answer is no list of revisions")
   return listingOf(revisions.filter(isObject).flatMap(revisionOffer).reverse())

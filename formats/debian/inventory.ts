@@ -55,8 +55,12 @@ async function foldersOfDists(registry: OtherRegistry): Promise<string[]> {
   const page = await registry.document('dists/').catch((error) => {
     if (!(error instanceof RegistryError && error.kind === 'forbidden')) throw error
   })
-  const links = [...htmlTags(page?.body.toString('utf8') ?? '', new Set(['a']))].map(({ attributes }) => attributes.get('href') ?? '')
-  const paths = links.flatMap((href) => (page && URL.canParse(href, page.url.href) ? new URL(href, page.url).pathname : []))
+  const links = [...htmlTags(page?.body.toString('utf8') ?? '', new Set(['a']))].map(
+    ({ attributes }) => attributes.get('href') ?? '',
+  )
+  const paths = links.flatMap((href) =>
+    page && URL.canParse(href, page.url.href) ? new URL(href, page.url).pathname : [],
+  )
   return [...new Set(paths.flatMap((path) => /\/dists\/([\w.+~-]+)\/?$/.exec(path)?.[1] ?? []))]
 }
 
@@ -98,7 +102,10 @@ async function filesIn(registry: OtherRegistry, forms: readonly { path: string }
     return files
   } catch (error) {
     if (!(error instanceof RegistryError && error.kind === 'missing') || forms.length === 1) throw error
-    return filesIn(registry, forms.filter((other) => other !== form))
+    return filesIn(
+      registry,
+      forms.filter((other) => other !== form),
+    )
   }
 }
 

@@ -139,7 +139,7 @@ function fieldOf(stanza: Uint8Array, field: RegExp): string {
 }
 
 /** Reads the lists that a Release file names, signed or not. Throws `invalid`. */
-function parseRelease(path: string, document: Uint8Array): ReadonlyMap<string, NamedList> {
+export function parseRelease(path: string, document: Uint8Array): ReadonlyMap<string, NamedList> {
   // The signed part of a document lacks the last line break.
   const text = `${Buffer.from(document).toString('latin1')}\n`
   const sumsIn = (field: string) => new RegExp(`^${field}:[^\\n]*\\n((?: [^\\n]*\\n)*)`, 'im').exec(text)?.[1]

@@ -48,5 +48,7 @@ async function provenanceOf(registry: OtherRegistry, archive: InventoryFile): Pr
   })
   if (!found?.body.includes('-----BEGIN PGP SIGNED MESSAGE-----')) return []
   const { body } = found
-  return [{ path: path + PROVENANCE_SUFFIX, location, size: body.length, digests: { sha256: sha256(body) }, publishedAt }]
+  return [
+    { path: path + PROVENANCE_SUFFIX, location, size: body.length, digests: { sha256: sha256(body) }, publishedAt },
+  ]
 }

@@ -86,7 +86,7 @@ function metadataIn(entry: YamlValue): ChartMetadata | undefined {
   }
 }
 
-function withSuffix(url: string): string {
+export function withSuffix(url: string): string {
   const prov = new URL(url)
   prov.pathname += PROVENANCE_SUFFIX
   return prov.href
@@ -99,7 +99,7 @@ const BRACE = 0x7b
  * YAML parser manages two a second, so the text is cut by its indentation: YAML demands that the inside of a value is indented more deeply
  * than its beginning. Throws `invalid`.
  */
-function* chartsIn(index: Uint8Array): Generator<readonly [name: string, part: Uint8Array]> {
+export function* chartsIn(index: Uint8Array): Generator<readonly [name: string, part: Uint8Array]> {
   if (index[0] === BRACE) {
     const document = parseJson(index, 'The index')
     const entries = isObject(document) ? document.entries : undefined
@@ -123,7 +123,7 @@ function* chartsIn(index: Uint8Array): Generator<readonly [name: string, part: U
 }
 
 /** The versions in the part of a chart. Skips those that cannot be read, as Helm does. */
-function* versionsIn(part: Uint8Array): Generator<YamlValue> {
+export function* versionsIn(part: Uint8Array): Generator<YamlValue> {
   const text = Buffer.from(part).toString('utf8')
   if (text.startsWith('[')) {
     const versions = parseJson(text, 'The index')

@@ -24,7 +24,9 @@ export const inventory: Inventory = {
   },
   async *files(registry) {
     const resources = readResources((await requireDocument(registry, SERVICE_INDEX)).body, registry.url)
-    const [search, registrations] = ['SearchQueryService', 'RegistrationsBaseUrl'].map((name) => resourceAt(resources, name))
+    const [search, registrations] = ['SearchQueryService', 'RegistrationsBaseUrl'].map((name) =>
+      resourceAt(resources, name),
+    )
     if (!search || !registrations) throw new RegistryError('upstream', 'The source has no search, or no registrations')
     const found = await searchAll((skip) => searchPage(registry, search, skip))
     const sourceOf = documentSources(registry)

@@ -60,9 +60,9 @@ function putManifest(name: string, reference: string, { bytes, mediaType }: Arch
 
 /** What the publisher entered counts first, then the archive, then the name of the file. */
 function nameOf(file: BareFile, reference: string | undefined): { name: string; tag: string } {
-  const entered = split(file.field('image'))
+  const entered = splitReference(file.field('image'))
   // A reference without a name is a tag.
-  const archived = /[:/]/.test(reference ?? '') ? split(reference) : { name: undefined, tag: reference }
+  const archived = /[:/]/.test(reference ?? '') ? splitReference(reference) : { name: undefined, tag: reference }
   const stem = file.name.replace(/\.(?:tar|tar\.gz|tgz)$/, '').toLowerCase()
   return {
     name: checkName(entered.name ?? archived.name ?? stem),
@@ -71,7 +71,7 @@ function nameOf(file: BareFile, reference: string | undefined): { name: string; 
 }
 
 /** Splits a reference into name and tag, without the host of another registry and without Docker's default folder `library/`. */
-function split(reference: string | undefined): { name: string | undefined; tag: string | undefined } {
+export function splitReference(reference: string | undefined): { name: string | undefined; tag: string | undefined } {
   const [, path, tag] = /^(.+?)(?::([^:/@]+))?(?:@.+)?$/.exec(reference ?? '') ?? []
   const segments = path?.split('/') ?? []
   if (segments.length > 1 && /[.:]|^localhost$/.test(segments[0] ?? '')) segments.shift()

@@ -39,7 +39,7 @@ export const IMAGE_LIMITS: TgzLimits = {
 /** In bytes: documents that are kept in memory while an archive is read. */
 const DOCUMENTS_BYTES = 64 * 1024 * 1024
 const TYPE = 'application/vnd.oci.image.'
-const CONTAINERD_NAME = 'io.containerd.image.name'
+export const CONTAINERD_NAME = 'io.containerd.image.name'
 export const REF_NAME = 'org.opencontainers.image.ref.name'
 
 /** Throws `invalid`. */

@@ -16,7 +16,9 @@ const NO_DATES = 'The protocol does not tell when an image was pushed; it gets t
 export const inventory: Inventory = {
   async repositories(registry) {
     const prefix = prefixOf(registry)
-    const { repositories } = fieldsOf(await registry.document(prefix === '' ? CATALOGUE : `${CATALOGUE}&last=${prefix}`))
+    const { repositories } = fieldsOf(
+      await registry.document(prefix === '' ? CATALOGUE : `${CATALOGUE}&last=${prefix}`),
+    )
     if (!Array.isArray(repositories)) return undefined
     // One host may serve images and, below a path, something else.
     const isMeant = prefix === '' || registry.isNamed || stringsIn(repositories).some((name) => name.startsWith(prefix))

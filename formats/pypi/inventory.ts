@@ -18,7 +18,9 @@ export const inventory: Inventory = {
     const isSimple = registry.url.pathname.endsWith('/simple/')
     for (const url of isSimple ? [registry.url] : [new URL('simple/', registry.url), registry.url]) {
       const page = await registry.document(url, SIMPLE)
-      const saysSo = /simple index|pypi:repository-version|"projects"/i.test(page?.body.toString('latin1', 0, 4096) ?? '')
+      const saysSo = /simple index|pypi:repository-version|"projects"/i.test(
+        page?.body.toString('latin1', 0, 4096) ?? '',
+      )
       if (page && (saysSo || isSimple || registry.isNamed)) return [{ url }]
     }
     return undefined
@@ -39,7 +41,9 @@ function projectsIn(page: OtherDocument): Set<string> {
   if (Array.isArray(projects)) return new Set(projects.filter(isObject).map(({ name }) => stringIn(name)))
   const links = [...htmlTags(page.body.toString('utf8'), new Set(['a']))]
   const paths = links.map(({ attributes }) => linkFrom(page.url, attributes.get('href'))?.pathname ?? '')
-  const below = paths.filter((path) => path.startsWith(page.url.pathname)).map((path) => path.slice(page.url.pathname.length))
+  const below = paths
+    .filter((path) => path.startsWith(page.url.pathname))
+    .map((path) => path.slice(page.url.pathname.length))
   return new Set(below.flatMap((path) => /^([\w.-]+)(?:\/|\/index\.html)?$/.exec(path)?.[1] ?? []))
 }
 
@@ -49,7 +53,8 @@ async function filesOf(registry: OtherRegistry, written: string): Promise<Invent
   // An index that has lost the project meanwhile may lead to the public one.
   if (page?.url.origin !== registry.url.origin) return []
   const files: InventoryFile[] = []
-  for (const { file, url, promised, size, uploaded, yanked, provenance } of parsePage(name, page.body, page.url).links) {
+  for (const { file, url, promised, size, uploaded, yanked, provenance } of parsePage(name, page.body, page.url)
+    .links) {
     const attestations = provenance && (await registry.document(provenance))?.body.toString('utf8')
     const path = `${name}/${file}`
     files.push({ path, location: url.href, size, digests: promised, publishedAt: uploaded, yanked, attestations })

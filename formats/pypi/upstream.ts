@@ -11,7 +11,7 @@ import { type OfferedFile, readOfferedName } from './offered-name.js'
 import { isQuarantined } from './status.js'
 import { type PageLink, parsePage } from './upstream-page.js'
 
-const ACCEPT =
+export const ACCEPT =
   'application/vnd.pypi.simple.v1+json, application/vnd.pypi.simple.v1+html;q=0.5, text/html;q=0.2, */*;q=0.01'
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 

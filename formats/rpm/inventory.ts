@@ -34,7 +34,8 @@ export const inventory: Inventory = {
 function packageIn({ url }: OtherRegistry, entry: Buffer): InventoryFile {
   const offer = readOffer(entry)
   const path = offer?.files[0]?.path
-  if (!offer || path === undefined) throw new RegistryError('upstream', "An entry of the source's list names no package")
+  if (!offer || path === undefined)
+    throw new RegistryError('upstream', "An entry of the source's list names no package")
   const text = entry.toString('utf8')
   const [, base] = /<location[^>]*\sxml:base="(https?:[^"]*?)\/?"/.exec(text) ?? []
   const [, type = '', sum] = /<checksum[^>]*\stype="(\w+)"[^>]*>\s*([0-9a-f]+)/.exec(text) ?? []

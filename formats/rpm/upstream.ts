@@ -110,7 +110,7 @@ function partOf(path: string): MergedPart | undefined {
   return list === undefined ? undefined : { list: `${folder}${list}.xml.gz`, isText: form === 'xml' }
 }
 
-interface NamedFile {
+export interface NamedFile {
   /** What clients know the file as, such as `primary`. */
   type: string
   /** The path without a digest. */
@@ -122,7 +122,7 @@ interface NamedFile {
 }
 
 /** Files without a known checksum are left out; clients get them like any other file. */
-function namedFiles(document: Uint8Array): NamedFile[] {
+export function namedFiles(document: Uint8Array): NamedFile[] {
   const repomd = parseXml(document, LIMITS, "The upstream's repomd.xml")
   if (repomd.name !== 'repomd') throw new RegistryError('upstream', "The upstream's answer is no repomd.xml")
   return repomd.children.flatMap((data) => (data.name === 'data' ? namedFile(data) : []))

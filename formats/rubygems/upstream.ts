@@ -35,7 +35,7 @@ export const upstream: UpstreamProtocol = {
 }
 
 /** Skips lines that cannot be read, as Bundler does with unknown fields. Throws `upstream`. */
-function parseInfo(name: string, document: Uint8Array): UpstreamListing {
+export function parseInfo(name: string, document: Uint8Array): UpstreamListing {
   const lines = new TextDecoder().decode(document).split('\n')
   const begin = lines.indexOf('---')
   if (begin < 0) throw new RegistryError('upstream', `The upstream's answer is not the page of the gem ${name}`)
@@ -64,7 +64,7 @@ function parseInfo(name: string, document: Uint8Array): UpstreamListing {
 }
 
 /** Where a file lies at every gem server. */
-function urlOf(path: string): string {
+export function urlOf(path: string): string {
   const file = path.slice(path.indexOf('/') + 1)
   return file.endsWith('.gem') ? `gems/${file}` : `quick/Marshal.4.8/${file}`
 }

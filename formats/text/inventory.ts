@@ -1,11 +1,11 @@
 /** Ways to read another registry that the inventories of several formats share (protocol/format/inventory.ts). */
 import { unpackList } from '../../protocol/catalogue/unpack-list.js'
-import { isoTime } from './time.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { InventoryFile, InventoryRequest, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
 import type { DocumentSource } from '../../protocol/format/upstream.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { isObject, type JsonObject } from './json.js'
+import { isoTime } from './time.js'
 
 const MAX_PAGES = 100_000
 const PLAIN = { 'accept-encoding': 'identity' }

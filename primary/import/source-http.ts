@@ -38,6 +38,8 @@ export interface SourceRequest {
   body?: string
   /** What a token is for, where the source demands one for each image. */
   subject?: string
+  /** A token that the source has given for the credentials. It is sent in their place. */
+  bearer?: string
   /** The largest document, in bytes. */
   limit?: number
 }
@@ -146,12 +148,12 @@ export class SourceHttp {
     await this.#client.close()
   }
 
-  async #send(url: URL, { method, headers = {}, body, subject = '' }: SourceRequest): Promise<UpstreamReply> {
+  async #send(url: URL, { method, headers = {}, body, subject = '', bearer }: SourceRequest): Promise<UpstreamReply> {
     const { url: source, credential: given } = this.#options
     if (!/^https?:$/.test(url.protocol))
       throw new RegistryError('upstream', 'The source names an address that is neither http nor https')
     const credential = url.origin === source.origin ? given : undefined
-    const authorization = credential && authorizationOf(credential)
+    const authorization = credential && (bearer === undefined ? authorizationOf(credential) : `Bearer ${bearer}`)
     const own = credential?.kind === 'header' ? { [credential.header]: credential.value } : undefined
     if (body !== undefined) return this.#client.get(url, { headers, authorization, own, body: Buffer.from(body) })
     try {

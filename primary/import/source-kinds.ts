@@ -1,6 +1,8 @@
 /** Every kind of source, in the order in which a place is tried: products first, then bare protocols, and a plain folder last. */
+
 import { formats } from '../../formats/index.js'
 import type { SourceKind } from './source.js'
+import { folder } from './sources/folder.js'
 import { ownProtocolKinds } from './sources/own-protocol.js'
 
 export const sourceKinds: readonly SourceKind[] = [
@@ -9,4 +11,5 @@ export const sourceKinds: readonly SourceKind[] = [
   // Registries that list themselves by the protocol of a format.
   ...ownProtocolKinds(formats),
   // Bundles and folders.
+  folder,
 ]

@@ -16,7 +16,10 @@ export const LAYOUT_FILES = ['oci-layout', 'index.json']
 /** An image that the index does not name is called like its folder. `top`: the name of the root. Throws `invalid`. */
 export async function* layoutItems(tree: Tree, { path }: TreeFolder, top: string): AsyncIterable<SourceItem> {
   const own = (path.slice(0, -1) || top).toLowerCase()
-  const images = imagesIn(await tree.whole(`${path}index.json`, MANIFEST_LIMIT), isName(own) ? own : posix.basename(own))
+  const images = imagesIn(
+    await tree.whole(`${path}index.json`, MANIFEST_LIMIT),
+    isName(own) ? own : posix.basename(own),
+  )
   const registry = servedTree(tree, (requested) => {
     const [, algorithm, hex] = /\/(?:blobs|manifests)\/(\w+):(\w+)$/.exec(requested) ?? []
     return hex === undefined ? undefined : `${path}blobs/${algorithm}/${hex}`

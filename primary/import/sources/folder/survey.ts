@@ -64,7 +64,8 @@ export class FolderSurvey {
       for (const file of folder.files) {
         const item = artifacts.get(file.path)
         if (item) yield { format: 'maven', item }
-        else if (artifacts.has(file.path) || listed?.has(file.path) || CLUTTER.some((one) => one.test(file.path))) continue
+        else if (artifacts.has(file.path) || listed?.has(file.path) || CLUTTER.some((one) => one.test(file.path)))
+          continue
         else if (listed) yield { path: file.path, reason: 'No suite lists it' }
         else yield await this.#loose(file, folder, maven)
       }
@@ -100,7 +101,9 @@ export class FolderSurvey {
     if (!isTar && !/\.(?:zip|[jwea]ar)$/.test(file.name)) return undefined
     const key = `${file.size} ${file.modified} ${file.path}`
     const bytes = this.#tree.bytes(file)
-    const known = this.#archives.get(key) ?? { found: await (isTar ? recognizeTar(bytes, file.name) : recognizeZip(bytes)) }
+    const known = this.#archives.get(key) ?? {
+      found: await (isTar ? recognizeTar(bytes, file.name) : recognizeZip(bytes)),
+    }
     this.#archives.set(key, known)
     return known.found
   }
