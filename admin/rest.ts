@@ -133,10 +133,12 @@ async function call(
   const isText = typeof body === 'string'
   const bytes = body === undefined ? undefined : Buffer.from(isText ? body : JSON.stringify(body))
   // REST also checks where the page's request came from. The cookie is not passed on.
-  const headers = ['origin', 'sec-fetch-site', 'user-agent'].flatMap((name): [string, string][] => {
-    const value = request.headers.get(name)
-    return value === undefined ? [] : [[name, value]]
-  })
+  const headers = ['origin', 'sec-fetch-site', 'user-agent', 'x-forwarded-for', 'forwarded'].flatMap(
+    (name): [string, string][] => {
+      const value = request.headers.get(name)
+      return value === undefined ? [] : [[name, value]]
+    },
+  )
   const inner: HttpRequest = {
     id: request.id,
     method,

@@ -12,6 +12,8 @@ export interface ClientOptions {
   url: string
   token: string | undefined
   signal?: AbortSignal
+  /** Default: `fetch`. */
+  send?: (url: string, init: RequestInit) => Promise<Response>
 }
 
 export interface RawRequest {
@@ -49,11 +51,13 @@ export class Client {
   readonly url: string
   readonly #token: string | undefined
   readonly #signal: AbortSignal | undefined
+  readonly #send: ClientOptions['send']
 
   constructor(options: ClientOptions) {
     this.url = options.url
     this.#token = options.token
     this.#signal = options.signal
+    this.#send = options.send
   }
 
   /** Calls the REST API and returns the parsed reply, or undefined if it has no body. `path` begins with '/'. */
@@ -120,7 +124,7 @@ export class Client {
 
   async #fetch(path: string, init: RequestInit): Promise<Response> {
     try {
-      return await fetch(`${this.url}${path}`, init)
+      return await (this.#send ?? fetch)(`${this.url}${path}`, init)
     } catch (cause) {
       this.#signal?.throwIfAborted()
       const reason = reasonOf(cause)

@@ -23,7 +23,9 @@ import { publicKeyObject } from '../protocol/log/checkpoint.js'
 import { Prover } from '../protocol/log/prover.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
 import { Metrics } from '../protocol/observe/metrics.js'
+import { observeDownloads, observePart } from '../protocol/observe/part-metrics.js'
 import { DownloadTally } from '../protocol/observe/tally.js'
+import { openTracing } from '../protocol/observe/tracing.js'
 import { TrafficTally } from '../protocol/observe/traffic.js'
 import { FLEET, type RepositoryRecord } from '../protocol/records.js'
 import { matchesAny } from '../protocol/runtime/glob.js'
@@ -51,6 +53,7 @@ import type { SystemClock } from './replica/knowledge.js'
 import { Replica } from './replica/replica.js'
 import { passwordAtPrimary, readOnly } from './serving/accounts.js'
 import { restApi } from './serving/api.js'
+import { nodeDoctor } from './serving/doctor.js'
 import { FreshnessHeaders, withFreshness } from './serving/freshness.js'
 import { gauges } from './serving/gauges.js'
 import { nodeHealth } from './serving/health.js'
@@ -90,6 +93,7 @@ async function compose(
   const self = own.current
   const log = general.child({ node: self.name })
   const alarm = (sentence: string) => log.error({ alarm: true }, sentence)
+  const tracing = await openTracing({ part: 'node', version, name: self.name }, log, life)
 
   const link = own.link()
   life.onClose(() => link.close())
@@ -161,7 +165,7 @@ async function compose(
   const limits = new BandwidthLimits({ upload, download, link: linkRate }, Date.now)
   const blobs = new NodeBlobs({
     cache,
-    mesh,
+    mesh: tracing?.mesh(mesh) ?? mesh,
     primary,
     limits,
     entitled: (...asked) => (isStale(asked[1]) ? undefined : entitled(...asked)),
@@ -305,11 +309,14 @@ async function compose(
   })
 
   gauges(metrics, { replica, mesh, link, cache, blobs, primary, pending, scrubber, ...logSources })
+  observePart(metrics, settings.data, { version, fleet: self.fleet, name: self.name })
 
   // Port for clients
   const rescue = rescueHandler({ node: self.node, name: self.name, fleet: self.fleet, replica, nowMs: Date.now })
   const engine = await chooseEngine(settings.httpEngine, preferredEngine(settings))
+  const health = nodeHealth({ self, version, replica, link, mesh, pending, publishes, engine })
   const rest = restApi({
+    doctor: nodeDoctor(settings, health),
     state,
     gate,
     registry,
@@ -328,7 +335,7 @@ async function compose(
     registry,
     metrics,
     log,
-    ...nodeHealth({ self, version, replica, link, mesh, pending, publishes, engine }),
+    ...health,
   })
   const userOf = (authorization: string) => gate.known(authorization)?.name
   const freshness = new FreshnessHeaders(replica, link)
@@ -337,12 +344,13 @@ async function compose(
     return reply && freshness.addTo(reply)
   }
   const served = new TrafficTally()
+  observeDownloads(metrics, served)
   const port = clientPort(settings, { engine: engine.engine, metrics, log, hot })
   const observe = (line: AccessLogEntry) => {
     port.log(line)
     served.observe(line)
   }
-  const listening = await serve(
+  const listening = await (tracing?.serve(serve, 'clients') ?? serve)(
     { ...port, log: observe },
     withFreshness(rateLimited(answer, { limits: settings.rates, userOf, nowMs: Date.now }), freshness),
   )

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { type ConsoleSite, openConsoleSite } from '../admin/site.js'
 import { archiveReader } from '../formats/contents.js'
 import { formats } from '../formats/index.js'
+import type { Doctor } from '../protocol/api/doctor.js'
 import type { Api } from '../protocol/api/serve.js'
 import type { AppHandler } from '../protocol/app/app.js'
 import { openCatalogue } from '../protocol/catalogue/open.js'
@@ -62,6 +63,7 @@ export interface InterfacesParts {
   webhooks: Webhooks
   plugins: OpenPlugins
   subscriptions: LoadSubscriptions
+  doctor: Doctor
   version: string
   startedAtMs: number
   /** Aborted when the process ends. */

@@ -2,6 +2,7 @@
  * The two ports of a primary: HTTP for clients, and TLS for nodes. Nodes send their own requests below /fleet/v1/, and forward those of
  * their clients on every other path.
  */
+
 import { type ConsoleSite, UNATTENDED } from '../admin/site.js'
 import type { Gate } from '../protocol/access/gate.js'
 import { type AppHandler, type AppOptions, clientPort, createApp } from '../protocol/app/app.js'
@@ -15,6 +16,7 @@ import type { Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, withRequestView } from '../protocol/http/request.js'
 import { type Listening, type ServeOptions, serve } from '../protocol/http/server.js'
 import type { MetadataState } from '../protocol/metadata/state.js'
+import type { Tracing } from '../protocol/observe/tracing.js'
 import type { Principal } from '../protocol/ports.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
@@ -43,6 +45,7 @@ export interface ListenParts extends Omit<AppOptions, 'handlers'> {
   fleet: Fleet
   signer: Pick<Signer, 'hurry'>
   traffic: FleetTraffic
+  tracing?: Tracing | undefined
   /** Below `/api/v1/`. */
   api: (request: HttpRequest, principal: Principal) => Promise<Reply> | undefined
   site: ConsoleSite
@@ -69,12 +72,14 @@ export async function listen(
   life: Lifetime,
   entrances: Entrances = OWN_PORTS,
 ): Promise<{ clients: Listening; nodes: Listening; engine: ChosenEngine }> {
-  const { state, gate, fleet, tls, metrics, scim } = answering
+  const { state, gate, fleet, tls, metrics, scim, tracing } = answering
+  const entrance = (callers: 'clients' | 'nodes') => tracing?.serve(entrances[callers], callers) ?? entrances[callers]
   const engine = await clientsEngine(settings)
   const health = () => ({ ...answering.health(), http_engine: engine.engine.name, http_engine_reason: engine.reason })
   const answer = createApp({
     ...answering,
     health,
+    seesHosts: (request) => hasAuditorToken(request, answering),
     handlers: [webInterfaces(answering), scim],
     unknown: pagesOf(answering),
   })
@@ -94,14 +99,14 @@ export async function listen(
     else port.log(line)
   }
   const forNodes = { ...(await nodesPort(settings, tls)), log: observeNodes }
-  const nodes = await entrances.nodes(forNodes, entrances.admit({ clients: toClients, nodes: toNodes }))
+  const nodes = await entrance('nodes')(forNodes, entrances.admit({ clients: toClients, nodes: toNodes }))
   life.onClose(() => nodes.close({ graceMs: GRACE_MS }))
   life.onClose(() => fleet.close())
   const observeClients = (line: AccessLogEntry) => {
     port.log(line)
     answering.traffic.own.observe(line)
   }
-  const clients = await entrances.clients({ ...port, log: observeClients }, toClients)
+  const clients = await entrance('clients')({ ...port, log: observeClients }, toClients)
   life.onClose(() => clients.close({ graceMs: GRACE_MS }))
   return { clients, nodes, engine }
 }
@@ -114,6 +119,16 @@ export function clientsEngine({ httpEngine }: PrimarySettings): Promise<ChosenEn
 export async function nodesPort(settings: PrimarySettings, tls: PrimaryKeys['tls']): Promise<ServeOptions> {
   const { engine } = await chooseEngine(settings.httpEngine, FOR_NODES)
   return { host: settings.fleetHost, port: settings.fleetPort, engine, tls, publicUrls: [], trustedProxies: [] }
+}
+
+/** Other credentials are not even tried, because they may be meant for a proxy in front of `/metrics`. */
+async function hasAuditorToken(request: HttpRequest, { gate, signedIn }: ListenParts): Promise<boolean> {
+  if (!request.headers.get('authorization')?.startsWith('Bearer cairn_')) return false
+  try {
+    return gate.mayAudit(await signedIn(request))
+  } catch {
+    return false
+  }
 }
 
 function isFleetRequest({ path }: { path: string }): boolean {

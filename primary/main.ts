@@ -7,6 +7,8 @@ import { join } from 'node:path'
 import { formats } from '../formats/index.js'
 import { drainPorts } from '../protocol/app/drain.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
+import { observePart } from '../protocol/observe/part-metrics.js'
+import { openTracing } from '../protocol/observe/tracing.js'
 import type { Digest } from '../protocol/records.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings, RunningPart } from '../protocol/settings.js'
@@ -20,12 +22,14 @@ import { dropRestored } from './backups/restored/schema.js'
 import { SnapshotPublisher } from './database/log/snapshots.js'
 import { withDiskSpace } from './database/postgres/disk-space.js'
 import { readiness } from './database/postgres/readiness.js'
+import { primaryDoctor } from './doctor/doctor.js'
 import { openFleet } from './fleet/open.js'
 import { openInterfaces } from './interfaces.js'
 import { Jobs } from './jobs/jobs.js'
 import { listen } from './listening.js'
 import { openMessages } from './messages/open.js'
 import { primaryMetrics } from './metrics.js'
+import { guard, isInHouse } from './network/guard.js'
 import { Admission } from './packages/admission/admission.js'
 import { openRepositories } from './packages/repositories/open.js'
 import { maintainStore } from './packages/repositories/store-maintenance.js'
@@ -82,10 +86,23 @@ async function compose(
   const now = () => new Date().toISOString()
   const startedAtMs = Date.now()
 
+  const allowed = guard(settings.upstreamAllow)
+  const tracing = await openTracing(
+    { part: 'primary', version, isInHouse: (host) => isInHouse(allowed, host) },
+    log,
+    life,
+  )
+
   // Storage: keys, the database with its records, the content store, the signed log.
-  const storage = await openStorage(settings, root, { log, life, now, role })
+  const storage = await openStorage(settings, root, { log, life, now, role, tracing })
   const { keysDir, keys, pool, state, ledger, blobs, signing, pieceRequests } = storage
 
+  const embedded = settings.databaseUrl === undefined ? join(settings.data, 'postgres') : undefined
+  const databaseProblem = withDiskSpace(
+    // The check fails while the ledger waits for the database.
+    readiness(() => ledger.check(), 'The database does not answer'),
+    embedded,
+  )
   const contentProblem = readiness(() => storage.content.blobs.probe(), 'The bucket with the files does not answer')
 
   // People and machines that send requests, and what they may do.
@@ -153,7 +170,22 @@ async function compose(
   life.regularly(retry, MISSING_MS, 'what a rescue did not find was not looked for')
 
   // Interfaces: REST, the console, SCIM.
+  const doctor = primaryDoctor(settings, {
+    storage,
+    upstreams,
+    fleet,
+    jobs,
+    backups,
+    webhooks,
+    plugins,
+    subscriptions,
+    expiring,
+    version,
+    databaseProblem,
+    contentProblem,
+  })
   const interfaces = await openInterfaces(settings, {
+    doctor,
     storage,
     access,
     upstreams,
@@ -177,7 +209,23 @@ async function compose(
   })
 
   // Two ports: HTTP for clients, TLS for nodes.
-  const embedded = settings.databaseUrl === undefined ? join(settings.data, 'postgres') : undefined
+  const metrics = primaryMetrics({
+    advisories,
+    plugins,
+    storage,
+    fleet,
+    snapshots,
+    maintenance,
+    expiring,
+    jobs,
+    backups,
+    webhooks,
+    upstreams,
+    traffic: repositories.traffic.own,
+    databaseProblem,
+    contentProblem,
+  })
+  observePart(metrics, settings.data, { version, fleet: keys.fleet })
   const ports = await listen(
     settings,
     {
@@ -190,18 +238,8 @@ async function compose(
       signer: storage.signer,
       registry: repositories.registry,
       traffic: repositories.traffic,
-      metrics: primaryMetrics({
-        advisories,
-        plugins,
-        storage,
-        fleet,
-        snapshots,
-        maintenance,
-        expiring,
-        jobs,
-        backups,
-        webhooks,
-      }),
+      metrics,
+      tracing,
       log,
       health: () => ({
         part: 'primary',
@@ -213,11 +251,7 @@ async function compose(
         database_behind: ledger.isBehind,
         ...(backups.isWatched ? { last_backup: backups.newestAt, backup_late: backups.isLate } : {}),
       }),
-      ready: withDiskSpace(
-        // The check fails while the ledger waits for the database.
-        readiness(() => ledger.check(), 'The database does not answer'),
-        embedded,
-      ),
+      ready: databaseProblem,
       impaired: async () => {
         const problem = await contentProblem()
         return problem && `${problem}. Publishing fails until it works again; files in the cache are served`

@@ -7,6 +7,7 @@ import { meshPages } from './nodes/mesh.js'
 import { nodePages } from './nodes/nodes.js'
 import { auditPages } from './operations/audit.js'
 import { backupPages } from './operations/backups.js'
+import { doctorPages } from './operations/doctor.js'
 import { expiringPages } from './operations/expiring.js'
 import { jobPages } from './operations/jobs.js'
 import { overviewPages } from './operations/overview.js'
@@ -91,7 +92,15 @@ export const areas: readonly Area[] = [
   { title: 'People and access', pages: [...grantPages, ...userPages, ...groupPages, ...rolePages] },
   {
     title: 'Operations',
-    pages: [...overviewPages, ...jobPages, ...storagePages, ...backupPages, ...auditPages, ...expiringPages],
+    pages: [
+      ...overviewPages,
+      ...doctorPages,
+      ...jobPages,
+      ...storagePages,
+      ...backupPages,
+      ...auditPages,
+      ...expiringPages,
+    ],
   },
   { title: 'Settings', pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages, ...pluginPages] },
 ]

@@ -97,7 +97,7 @@ function due(credentials: readonly Fields[]): string[] {
   return rows.length === 0 ? [] : ['', tableOf(columns, rows)]
 }
 
-async function notReady(client: Client): Promise<string | undefined> {
+export async function notReady(client: Client): Promise<string | undefined> {
   const reply = await client.raw('GET', '/ready', { accept: [503], signal: deadline(30_000) })
   const text = await readText(reply, MAX_BYTES)
   if (reply.status === 200) return undefined

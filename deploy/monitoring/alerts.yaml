@@ -101,7 +101,7 @@ groups:
           summary: The last run of a plugin failed
           description: Find it with `cairn plugin list`, read its log, and repair or disable it.
       - alert: CairnUpstreamFails
-        expr: cairn_upstream_failing > 0
+        expr: cairn_upstream_failing > 0 and ignoring (outcome) increase(cairn_upstream_requests_total{outcome="failed"}[15m]) > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -84,6 +84,11 @@ export class PrimaryLink {
     return this.#reachable
   }
 
+  /** The primary's clock minus this one. Less than ten seconds count as 0. */
+  get skewMs(): number {
+    return this.#skewMs
+  }
+
   /** Milliseconds since the primary last answered a request. */
   get quietMs(): number {
     return this.#options.now() - this.#answeredMs

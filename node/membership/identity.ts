@@ -23,7 +23,7 @@ import { privateKeyOf, seedOf } from './key.js'
 const ROOM_BYTES = 1024 * 1024
 const MAX_NAME = 63
 
-const schema = z.object({
+export const identitySchema = z.object({
   node: z.string(),
   name: z.string(),
   /** base64url of the 32-byte Ed25519 seed. */
@@ -40,7 +40,7 @@ const schema = z.object({
   /** The node is known only by its certificate: its fleet has no record of it. */
   ephemeral: z.boolean().optional(),
 })
-export type StoredIdentity = z.infer<typeof schema>
+export type StoredIdentity = z.infer<typeof identitySchema>
 
 export interface NodeIdentity extends StoredIdentity {
   key: KeyObject
@@ -55,7 +55,7 @@ export async function identity(
   sharedJoin?: SharedJoin,
 ): Promise<NodeIdentity> {
   const text = await readFile(join(dir, IDENTITY_FILE), 'utf8').catch(() => undefined)
-  if (text !== undefined) return complete(schema.parse(JSON.parse(text)))
+  if (text !== undefined) return complete(identitySchema.parse(JSON.parse(text)))
   const way = joinToken ?? sharedJoin
   if (way === undefined)
     throw new RegistryError(
@@ -72,7 +72,7 @@ export async function rejoin(link: PrimaryLink, { name, publicKey }: NodeIdentit
 
 /** Throws a refusal if the disk accepts no writes (disk-refusal.ts). */
 export async function saveIdentity(dir: string, stored: StoredIdentity): Promise<void> {
-  await machineDisk.replace(join(dir, IDENTITY_FILE), JSON.stringify(schema.parse(stored), null, 2))
+  await machineDisk.replace(join(dir, IDENTITY_FILE), JSON.stringify(identitySchema.parse(stored), null, 2))
 }
 
 /** Learns with the shared secret what a join token would say. */

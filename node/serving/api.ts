@@ -4,6 +4,7 @@ import { archiveReader } from '../../formats/contents.js'
 import { formats } from '../../formats/index.js'
 import type { Gate } from '../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../protocol/advisories/known.js'
+import { type Doctor, doctorEndpoint } from '../../protocol/api/doctor.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
 import { openApiEndpoint } from '../../protocol/api/openapi.js'
 import { proofEndpoints } from '../../protocol/api/proofs.js'
@@ -29,6 +30,7 @@ export interface RestParts {
   catalogue: Catalogue
   prover: Prover
   advisories: KnownAdvisories
+  doctor: Doctor
   version: string
   forwarding: (request: HttpRequest) => Promise<Reply>
 }
@@ -51,7 +53,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     knownAdvisories: parts.advisories,
     authorOf: (number) => prover.authorOf(number),
   }
-  const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover })]
+  const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover }), doctorEndpoint(parts)]
   const api = serveApi([...reads, openApiEndpoint(() => ({ version, endpoints: reads }))], { metadata: state, gate })
   const asked = endpointMatcher(reads.filter(({ asks }) => asks))
   const answer = async (request: HttpRequest): Promise<Reply> => {

@@ -34,6 +34,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       number: state.head.number,
       primary: link.reachable ? 'reachable' : 'unreachable',
       peers: mesh.peers().length,
+      clock_skew_seconds: Math.round(link.skewMs / 1000),
       log_number: replica.highest?.number ?? null,
       log_time: replica.highest?.time ?? null,
       alarm: replica.contradiction?.sentence ?? null,

@@ -4,6 +4,7 @@
  */
 
 import type pg from 'pg'
+import { doctorEndpoint, thoroughDoctorEndpoint } from '../../protocol/api/doctor.js'
 import type { ApiEndpoint } from '../../protocol/api/endpoint.js'
 import { openApiEndpoint } from '../../protocol/api/openapi.js'
 import { proofEndpoints } from '../../protocol/api/proofs.js'
@@ -90,6 +91,8 @@ const PRIMARY_ENDPOINTS = [
   activityEndpoints,
   usageEndpoints,
   diskEndpoint,
+  doctorEndpoint,
+  thoroughDoctorEndpoint,
   retentionEndpoints,
   upstreamEndpoints,
   withheldEndpoint,

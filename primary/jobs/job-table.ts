@@ -207,14 +207,13 @@ export class JobTable {
     )
   }
 
-  /** Number of kinds of jobs whose last complete run failed. */
-  async failing(kinds: readonly string[]): Promise<number> {
-    const { rows } = await this.#db.query<{ count: string }>(
-      `select count(*) from unnest($1::text[]) as t(k) where 'failed' =
-         (select state from job where kind = t.k and state in ('done', 'failed') order by id desc limit 1)`,
+  /** The last complete run of each kind that has one. */
+  lastRuns(kinds: readonly string[]): Promise<JobRecord[]> {
+    return this.#jobs(
+      `select run.* from unnest($1::text[]) as t(k),
+         lateral (select * from job where kind = t.k and state in ('done', 'failed') order by id desc limit 1) run`,
       [kinds],
     )
-    return Number(rows[0]?.count ?? 0)
   }
 
   async forget(before: string): Promise<void> {

@@ -127,8 +127,13 @@ export class Jobs {
   }
 
   /** Number of kinds whose last run failed. */
-  failing(): Promise<number> {
-    return this.#table.failing([...this.#kinds.keys()])
+  async failing(): Promise<number> {
+    return (await this.lastRuns()).filter(({ state }) => state === 'failed').length
+  }
+
+  /** The last complete run of each kind. */
+  lastRuns(): Promise<JobRecord[]> {
+    return this.#table.lastRuns([...this.#kinds.keys()])
   }
 
   schedules(): Promise<JobSchedule[]> {

@@ -53,6 +53,12 @@ export function guard(allow: readonly string[]): Guard {
   }
 }
 
+/** Whether the operator allowed the host by name, or it is an address that is not public. */
+export function isInHouse({ names }: Guard, host: string): boolean {
+  const address = normalizeAddress(bareHost(host))
+  return address === undefined ? names(host) : !isPublic(address)
+}
+
 /** In lowercase, without the brackets of an IPv6 address and a dot at the end. */
 export function bareHost(host: string): string {
   return host

@@ -3,12 +3,14 @@
  * by: they pass requests on to it, and one of them takes over when it is gone. So state in memory, signing and jobs stay as simple as with one
  * primary, and a revoked token is refused everywhere at once.
  */
+
 import { join } from 'node:path'
 import { clientPort, ownPaths } from '../../protocol/app/app.js'
 import { drainPorts } from '../../protocol/app/drain.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import { Metrics } from '../../protocol/observe/metrics.js'
+import { observePart } from '../../protocol/observe/part-metrics.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings, SeveralPrimaries } from '../../protocol/settings.js'
 import type { PrimaryKeys } from '../database/log/keys.js'
@@ -77,6 +79,7 @@ export async function standBy(
   const relay = new StandbyRelay({ election, secret, pin: keys.tls.pin })
   const metrics = new Metrics('primary')
   observeRole(metrics, false)
+  observePart(metrics, settings.data, { version, fleet: keys.fleet })
   const own = ownPaths({
     metrics,
     health: () => ({ part: 'primary', version, fleet: keys.fleet, role: 'standby', active: election.active?.address }),

@@ -1,9 +1,11 @@
 /** The storage of a primary: its keys, the database with its records, the content store, and the signed log. */
+
 import { join } from 'node:path'
 import type pg from 'pg'
 import { RegistryError } from '../../protocol/errors.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
+import type { Tracing } from '../../protocol/observe/tracing.js'
 import type { ContentStore } from '../../protocol/ports.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
@@ -60,17 +62,26 @@ interface SharedDatabase {
   shareKeys: () => Promise<PrimaryKeys>
 }
 
+interface OpenStorageParts {
+  log: Logger
+  life: Lifetime
+  now: () => string
+  role: SharedDatabase | undefined
+  tracing?: Tracing | undefined
+}
+
 /** `root`: the package's folder. */
 export async function openStorage(
   settings: PrimarySettings,
   root: string,
-  { log, life, now, role }: { log: Logger; life: Lifetime; now: () => string; role: SharedDatabase | undefined },
+  { log, life, now, role, tracing }: OpenStorageParts,
 ): Promise<PrimaryStorage> {
   const keysDir = join(settings.data, 'keys')
   const keys = await (role?.shareKeys() ?? loadKeys(keysDir, new Date()))
   const sealingKey = await credentialKey(join(keysDir, 'upstreams.key'))
 
-  const pool = await openDatabase(settings, root, log, life, role?.admission)
+  const database = await openDatabase(settings, root, log, life, role?.admission)
+  const pool = tracing?.database(database) ?? database
   life.regularly(() => dropOldCopy(pool, Date.now()), OLD_COPY_MS, 'the backup of the last upgrade was not removed')
   const recent = new RecentRows()
   const rows = new PostgresRows(pool, recent)
@@ -104,6 +115,7 @@ export async function openStorage(
     fleet: keys.fleet,
     pool,
     log,
+    tracing,
     repair: (...damage) => pieceRequests.fetch(...damage),
   })
   life.onClose(() => content.places.close())

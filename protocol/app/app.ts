@@ -24,6 +24,8 @@ export interface AppOptions {
   /** Answers browsers at addresses that nothing else knows, except those of APIs. */
   unknown?: AppHandler
   metrics: Metrics
+  /** Whether the sender of a request may see which hosts the metrics are about. Default: no. */
+  seesHosts?: (request: HttpRequest) => Promise<boolean>
   log: Logger
   health: () => Record<string, unknown>
   /** undefined: ready. Otherwise a sentence about what is missing. */
@@ -67,7 +69,9 @@ function fail(error: unknown, request: HttpRequest, log: Logger): Reply {
 }
 
 /** Answers `/health`, `/ready` and `/metrics`. */
-export function ownPaths(options: Pick<AppOptions, 'metrics' | 'health' | 'ready' | 'impaired'>): AppHandler {
+export function ownPaths(
+  options: Pick<AppOptions, 'metrics' | 'seesHosts' | 'health' | 'ready' | 'impaired'>,
+): AppHandler {
   const reply = (body: unknown, status = 200) => json(body, status, { 'cache-control': 'no-store' })
   return (request) => {
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
@@ -83,8 +87,8 @@ export function ownPaths(options: Pick<AppOptions, 'metrics' | 'health' | 'ready
               : reply({ status: 'not ready', detail: missing }, 503),
           )
       case '/metrics':
-        return options.metrics
-          .text()
+        return Promise.resolve(options.seesHosts?.(request))
+          .then((seesHosts) => options.metrics.text(seesHosts))
           .then((body) => ({ status: 200, headers: { 'content-type': options.metrics.contentType }, body }))
       default:
         return undefined

@@ -17,6 +17,8 @@ import { checkHeaders, replyHead, sendWhole, sentSize } from './writer.js'
 export type HttpHandler = (request: HttpRequest) => Reply | Promise<Reply>
 
 export interface AccessLogEntry {
+  /** The object that the handler got. */
+  readonly request: HttpRequest
   readonly id: string
   /** Whether the client chose the id, so that it can find the request in the log. */
   readonly traced: boolean
@@ -256,6 +258,10 @@ class TimedEntry implements AccessLogEntry {
     this.error = error
     this.ms = performance.now() - incoming.startedAt
     this.#incoming = incoming
+  }
+
+  get request(): HttpRequest {
+    return this.#incoming
   }
 
   get id(): string {

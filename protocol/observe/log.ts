@@ -38,7 +38,7 @@ export function logRequest(log: Logger, line: RequestLine): void {
 }
 
 /** Some clients put a token into the path (`npm logout` does). */
-function masked(path: string): string {
+export function masked(path: string): string {
   return path.includes('cairn') ? path.replace(/cairn_[A-Za-z0-9_-]{8,}/g, 'cairn_***') : path
 }
 

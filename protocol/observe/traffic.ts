@@ -13,12 +13,16 @@ export interface TrafficCount {
 type Answered = Pick<AccessLogEntry, 'method' | 'status' | 'bytes' | 'source'>
 
 export class TrafficTally {
+  /** What was observed since the start. `take` does not reset it. */
+  readonly totals: readonly TrafficCount[] = TRAFFIC_SOURCES.map((source) => ({ source, files: 0, bytes: 0 }))
   readonly #counts = new Map<TrafficSource, TrafficCount>()
 
   observe({ method, status, bytes, source }: Answered): void {
-    const known = source === undefined ? undefined : TRAFFIC_SOURCES.find((one) => one === source)
-    if (known !== undefined && method === 'GET' && (status === 200 || status === 206))
-      this.add({ source: known, files: 1, bytes })
+    const total = source === undefined ? undefined : this.totals.find((one) => one.source === source)
+    if (total === undefined || method !== 'GET' || (status !== 200 && status !== 206)) return
+    total.files++
+    total.bytes += bytes
+    this.add({ source: total.source, files: 1, bytes })
   }
 
   add({ source, files, bytes }: TrafficCount): void {

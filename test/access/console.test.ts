@@ -107,6 +107,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/nodes/lock-files/{name}': { shows: 'auditor', does: { fetch: 'administrator' } },
   '/admin/nodes/{name}': { shows: 'auditor', does: all('administrator', 'edit create drop sync remove') },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
+  '/admin/doctor': { shows: 'auditor', does: { run: 'administrator' } },
   '/admin/expiring': { shows: 'auditor', does: {} },
   '/admin/usage': { shows: 'auditor', does: {} },
   '/browse/{repository}/space': { shows: 'audits a repository', does: {} },

@@ -746,6 +746,7 @@ async function build({ pool }: TestDatabase) {
     subscriptions: () => assert.fail('not used here'),
     catalogue: over({}) as Catalogue,
     disk: () => assert.fail(),
+    doctor: async () => [],
     reports: over({}) as UsageReports,
     upstreams: over({}) as UpstreamEndpointsParts['upstreams'],
     jobs: new Jobs({ pool, log: { info: () => undefined, warn: () => undefined }, nowMs: Date.now }),

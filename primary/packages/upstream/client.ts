@@ -10,7 +10,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { Egress, type EgressOptions } from '../../network/egress.js'
 import { retryAfterMs } from '../../network/retry-after.js'
 import { BUDGET, type BudgetOptions, HostBudget } from './budget.js'
-import { HostNotes, type HostStatus } from './health.js'
+import { HostNotes, type HostStatus, type HostTraffic } from './health.js'
 
 export interface UpstreamClientOptions extends Omit<EgressOptions, 'connectMs' | 'connections'> {
   nowMs?: () => number
@@ -111,6 +111,13 @@ export class UpstreamClient {
     return host && { answeredAt: host.notes.answeredAt, problem: host.notes.problem, ...host.budget.load }
   }
 
+  hosts(): HostTraffic[] {
+    return [...this.#hosts].map(([origin, { notes, budget }]) => {
+      const { waiting, failed, pausedUntilMs } = budget.load
+      return { ...notes.counts, origin, waiting, isFailing: failed > 0 || pausedUntilMs !== undefined }
+    })
+  }
+
   async close(): Promise<void> {
     this.#stopped = new RegistryError('unavailable', 'The primary is stopping', { retryAfter: 5 })
     for (const request of this.#running) request.abort(this.#stopped)
@@ -143,6 +150,7 @@ export class UpstreamClient {
     this.#running.add(request)
     try {
       leaveHost = await host.budget.enter(url.host, { signal, quota, spare })
+      const sentMs = this.#nowMs()
       const reply = await this.#egress.to(url).request({
         origin: url.origin,
         path: url.pathname + url.search,
@@ -170,6 +178,7 @@ export class UpstreamClient {
         cancel()
         throw trouble
       }
+      host.notes.counts.waitedMs += this.#nowMs() - sentMs
       return { status: reply.statusCode, headers, url, cancel, body: this.#reading(reply.body, url, leave, cancel) }
     } catch (error) {
       leave()
@@ -212,10 +221,12 @@ export class UpstreamClient {
     cancel: () => void,
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const startMs = this.#nowMs()
+    const { counts } = this.#host(url).notes
     let bytes = 0
     try {
       for await (const chunk of body) {
         bytes += chunk.length
+        counts.bytes += chunk.length
         yield chunk
         const ms = this.#nowMs() - startMs
         if (ms > this.#idleMs && (bytes * 1000) / ms < MIN_BYTES_PER_SECOND) throw tooSlow(url)

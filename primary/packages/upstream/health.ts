@@ -21,7 +21,20 @@ export interface HostLoad {
 
 export type HostStatus = HostHealth & HostLoad
 
+/** What was exchanged with a host since this process started. */
+export interface HostTraffic {
+  origin: string
+  answered: number
+  failed: number
+  /** Until the heads of the answered requests. */
+  waitedMs: number
+  bytes: number
+  waiting: number
+  isFailing: boolean
+}
+
 export class HostNotes implements HostHealth {
+  readonly counts = { answered: 0, failed: 0, waitedMs: 0, bytes: 0 }
   readonly #nowMs: () => number
   answeredAt: string | undefined
   problem: HostHealth['problem']
@@ -31,11 +44,13 @@ export class HostNotes implements HostHealth {
   }
 
   answered(): void {
+    this.counts.answered++
     this.answeredAt = new Date(this.#nowMs()).toISOString()
   }
 
   /** `cause`: a system's error, whose code says more than the sentence. */
   failed(sentence: string, cause?: unknown): void {
+    this.counts.failed++
     const code = codeOf(cause)
     const at = new Date(this.#nowMs()).toISOString()
     this.problem = { at, sentence: code === undefined ? sentence : `${sentence} (${code})` }

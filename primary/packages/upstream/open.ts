@@ -20,7 +20,7 @@ import { RemoteBlobs } from './remote-blobs.js'
 const LISTINGS_BYTES = 64 * 1024 * 1024
 
 export interface PrimaryUpstreams {
-  client: Pick<UpstreamClient, 'status' | 'get'>
+  client: Pick<UpstreamClient, 'status' | 'get' | 'hosts'>
   credentials: PostgresCredentials
   documents: PostgresDocuments
   listings: ListingCache

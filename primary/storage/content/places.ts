@@ -2,6 +2,7 @@
  * The places where a primary can keep the files of packages: its disk, and buckets. Each is opened at most once. All buckets share a cache on
  * the disk, and the space for parts that are being uploaded.
  */
+
 import { join } from 'node:path'
 import type pg from 'pg'
 import type { Sync } from '../../../protocol/blobs/descriptor.js'
@@ -9,6 +10,7 @@ import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import type { BlobDamage, Repair } from '../../../protocol/blobs/healing.js'
 import { Cache } from '../../../protocol/cache/cache.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import type { Tracing } from '../../../protocol/observe/tracing.js'
 import type { ContentStore } from '../../../protocol/ports.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { guard } from '../../network/guard.js'
@@ -24,6 +26,7 @@ export interface ContentPlacesParts {
   pool: Pick<pg.Pool, 'query'>
   repair: Repair
   log: Logger
+  tracing?: Tracing | undefined
   /** Makes files on the disk durable. */
   sync?: Sync
 }
@@ -87,10 +90,11 @@ export class ContentPlaces {
   }
 
   async #openBucket(url: string): Promise<BucketBlobs> {
-    const { pool, repair, log } = this.#parts
+    const { pool, repair, log, tracing } = this.#parts
     const bucket = await S3Bucket.open({
       location: bucketLocation(url),
       guard: guard(this.#settings.storage.allow),
+      tracing,
     })
     this.#shared ??= this.#openShared()
     return new BucketBlobs({

@@ -2,6 +2,7 @@
  * Sends requests to an S3 service through the AWS SDK. Sockets are opened only to addresses that the guard allows. Each attempt has a
  * deadline. After temporary failures, requests are repeated with growing, random pauses.
  */
+
 import { Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { isIP } from 'node:net'
@@ -18,6 +19,7 @@ import type {
   ServiceOutputTypes,
 } from '@aws-sdk/client-s3'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { Tracing } from '../../../protocol/observe/tracing.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { guardedLookup } from '../../network/connect.js'
 import { bareHost, type Guard } from '../../network/guard.js'
@@ -36,6 +38,7 @@ type S3Command<I extends ServiceInputTypes, O extends ServiceOutputTypes> = $Com
 export interface S3RequestsOptions {
   location: BucketLocation
   guard: Guard
+  tracing?: Tracing | undefined
   /** Average pause before the first repetition; it doubles with each further one. Default 200 ms. */
   pauseMs?: number
 }
@@ -131,8 +134,17 @@ export class S3Requests {
       responseChecksumValidation: 'WHEN_REQUIRED',
       requestHandler,
     }
-    const client = (requestChecksumCalculation: 'WHEN_SUPPORTED' | 'WHEN_REQUIRED') =>
-      new sdk.S3Client({ ...settings, requestChecksumCalculation })
+    const { tracing, location } = options
+    const client = (requestChecksumCalculation: 'WHEN_SUPPORTED' | 'WHEN_REQUIRED') => {
+      const made = new sdk.S3Client({ ...settings, requestChecksumCalculation })
+      if (tracing)
+        made.middlewareStack.add(
+          (next, { commandName = '' }) =>
+            (asked) =>
+              tracing.bucket(location.name, commandName.replace(/Command$/, ''), () => next(asked)),
+        )
+      return made
+    }
     return new S3Requests(client, options)
   }
 

@@ -1,0 +1,76 @@
+/** The doctor's checks of the nodes, from their heartbeats, and of the address at which they reach the primary. */
+import { Client } from 'undici'
+import {
+  advice,
+  type Diagnosis,
+  failure,
+  ok,
+  orOk,
+  reasonOf,
+  timeSpan,
+  warning,
+} from '../../protocol/doctor/examine.js'
+import { CONTRADICTION } from '../../protocol/doctor/node-health.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import type { PrimarySettings } from '../../protocol/settings.js'
+import { pinned } from '../../protocol/trust/pinned.js'
+import { fleetAddress } from '../fleet/address.js'
+import type { NodeView } from '../fleet/node-views.js'
+import type { OpenFleet } from '../fleet/open.js'
+
+export interface MemberParts {
+  fleet: Pick<OpenFleet, 'nodes'>
+  version: string
+}
+
+/** A node that lacks more changes is not ready. */
+const MAX_LAG = 1000
+const ANSWER_MS = 5_000
+
+export async function checkNodes({ fleet, version }: MemberParts): Promise<Diagnosis[]> {
+  const nodes = await fleet.nodes.list()
+  const online = nodes.filter(({ state }) => state === 'online').length
+  const problems = nodes.flatMap((node) => problemOf(node, version, online) ?? [])
+  return orOk(problems, online === 0 ? 'No node has joined to stay' : `Nodes online and up to date: ${online}`)
+}
+
+/** The primary may be unable to reach an address that works for nodes, so a failure here is a warning. */
+export async function checkFleetAddress(settings: PrimarySettings, pin: string): Promise<Diagnosis[]> {
+  const address = fleetAddress(settings, settings.fleetUrl)
+  const client = new Client(`https://${address}`, { connect: pinned(pin) })
+  try {
+    await client.request({ method: 'HEAD', path: '/health', signal: deadline(ANSWER_MS) })
+    return [ok(`Nodes are sent to ${address}, where this primary answers`)]
+  } catch (error) {
+    const text = `Nodes are sent to ${address}, where this primary does not find itself (${reasonOf(error)})`
+    return [warning(text, 'Set CAIRN_FLEET_URL, open the port, and let no proxy end TLS before it')]
+  } finally {
+    await client.destroy()
+  }
+}
+
+function problemOf(node: NodeView, version: string, online: number): Diagnosis | undefined {
+  const { id, state, alarm, heardAt, heartbeat, lag = 0 } = node
+  const [name, page] = [`Node ${node.name || id}`, `/admin/nodes/${id}`]
+  if (alarm !== undefined)
+    return failure(
+      `${name}: ${alarm}`,
+      heartbeat?.contradiction ? CONTRADICTION : 'Follow the advice in the alarm',
+      page,
+    )
+  if (state === 'offline' && heardAt !== undefined) {
+    const remedy = `Run \`cairn doctor\` on its machine, or remove it with \`cairn node remove ${id}\``
+    return warning(`${name} has been offline for ${timeSpan(Date.now() - Date.parse(heardAt))}`, remedy, page)
+  }
+  if (state !== 'online' || !heartbeat) return undefined
+  if (lag > MAX_LAG) return warning(`${name} is ${lag} changes behind`, 'Check its disk and its bandwidth', page)
+  if (heartbeat.version !== version)
+    return advice(`${name} runs ${heartbeat.version}, and the primary ${version}`, 'Finish the upgrade', page)
+  if (heartbeat.peers === 0 && online > 1)
+    return advice(
+      `${name} has no peer`,
+      'Set CAIRN_MESH_HOST and CAIRN_MESH_PORT, and open that port to other nodes',
+      page,
+    )
+  return undefined
+}

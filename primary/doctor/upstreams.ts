@@ -1,0 +1,79 @@
+/** The doctor's checks of upstreams, and of the proxy on the way to them. */
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { type Diagnosis, failure, ok, orOk, reasonOf, warning } from '../../protocol/doctor/examine.js'
+import type { RepositoryRecord } from '../../protocol/records.js'
+import { abortable } from '../../protocol/runtime/abortable.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import type { PrimarySettings } from '../../protocol/settings.js'
+import { bareHost } from '../network/guard.js'
+import type { PrimaryUpstreams } from '../packages/upstream/open.js'
+import type { PrimaryStorage } from '../storage/open.js'
+
+export interface UpstreamParts {
+  storage: Pick<PrimaryStorage, 'state'>
+  upstreams: Pick<PrimaryUpstreams, 'client' | 'origin'>
+}
+
+const AT_ONCE = 16
+/** For all upstreams together. */
+const PROBES_MS = 15_000
+const CONNECT_MS = 5_000
+
+/** `asks`: send a request to each upstream. Otherwise the last request of a client counts. */
+export async function checkUpstreams({ storage, upstreams }: UpstreamParts, asks: boolean): Promise<Diagnosis[]> {
+  const remote = storage.state.repositories().filter(({ type }) => type === 'remote')
+  const [queue, late] = [new ParallelQueue(AT_ONCE), deadline(PROBES_MS)]
+  const problems = remote.map(async (record) => {
+    const reason = asks ? await queue.run(() => probe(record, upstreams, late)) : lastFailure(record, upstreams)
+    if (reason === undefined) return []
+    const remedy =
+      'Check its address and credentials, and the settings CAIRN_UPSTREAM_*. Cached packages are still served'
+    return [warning(`The upstream of ${record.key} fails: ${reason}`, remedy, `/browse/${record.key}/upstream`)]
+  })
+  const fine = asks ? `Upstreams that answer: ${remote.length}` : 'No upstream has failed lately'
+  return orOk((await Promise.all(problems)).flat(), remote.length === 0 ? 'No repository has an upstream' : fine)
+}
+
+export async function checkOutgoingProxy({ upstreams: { proxy } }: PrimarySettings): Promise<Diagnosis[]> {
+  if (proxy === undefined) return [ok('Upstreams are reached without a proxy')]
+  const { host, hostname, port, protocol } = new URL(proxy)
+  const socket = connect({ host: bareHost(hostname), port: Number(port || (protocol === 'https:' ? 443 : 80)) })
+  try {
+    await abortable(once(socket, 'connect'), deadline(CONNECT_MS))
+    return [ok(`The proxy ${host} for upstreams takes connections`)]
+  } catch (error) {
+    const text = `The proxy ${host} for upstreams cannot be reached (${reasonOf(error)})`
+    return [failure(text, 'Start it, or correct CAIRN_UPSTREAM_PROXY or HTTPS_PROXY')]
+  } finally {
+    socket.destroy()
+  }
+}
+
+async function probe(
+  record: RepositoryRecord,
+  upstreams: UpstreamParts['upstreams'],
+  late: AbortSignal,
+): Promise<string | undefined> {
+  if (late.aborted) return lastFailure(record, upstreams)
+  try {
+    // Many registries answer 403 or 404 at their root.
+    const status = await abortable(upstreams.origin.probe(record), late)
+    return status === 401 || status === 407 ? `It answered ${status}: it wants other credentials` : undefined
+  } catch (error) {
+    return lastFailure(record, upstreams) ?? reasonOf(error)
+  }
+}
+
+/** undefined while the upstream or one of its mirrors works. */
+function lastFailure(
+  { upstream, mirrors = [] }: RepositoryRecord,
+  { client }: UpstreamParts['upstreams'],
+): string | undefined {
+  const known = [upstream ?? [], mirrors]
+    .flat()
+    .map((url) => (URL.canParse(url) ? client.status(new URL(url)) : undefined))
+  const isDown = known.every((host) => host && (host.failed > 0 || host.pausedUntilMs !== undefined))
+  return isDown ? known[0]?.problem?.sentence : undefined
+}

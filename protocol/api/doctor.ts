@@ -1,0 +1,45 @@
+/** The REST endpoint with the doctor's list. A node answers it about itself. */
+import type { DoctorFinding } from '../doctor/examine.js'
+import { type HttpRequest, siteUrl } from '../http/request.js'
+import type { Principal } from '../ports.js'
+import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { API } from './reads.js'
+import { doctorShape } from './shapes/doctor.js'
+
+export interface DoctorVisit {
+  request: HttpRequest
+  principal: Principal
+  /** Whether to send requests to other machines for the sake of the checks. */
+  isThorough: boolean
+}
+
+export type Doctor = (visit: DoctorVisit) => Promise<DoctorFinding[]>
+
+export function doctorEndpoint({ doctor }: { doctor: Doctor }): ApiEndpoint {
+  return endpoint({
+    name: 'doctor.get',
+    method: 'GET',
+    path: `${API}/doctor`,
+    summary: 'Checks this primary or node, and tells what to do about each problem',
+    access: 'auditor',
+    reply: doctorShape,
+    handle: ({ request, principal }) => report(doctor, { request, principal, isThorough: false }),
+  })
+}
+
+export function thoroughDoctorEndpoint({ doctor }: { doctor: Doctor }): ApiEndpoint {
+  return endpoint({
+    name: 'doctor.run',
+    method: 'POST',
+    path: `${API}/doctor`,
+    summary: 'Checks the primary, and tries its upstreams, its proxy, its address for nodes and its backups, too',
+    access: 'administrator',
+    reply: doctorShape,
+    handle: ({ request, principal }) => report(doctor, { request, principal, isThorough: true }),
+  })
+}
+
+async function report(doctor: Doctor, visit: DoctorVisit) {
+  const findings = await doctor(visit)
+  return { checked_at: new Date().toISOString(), site: siteUrl(visit.request), findings }
+}

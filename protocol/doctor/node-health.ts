@@ -1,0 +1,47 @@
+/** The doctor's checks of what a node tells everybody at /health. They need no credentials, and work with nodes of earlier versions. */
+import { z } from 'zod'
+import { type DoctorChecks, failure, ok, orOk, warning } from './examine.js'
+import { checkClock } from './machine.js'
+
+const healthShape = z.object({
+  primary: z.string(),
+  peers: z.number(),
+  alarm: z.string().nullish(),
+  disk: z.string().nullish(),
+  stopped: z.array(z.string()).default([]),
+  pending: z.number().default(0),
+  clock_skew_seconds: z.number().optional(),
+})
+
+export const NODE_DISK = 'Free space on the disk, or lower CAIRN_CACHE_BYTES'
+export const CONTRADICTION =
+  'If the primary was restored, stop it and run `cairn rescue --restored`. Otherwise keep the data of the node as evidence'
+
+/** `unready`: why the node is not ready, if it is not. */
+export function nodeHealthChecks(health: unknown, unready: string | undefined): DoctorChecks {
+  const { primary, peers, alarm, disk, stopped, pending, clock_skew_seconds: skew } = healthShape.parse(health)
+  const isCutOff = primary !== 'reachable'
+  return {
+    primary: () => {
+      if (!isCutOff) return [ok('The primary answers')]
+      const waiting = pending > 0 ? `; ${pending} publishes wait for it` : ''
+      const remedy = 'Run `cairn doctor` at the primary, and check the way to its TLS port'
+      return [warning(`The primary cannot be reached, so this node serves only what it knows${waiting}`, remedy)]
+    },
+    clock: () => (isCutOff || skew === undefined ? [] : checkClock(skew * 1000, 'this node and the primary')),
+    nodes: () => [ok(`Connected peers: ${peers}`)],
+    consistency: () => {
+      const problems = [
+        ...(alarm ? [failure(alarm, CONTRADICTION)] : []),
+        ...(disk ? [failure(`${disk}: this node takes in nothing new`, NODE_DISK)] : []),
+        ...(unready
+          ? [failure(`It is not ready: ${unready}`, 'Wait until it has caught up; it needs the primary or a peer')]
+          : []),
+        ...stopped.map((key) =>
+          failure(`The changes of ${key} are not applied`, 'Upgrade this node, and read its log'),
+        ),
+      ]
+      return orOk(problems, 'The records follow the signed log')
+    },
+  }
+}
