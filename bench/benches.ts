@@ -9,6 +9,7 @@ import { indexSets } from './rows/index-set.js'
 import { installs } from './rows/install.js'
 import { rss } from './rows/memory.js'
 import { meshSwarm } from './rows/mesh-swarm.js'
+import { mirror } from './rows/mirror.js'
 import { offline } from './rows/offline.js'
 import { packument } from './rows/packument.js'
 import { plugins } from './rows/plugins.js'
@@ -25,6 +26,7 @@ export const benches: readonly Bench[] = [
   publishes,
   plugins,
   fanout,
+  mirror,
   startAndIdle,
   upstreams,
   installs,
