@@ -40,6 +40,8 @@ export interface SourceRequest {
   subject?: string
   /** A token that the source has given for the credentials. It is sent in their place. */
   bearer?: string
+  /** Sent without the credentials, to learn what everybody may do. */
+  isAnonymous?: true
   /** The largest document, in bytes. */
   limit?: number
 }
@@ -148,11 +150,12 @@ export class SourceHttp {
     await this.#client.close()
   }
 
-  async #send(url: URL, { method, headers = {}, body, subject = '', bearer }: SourceRequest): Promise<UpstreamReply> {
+  async #send(url: URL, request: SourceRequest): Promise<UpstreamReply> {
+    const { method, headers = {}, body, subject = '', bearer, isAnonymous } = request
     const { url: source, credential: given } = this.#options
     if (!/^https?:$/.test(url.protocol))
       throw new RegistryError('upstream', 'The source names an address that is neither http nor https')
-    const credential = url.origin === source.origin ? given : undefined
+    const credential = url.origin === source.origin && !isAnonymous ? given : undefined
     const authorization = credential && (bearer === undefined ? authorizationOf(credential) : `Bearer ${bearer}`)
     const own = credential?.kind === 'header' ? { [credential.header]: credential.value } : undefined
     if (body !== undefined) return this.#client.get(url, { headers, authorization, own, body: Buffer.from(body) })

@@ -2,12 +2,21 @@
 
 import { formats } from '../../formats/index.js'
 import type { SourceKind } from './source.js'
+import { artifactory } from './sources/artifactory.js'
 import { folder } from './sources/folder.js'
+import { gitea } from './sources/gitea.js'
+import { harbor } from './sources/harbor.js'
+import { nexus } from './sources/nexus.js'
 import { ownProtocolKinds } from './sources/own-protocol.js'
+import { verdaccio } from './sources/verdaccio.js'
 
 export const sourceKinds: readonly SourceKind[] = [
   // Products with an API or a folder of their own.
-  //
+  nexus,
+  artifactory,
+  harbor,
+  gitea,
+  verdaccio,
   // Registries that list themselves by the protocol of a format.
   ...ownProtocolKinds(formats),
   // Bundles and folders.

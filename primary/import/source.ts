@@ -3,6 +3,7 @@
  * verification and publishing are common to all sources. A source throws `RegistryError`s whose sentences an administrator can act on.
  */
 import type { PromisedHashes, RepositoryType } from '../../protocol/records.js'
+import type { SourcePeople } from './people/people.js'
 import type { SourceHttp } from './source-http.js'
 
 /** An entry of the list in source-kinds.ts. */
@@ -59,6 +60,8 @@ export interface Source {
    * next one is requested. The core verifies size and digests.
    */
   read(repository: SourceRepository, item: SourceItem): AsyncIterable<Uint8Array>
+  /** All users and rights. What is missing was withdrawn at the source, so a list that cannot be completed must throw. */
+  people?(): Promise<SourcePeople>
 }
 
 export interface SourceRepository {
@@ -92,6 +95,8 @@ export interface SourceSettings {
   credential?: { kind: 'basic'; username: string } | { kind: 'bearer' } | undefined
   /** The members of a virtual repository by their names at the source, in order. */
   members?: string[] | undefined
+  /** Globs for names that a virtual repository never looks up at an upstream. */
+  reservedNames?: string[] | undefined
   /** Other names under which clients reach the repository, and host names that lead to it alone. */
   formerNames?: string[] | undefined
   hosts?: string[] | undefined

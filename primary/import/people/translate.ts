@@ -74,10 +74,11 @@ class Translation {
     for (const action of right.actions) {
       const part = { ...right, actions: [action] }
       const exempt = isExternal ? [] : this.#holdersOfAll(members, repository, action, except)
-      for (const { name } of exempt) this.#grant({ kind: 'user', name }, part)
-      const others = members.filter((member) => !exempt.includes(member))
+      const spared = new Set(exempt)
+      const others = members.filter((member) => !spared.has(member))
+      if (exempt.length > 0) this.#grant(this.#partOf(holder, 'unrestricted', exempt), part)
       if (exempt.length > 0 && others.length === 0) continue
-      const subject = exempt.length === 0 ? this.#subjectOf(holder) : this.#restricted(holder, others, exempt)
+      const subject = exempt.length === 0 ? this.#subjectOf(holder) : this.#partOf(holder, 'restricted', others)
       this.#grant(subject, { ...part, paths: except }, 'deny')
       this.#grant(subject, part)
       note(
@@ -98,11 +99,18 @@ class Translation {
     return members.filter((member) => holders.every((some) => some.has(member)))
   }
 
-  #restricted(holder: RightHolder, members: WantedUser[], exempt: WantedUser[]): Subject {
+  /** A group for some of a holder's members. */
+  #partOf(holder: RightHolder, kind: 'restricted' | 'unrestricted', members: WantedUser[]): Subject | undefined {
+    if (holder.kind === 'user') return this.#subjectOf(holder)
     const whole = 'name' in holder ? holder.name : ALL_USERS.name
-    const mark = sha256(exempt.map(({ name }) => name).join()).slice(0, 6)
-    const description = `The members of ${whole} from whom the old registry kept some paths`
-    return this.#group({ name: `${whole}-restricted-${mark}`, description }, members)
+    const mark = sha256(
+      members
+        .map(({ name }) => name)
+        .sort()
+        .join(),
+    ).slice(0, 6)
+    const description = `Members of ${whole} whom the old registry left ${kind} on some paths`
+    return this.#group({ name: `${whole}-${kind}-${mark}`, description }, members)
   }
 
   #membersOf(holder: RightHolder): WantedUser[] {

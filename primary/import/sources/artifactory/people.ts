@@ -1,0 +1,171 @@
+/** The users, groups and permission targets of Artifactory. Its free editions do not give them. */
+import { z } from 'zod'
+import { eachOf } from '../../../../formats/text/inventory.js'
+import type { Action } from '../../../../protocol/records.js'
+import { excludedAnt, includedAnt } from '../../people/paths.js'
+import type { RightHolder, SourcePeople, SourceRight, SourceUser } from '../../people/people.js'
+import type { SourceRepository } from '../../source.js'
+import type { SourceHttp } from '../../source-http.js'
+import { allOf, ask, askIfOffered, flag, maybe, membersBelow, text, texts } from '../product/api.js'
+
+const names = z.array(z.object({ name: z.string() }))
+const user = z.object({
+  name: z.string(),
+  email: text,
+  admin: flag,
+  realm: text,
+  status: text,
+  disabled: flag,
+  groups: texts,
+})
+const group = z.object({ name: z.string(), description: text, adminPrivileges: flag, realm: text })
+const holders = maybe(z.record(z.string(), z.array(z.string())))
+const principals = maybe(z.object({ users: holders, groups: holders }))
+/** The second version of the API, and the first. */
+const target = z.object({
+  name: z.string(),
+  repo: maybe(
+    z.object({ repositories: texts, actions: principals, 'include-patterns': texts, 'exclude-patterns': texts }),
+  ),
+  repositories: texts,
+  principals,
+  includesPattern: text,
+  excludesPattern: text,
+})
+
+const ACTIONS: Record<string, Action> = {
+  read: 'read',
+  r: 'read',
+  write: 'write',
+  w: 'write',
+  delete: 'delete',
+  d: 'delete',
+}
+const ANY: Record<string, string[]> = { ANY: ['local', 'remote'], 'ANY LOCAL': ['local'], 'ANY REMOTE': ['remote'] }
+const BUILT_IN = ['anonymous', 'access-admin', '_internal']
+
+export async function artifactoryPeople(
+  http: SourceHttp,
+  root: string,
+  repositories: readonly SourceRepository[],
+): Promise<SourcePeople> {
+  if ((await http.get(`${root}api/security/groups`)).status === 400)
+    return {
+      users: [],
+      groups: [],
+      rights: [],
+      losses: ['The free editions of Artifactory do not give their users and rights.'],
+    }
+  const read = async <T>(path: string, shape: z.ZodType<T>) =>
+    allOf(
+      eachOf(http, await ask(http, root + path, names), async ({ name }) => [
+        await ask(http, `${root}${path}/${encodeURIComponent(name)}`, shape),
+      ]),
+    )
+  const [accounts, groups] = [await read('api/security/users', user), await read('api/security/groups', group)]
+  const isSecond = await askIfOffered(http, `${root}api/v2/security/permissions`, names)
+  const targets = await read(isSecond ? 'api/v2/security/permissions' : 'api/security/permissions', target)
+  const losses = new Set([
+    'In Artifactory, the right to delete allows overwriting. Here that is the setting redeploy, which is off.',
+  ])
+  const given = targets.flatMap((one) => rightsOf(one, repositories, losses))
+  const isOpen = (await http.get(`${root}api/repositories`, { isAnonymous: true })).status === 200
+  const openGroups = accounts.find(({ name }) => name === 'anonymous')?.groups ?? []
+  const isAnonymous = ({ holder }: SourceRight) =>
+    'name' in holder && (holder.kind === 'user' ? holder.name === 'anonymous' : openGroups.includes(holder.name))
+  const rights = [
+    ...given,
+    ...given
+      .filter((right) => isOpen && isAnonymous(right))
+      .map((right): SourceRight => ({ ...right, holder: { kind: 'everybody' } })),
+  ]
+  return {
+    users: accounts.filter(({ name }) => !BUILT_IN.includes(name)).map((one) => userOf(one, groups)),
+    groups: groups.map(({ name, description, realm }) => ({ name, description, isExternal: isExternal(realm) })),
+    rights: [...rights, ...toVirtual(rights, repositories, losses)],
+    losses: [...losses],
+  }
+}
+
+function isExternal(realm = 'internal'): boolean {
+  return realm !== 'internal' && realm !== 'artifactory'
+}
+
+function userOf(one: z.output<typeof user>, all: readonly z.output<typeof group>[]): SourceUser {
+  const own = all.filter(({ name, realm }) => one.groups.includes(name) && !isExternal(realm))
+  return {
+    name: one.name,
+    kind: isExternal(one.realm) ? 'external' : 'person',
+    email: one.email,
+    admin: one.admin || own.some(({ adminPrivileges }) => adminPrivileges),
+    disabled: one.disabled || /^(?:disabled|locked)$/i.test(one.status ?? ''),
+    groups: own.map(({ name }) => name),
+  }
+}
+
+function rightsOf(
+  one: z.output<typeof target>,
+  repositories: readonly SourceRepository[],
+  losses: Set<string>,
+): SourceRight[] {
+  const origin = `the permission ${one.name}`
+  const patterns = (list: string[] | undefined, joined = '') =>
+    (list ?? joined.split(',')).map((each) => each.trim()).filter(Boolean)
+  const included = patterns(one.repo?.['include-patterns'], one.includesPattern)
+  const excluded = patterns(one.repo?.['exclude-patterns'], one.excludesPattern)
+  const { users = {}, groups = {} } = one.repo?.actions ?? one.principals ?? {}
+  const held = [
+    ...Object.entries(users).map(([name, actions]): [RightHolder, string[]] => [{ kind: 'user', name }, actions]),
+    ...Object.entries(groups).map(([name, actions]): [RightHolder, string[]] => [{ kind: 'group', name }, actions]),
+  ]
+  if (held.some(([, actions]) => actions.includes('manage') || actions.includes('m')))
+    losses.add(`The right to manage ${origin} is left out.`)
+  const meant = one.repo?.repositories ?? one.repositories
+  return repositories.flatMap(({ name: repository, type, format }) => {
+    const isMeant = (key: string) =>
+      key === repository || (type === 'remote' && key === `${repository}-cache`) || ANY[key]?.includes(type)
+    if (type === 'virtual' || !meant.some(isMeant)) return []
+    const lost = [
+      ...included.filter((each) => !includedAnt(each, format)),
+      ...excluded.filter((each) => !excludedAnt(each, format)),
+    ]
+    const paths = included.length === 0 ? undefined : included.flatMap((each) => includedAnt(each, format) ?? [])
+    const except = excluded.flatMap((each) => excludedAnt(each, format) ?? [])
+    const isLeftOut = except.length < excluded.length
+    if (lost.length > 0)
+      losses.add(
+        `Cairn cannot express ${lost.join(', ')} for ${format}, so ${origin} is ${isLeftOut ? 'left out' : 'narrowed'} there.`,
+      )
+    if (isLeftOut) return []
+    return held.map(([holder, actions]) => {
+      // In a remote repository, the right to deploy only allows filling the cache.
+      const kept = actions
+        .flatMap((action) => ACTIONS[action] ?? [])
+        .filter((action) => type === 'local' || action !== 'write')
+      return { holder, repository, actions: kept, paths, except, origin }
+    })
+  })
+}
+
+/** Artifactory has no rights to virtual repositories: everybody gets there what the members allow. */
+function toVirtual(
+  rights: readonly SourceRight[],
+  repositories: readonly SourceRepository[],
+  losses: Set<string>,
+): SourceRight[] {
+  return repositories
+    .filter(({ type }) => type === 'virtual')
+    .flatMap(({ name: repository }) => {
+      const members = membersBelow(repository, repositories)
+      const reading = rights.filter((right) => members.has(right.repository) && right.actions.includes('read'))
+      for (const { paths, origin } of reading)
+        if (paths?.every(({ path }) => path !== ''))
+          losses.add(
+            `Virtual repositories show a member only to those who may read all of it, which ${origin} does not allow.`,
+          )
+      return reading.map(({ holder, origin, except }): SourceRight => {
+        const narrowed = holder.kind === 'everybody' && except?.length ? { kind: 'users' as const } : holder
+        return { holder: narrowed, repository, actions: ['read'], origin }
+      })
+    })
+}

@@ -1,0 +1,112 @@
+/** Sonatype Nexus Repository 3, by its REST interface. Nexus cannot list what has changed, so every round lists all assets. */
+import { z } from 'zod'
+import { encodePath } from '../../../formats/generic/record.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
+import { nexusPeople } from './nexus/people.js'
+import { type NexusRepository, REST, readRepositories, repositoryOf } from './nexus/repositories.js'
+import { ask, maybe, probe, text } from './product/api.js'
+import { imageItems, imagesIn, readItem } from './product/images.js'
+import { protocolItems, withIndexFacts } from './product/indexes.js'
+import { packagesIn } from './product/trees.js'
+
+const assetPage = z.object({
+  items: z.array(
+    z.object({
+      path: z.string(),
+      checksum: maybe(z.record(z.string(), z.string().catch(''))),
+      fileSize: maybe(z.number()),
+      blobCreated: text,
+      lastModified: text,
+      uploader: text,
+    }),
+  ),
+  continuationToken: text,
+})
+
+export const nexus: SourceKind = {
+  name: 'nexus',
+  title: 'Nexus 3',
+  async detect(place) {
+    if (place.type !== 'address') return undefined
+    const isOwn = (headers: ReadonlyMap<string, string>) => headers.get('server')?.startsWith('Nexus/') === true
+    const found = await probe(place, `${REST}repositories`, z.array(z.object({ format: z.string() })), isOwn)
+    if (!found) return undefined
+    let known: Promise<NexusRepository[]> | undefined
+    const all = () => (known ??= readRepositories(place.http))
+    return {
+      product: isOwn(found.headers) ? found.headers.get('server')?.replace('/', ' ') : undefined,
+      repositories: async () => (await all()).map((one) => repositoryOf(one, place.url)),
+      async *items(repository) {
+        yield* await itemsOf(
+          place,
+          repository,
+          (await all()).find(({ name }) => name === repository.name),
+        )
+      },
+      read: ({ format }, item) => readItem(place, format, item),
+      people: async () => nexusPeople(place, await all()),
+    }
+  },
+}
+
+async function itemsOf(
+  place: SourceAddress,
+  { name, format }: SourceRepository,
+  settings: NexusRepository | undefined,
+) {
+  const root = `repository/${encodeURIComponent(name)}/`
+  // Nexus does not document where Conan's revisions lie among its assets.
+  if (format === 'conan') return protocolItems(place, format, root)
+  const suite = settings?.apt?.distribution
+  const assets = assetsOf(place, name, root)
+  if (format === 'oci') return imageItems(place, root, await imagesIn(manifestsIn(assets)))
+  return withIndexFacts(place, format, root, packagesIn(format, named(assets, format, suite)))
+}
+
+async function* assetsOf({ http }: SourceAddress, repository: string, root: string): AsyncIterable<SourceItem> {
+  const query = new URLSearchParams({ repository })
+  for (;;) {
+    const { items, continuationToken } = await ask(http, `${REST}assets?${query}`, assetPage)
+    for (const { path: given, checksum, fileSize, blobCreated, lastModified, uploader } of items) {
+      const path = given.replace(/^\//, '')
+      yield {
+        path,
+        location: root + encodePath(path),
+        // Nexus writes 0 for a size that it does not know.
+        size: fileSize || undefined,
+        digests: checksum,
+        revision: lastModified,
+        publishedAt: blobCreated ?? lastModified,
+        properties: uploader ? { uploader } : undefined,
+      }
+    }
+    if (!continuationToken) return
+    if (continuationToken === query.get('continuationToken'))
+      throw new RegistryError('upstream', `The pages of the assets of ${repository} do not end`)
+    query.set('continuationToken', continuationToken)
+  }
+}
+
+/** Gives file names to the assets that Nexus keeps under coordinates. */
+async function* named(
+  assets: AsyncIterable<SourceItem>,
+  format: string,
+  suite: string | undefined,
+): AsyncIterable<SourceItem> {
+  for await (const asset of assets) {
+    const { path } = asset
+    if (format === 'nuget') yield { ...asset, path: path.replace(/^([^/]+)\/(\d[^/]*)(?<!nupkg)$/, '$&/$1.$2.nupkg') }
+    else if (format === 'cargo') yield { ...asset, path: path.replace(/([^/]+)\/([^/]+)\/download$/, '$1/$1-$2.crate') }
+    else if (format === 'debian' && suite !== undefined) yield { ...asset, fields: { suite, component: 'main' } }
+    else yield asset
+  }
+}
+
+async function* manifestsIn(assets: AsyncIterable<SourceItem>) {
+  for await (const { path, revision, publishedAt, properties } of assets) {
+    const [, name, reference] = /^v2\/(.+)\/manifests\/([^/]+)$/.exec(path) ?? []
+    // A tag keeps its date of creation when it is moved to a newer image.
+    if (name && reference) yield { name, as: name, reference, publishedAt: revision ?? publishedAt, properties }
+  }
+}

@@ -1,0 +1,89 @@
+/** The repositories of Nexus with their settings. An account that is no administrator gets little more than their names. */
+import { z } from 'zod'
+import type { SourceRepository, SourceSettings } from '../../source.js'
+import type { SourceHttp } from '../../source-http.js'
+import { ask, askIfOffered, flag, maybe, sentences, text, texts, upstreamFor } from '../product/api.js'
+
+export const REST = 'service/rest/v1/'
+
+const proxy = maybe(z.object({ remoteUrl: text, metadataMaxAge: maybe(z.number()) }))
+const repository = z.object({
+  name: z.string(),
+  format: z.string(),
+  type: z.enum(['hosted', 'proxy', 'group']),
+  online: flag,
+  storage: maybe(z.object({ writePolicy: text })),
+  cleanup: maybe(z.object({ policyNames: texts })),
+  routingRuleName: text,
+  proxy,
+  attributes: maybe(z.object({ proxy })),
+  httpClient: maybe(z.object({ authentication: maybe(z.object({ type: text, username: text })) })),
+  group: maybe(z.object({ memberNames: texts, writableMember: text })),
+  maven: maybe(z.object({ versionPolicy: text })),
+  docker: maybe(
+    z.object({ forceBasicAuth: flag, httpPort: maybe(z.number()), httpsPort: maybe(z.number()), subdomain: text }),
+  ),
+  apt: maybe(z.object({ distribution: text })),
+  yum: maybe(z.object({ repodataDepth: maybe(z.number()) })),
+})
+
+export type NexusRepository = z.output<typeof repository>
+
+const FORMATS: Record<string, string> = { maven2: 'maven', raw: 'generic', docker: 'oci', apt: 'debian', yum: 'rpm' }
+const TYPES = { hosted: 'local', proxy: 'remote', group: 'virtual' } as const
+
+export async function readRepositories(http: SourceHttp): Promise<NexusRepository[]> {
+  const listed = await ask(http, `${REST}repositories`, z.array(repository))
+  const detailed = (await askIfOffered(http, `${REST}repositorySettings`, z.array(repository))) ?? []
+  return [...new Map([...listed, ...detailed].map((one) => [one.name, one])).values()]
+}
+
+export function formatOf({ format }: NexusRepository): string {
+  return FORMATS[format] ?? format
+}
+
+export function repositoryOf(one: NexusRepository, url: URL): SourceRepository {
+  const { name, type, storage, cleanup, routingRuleName, group, httpClient, yum } = one
+  return {
+    name,
+    type: TYPES[type],
+    format: formatOf(one),
+    settings: settingsOf(one, url),
+    refusal: one.online === false ? 'It is offline in Nexus' : undefined,
+    losses: sentences(
+      !storage && !group && 'Nexus shows its settings to administrators only',
+      cleanup?.policyNames.length &&
+        `Its cleanup policies (${cleanup.policyNames.join(', ')}) stay behind; set retention rules`,
+      routingRuleName &&
+        `Its routing rule ${routingRuleName} stays behind; reserve or block those names before the switch`,
+      storage?.writePolicy?.toUpperCase() === 'DENY' && 'It is read-only in Nexus, so no right to write comes along',
+      group?.writableMember && `Clients that publish to it must publish to ${group.writableMember}`,
+      httpClient?.authentication?.type === 'ntlm' && 'Cairn does not log in to upstreams with NTLM',
+      yum?.repodataDepth && 'Its folders become one repository with one index',
+    ),
+  }
+}
+
+function settingsOf(one: NexusRepository, { hostname }: URL): SourceSettings {
+  const { remoteUrl, metadataMaxAge = -1 } = one.proxy ?? one.attributes?.proxy ?? {}
+  const { type, username = '' } = one.httpClient?.authentication ?? {}
+  const { httpPort, httpsPort, subdomain } = one.docker ?? {}
+  const policy = one.storage?.writePolicy?.toUpperCase()
+  const versions = one.maven?.versionPolicy?.toLowerCase()
+  const hosts = sentences(
+    httpPort && `${hostname}:${httpPort}`,
+    httpsPort && `${hostname}:${httpsPort}`,
+    subdomain && `${subdomain}.${hostname}`,
+  )
+  return {
+    redeploy: policy === 'ALLOW',
+    immutableTags: one.format === 'docker' && policy === 'ALLOW_ONCE' ? ['*'] : undefined,
+    format: versions ? { version_policy: versions } : undefined,
+    upstream: upstreamFor(one.format, remoteUrl),
+    metadataTtlSeconds: metadataMaxAge < 0 ? undefined : metadataMaxAge * 60,
+    credential:
+      type === 'username' ? { kind: 'basic', username } : type === 'bearerToken' ? { kind: 'bearer' } : undefined,
+    members: one.group?.memberNames,
+    hosts: hosts.length > 0 ? hosts : undefined,
+  }
+}

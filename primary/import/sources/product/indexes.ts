@@ -1,0 +1,116 @@
+/** Adds what only a format's own index tells to the files that a product has listed: tags, deprecations, yanks and entries. */
+import { LRUCache } from 'lru-cache'
+import { z } from 'zod'
+import { indexPath } from '../../../../formats/cargo/name.js'
+import { formats } from '../../../../formats/index.js'
+import { eachOf } from '../../../../formats/text/inventory.js'
+import { jsonIn } from '../../../../protocol/runtime/json-in.js'
+import type { SourceAddress, SourceItem } from '../../source.js'
+import { refusalOf } from '../../source-http.js'
+import { otherRegistry } from '../own-protocol.js'
+import { maybe } from './api.js'
+
+type VersionFacts = Partial<SourceItem>
+/** By the name of the version's file. */
+type PackageFacts = Map<string, VersionFacts>
+
+const KEPT_BYTES = 32 * 1024 * 1024
+const loose = z.string().optional().catch(undefined)
+const record = z.record(z.string(), z.unknown()).catch({})
+
+export const packument = z.object({ versions: record, time: record, 'dist-tags': record })
+const npmVersion = z.object({
+  deprecated: loose,
+  dist: maybe(z.object({ shasum: loose, integrity: loose, tarball: loose })).catch(undefined),
+})
+const crateLine = z.object({ name: z.string(), vers: z.string(), yanked: z.boolean().catch(false) })
+
+const INDEXES: Record<
+  string,
+  { nameIn: RegExp; at(name: string): string; read(body: Buffer, name: string): PackageFacts }
+> = {
+  npm: {
+    nameIn: /^((?:@[^/]+\/)?[^/]+)\/-\//,
+    at: (name) => encodeURIComponent(name).replace('%40', '@'),
+    read: npmFacts,
+  },
+  cargo: { nameIn: /([\w-]+?)-\d+\.\d+\.\d[^/]*\.crate$/, at: indexPath, read: cargoFacts },
+}
+
+/** `root`: the address of the repository's index. A package without an index comes as its files are. */
+export function withIndexFacts(
+  { http }: SourceAddress,
+  format: string,
+  root: string,
+  items: AsyncIterable<SourceItem>,
+): AsyncIterable<SourceItem> {
+  const index = INDEXES[format]
+  if (!index) return items
+  const known = new LRUCache<string, { facts: PackageFacts; bytes: number }>({
+    maxSize: KEPT_BYTES,
+    sizeCalculation: ({ bytes }) => Math.min(bytes + 1024, KEPT_BYTES),
+    ignoreFetchAbort: true,
+    fetchMethod: async (name) => {
+      const reply = await http.get(root + index.at(name))
+      if (reply.status !== 200 && reply.status !== 404) throw refusalOf(reply)
+      return { facts: reply.status === 200 ? index.read(reply.body, name) : new Map(), bytes: reply.body.length }
+    },
+  })
+  return eachOf(http, items, async (item) => {
+    const name = item.refusal === undefined ? index.nameIn.exec(item.path)?.[1] : undefined
+    const file = item.path.slice(item.path.lastIndexOf('/') + 1).toLowerCase()
+    const facts = name === undefined ? undefined : (await known.fetch(name))?.facts.get(file)
+    // The product's own digests describe the bytes that it has; a packument repeats what the publisher claimed.
+    return [
+      {
+        ...item,
+        ...facts,
+        digests: item.digests ?? facts?.digests,
+        publishedAt: facts?.publishedAt ?? item.publishedAt,
+      },
+    ]
+  })
+}
+
+/** The files of a repository as its format's protocol lists them. */
+export async function* protocolItems(place: SourceAddress, format: string, root: string): AsyncIterable<SourceItem> {
+  const inventory = await formats.find(({ name }) => name === format)?.inventory?.()
+  if (inventory) yield* inventory.files(otherRegistry(place, new URL(root, place.url)))
+}
+
+/** One item for each version of a packument, with the name of its tarball at the source. */
+export function npmItems(name: string, document: z.output<typeof packument>): { item: SourceItem; tarball: string }[] {
+  const tags = Object.entries(document['dist-tags'])
+  return Object.entries(document.versions).map(([version, entry]) => {
+    const { deprecated, dist } = npmVersion.safeParse(entry).data ?? {}
+    const file = `${name.slice(name.indexOf('/') + 1)}-${version}.tgz`
+    const sha512 = /sha512-(\S+)/.exec(dist?.integrity ?? '')?.[1] ?? ''
+    const item: SourceItem = {
+      path: `${name}/-/${file}`,
+      digests: { sha1: dist?.shasum ?? '', sha512: Buffer.from(sha512, 'base64').toString('hex') },
+      publishedAt: loose.parse(document.time[version]),
+      entry: JSON.stringify(entry),
+      tags: tags.filter(([, tagged]) => tagged === version).map(([tag]) => tag),
+      deprecated: deprecated || undefined,
+    }
+    return { item, tarball: dist?.tarball?.split('/').at(-1) || file }
+  })
+}
+
+function npmFacts(body: Buffer, name: string): PackageFacts {
+  const document = packument.safeParse(jsonIn(body)).data
+  const items = document ? npmItems(name, document) : []
+  return new Map(
+    items.map(({ item: { path, ...facts } }) => [path.slice(path.lastIndexOf('/') + 1).toLowerCase(), facts]),
+  )
+}
+
+function cargoFacts(body: Buffer): PackageFacts {
+  const facts: PackageFacts = new Map()
+  for (const entry of body.toString('utf8').split('\n')) {
+    const line = crateLine.safeParse(jsonIn(entry)).data
+    if (line)
+      facts.set(`${line.name}-${line.vers}.crate`.toLowerCase(), { entry, yanked: line.yanked ? '' : undefined })
+  }
+  return facts
+}
