@@ -14,6 +14,7 @@ import { exportCommand } from './commands/export.js'
 import { getCommand, lsCommand, putCommand, rmCommand } from './commands/files.js'
 import { heldCommand } from './commands/held.js'
 import { providerCommand, trustCommand } from './commands/identity.js'
+import { importCommand } from './commands/import.js'
 import { jobCommand } from './commands/job.js'
 import { leaseCommand } from './commands/lease.js'
 import { prefetchCommand, readyCommand } from './commands/lock.js'
@@ -66,6 +67,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     lsCommand(terminal),
     rmCommand(terminal),
     uploadCommand(terminal),
+    importCommand(terminal),
     repoCommand(terminal),
     heldCommand(terminal),
     upstreamCommand(terminal),

@@ -80,6 +80,7 @@ export const cargo: Format = {
 
   environment,
   bareFiles,
+  imports: async () => (await import('./cargo/imported.js')).imports,
   clients,
   inventory: async () => (await import('./cargo/inventory.js')).inventory,
 }

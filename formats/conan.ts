@@ -108,5 +108,6 @@ export const conan: Format = {
   environment,
   clients,
   bareFiles,
+  imports: async () => (await import('./conan/imported.js')).imports,
   inventory: async () => (await import('./conan/inventory.js')).inventory,
 }

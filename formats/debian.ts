@@ -60,6 +60,7 @@ export const debian: Format = {
   upstream,
 
   bareFiles,
+  imports: async () => (await import('./debian/imported.js')).imports,
   clients,
   inventory: async () => (await import('./debian/inventory.js')).inventory,
 }

@@ -26,5 +26,6 @@ export const generic: Format = {
   // Each path is requested from the upstream as it is, and its bytes never change.
   upstream: { whereToFind: 'The address of a folder on a web server' },
   bareFiles,
+  imports: async () => (await import('./generic/imported.js')).imports,
   clients,
 }

@@ -46,5 +46,6 @@ export const go: Format = {
 
   environment: ({ base }) => ({ variables: { GOPROXY: base } }),
   bareFiles,
+  imports: async () => (await import('./go/imported.js')).imports,
   clients,
 }

@@ -101,6 +101,7 @@ export const helm: Format = {
 
   environment,
   bareFiles,
+  imports: async () => (await import('./helm/imported.js')).imports,
   clients,
   layout: { place: layout.place },
   inventory: async () => (await import('./helm/inventory.js')).inventory,

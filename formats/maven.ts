@@ -54,6 +54,7 @@ export const maven: Format = {
     files: { 'settings.xml': settingsXml(base, key, token) },
   }),
   bareFiles,
+  imports: async () => (await import('./maven/imported.js')).imports,
   clients,
   layout,
 }

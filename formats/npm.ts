@@ -135,5 +135,6 @@ export const npm: Format = {
     },
   }),
   bareFiles,
+  imports: async () => (await import('./npm/imported.js')).imports,
   clients,
 }

@@ -108,6 +108,7 @@ export const nuget: Format = {
     files: { 'nuget.config': `${configuration({ base, key, token, isOnly: true }).join('\n')}\n` },
   }),
   bareFiles,
+  imports: async () => (await import('./nuget/imported.js')).imports,
   clients,
   inventory: async () => (await import('./nuget/inventory.js')).inventory,
 }

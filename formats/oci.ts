@@ -95,6 +95,7 @@ export const oci: Format = {
   lock,
   environment: ({ base, key }) => ({ variables: { CAIRN_IMAGES: `${new URL(base).host}/${key}` } }),
   bareFiles,
+  imports: async () => (await import('./oci/imported.js')).imports,
   clients,
   inventory: async () => (await import('./oci/inventory.js')).inventory,
   layout,

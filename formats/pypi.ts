@@ -80,6 +80,7 @@ export const pypi: Format = {
     }
   },
   bareFiles,
+  imports: async () => (await import('./pypi/imported.js')).imports,
   clients,
   inventory: async () => (await import('./pypi/inventory.js')).inventory,
 }

@@ -44,6 +44,7 @@ export const rpm: Format = {
     licence: (meta) => (meta === '' ? undefined : (JSON.parse(meta) as { licence?: string }).licence),
   },
   bareFiles,
+  imports: async () => (await import('./rpm/imported.js')).imports,
   clients,
   facts,
   advisories,

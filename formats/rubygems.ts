@@ -98,6 +98,7 @@ export const rubygems: Format = {
     }
   },
   bareFiles,
+  imports: async () => (await import('./rubygems/imported.js')).imports,
   clients,
   inventory: async () => (await import('./rubygems/inventory.js')).inventory,
 }

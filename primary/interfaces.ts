@@ -21,6 +21,7 @@ import type { RepositoryRestores } from './backups/repository/job.js'
 import type { Escrow } from './backups/rescue/escrow.js'
 import { provableLog } from './database/log/postgres-log.js'
 import type { OpenFleet } from './fleet/open.js'
+import type { LoadImports } from './import/open.js'
 import type { Jobs } from './jobs/jobs.js'
 import type { LoadSubscriptions } from './messages/open.js'
 import type { OpenRepositories } from './packages/repositories/open.js'
@@ -63,6 +64,7 @@ export interface InterfacesParts {
   webhooks: Webhooks
   plugins: OpenPlugins
   subscriptions: LoadSubscriptions
+  imports: LoadImports
   doctor: Doctor
   version: string
   startedAtMs: number

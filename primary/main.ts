@@ -24,6 +24,7 @@ import { withDiskSpace } from './database/postgres/disk-space.js'
 import { readiness } from './database/postgres/readiness.js'
 import { primaryDoctor } from './doctor/doctor.js'
 import { openFleet } from './fleet/open.js'
+import { openImports } from './import/open.js'
 import { openInterfaces } from './interfaces.js'
 import { Jobs } from './jobs/jobs.js'
 import { listen } from './listening.js'
@@ -153,6 +154,12 @@ async function compose(
     ...{ known: knownAdvisories, storage, upstreams, repositories, jobs, now, life },
   })
 
+  // Imports from other registries.
+  const imports = openImports({
+    ...{ settings, pool, sealingKey: storage.sealingKey, metadata: state, blobs, ledger, formats, repositories },
+    ...{ credentials: upstreams.credentials, access, outside, jobs, log, nowMs: Date.now },
+  })
+
   // Receivers of events.
   const webhooks = openWebhooks(settings, {
     ...{ storage, access, repositories, outside, jobs, backups, expiring, log, life },
@@ -200,6 +207,7 @@ async function compose(
     advisories,
     webhooks,
     subscriptions,
+    imports,
     plugins,
     version,
     startedAtMs,

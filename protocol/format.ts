@@ -11,6 +11,7 @@ import type { ClientEnvironment, ClientTarget } from './format/client-environmen
 import type { ClientGuide, GuideTarget } from './format/client-guide.js'
 import type { VersionFacts } from './format/facts.js'
 import type { Grammar } from './format/grammar.js'
+import type { ImportSupport } from './format/imported-file.js'
 import type { IndexSetSupport } from './format/index-set.js'
 import type { Inventory } from './format/inventory.js'
 import type { ExportLayout } from './format/layout.js'
@@ -145,6 +146,8 @@ export interface Format {
   inventory?(): Promise<Inventory>
   /** How files lie in an export. Default: under their paths. */
   readonly layout?: ExportLayout
+  /** Loads what the format knows about files from other registries. Default: they are published as bare files. */
+  imports?(): Promise<ImportSupport>
   /** Points the ecosystem's clients at a repository without changing their configuration. Default: not possible. */
   environment?(repository: ClientTarget): ClientEnvironment
   /** How each of the ecosystem's clients is used with a repository. */

@@ -1,5 +1,5 @@
 /** The only way to write metadata: a proposal of steps for one scope, which the log accepts as a whole or refuses with a sentence. */
-import type { Change, LeasedProposal, Position, Step, TokenRecord, VersionKey } from './records.js'
+import type { Change, ImportOrigin, LeasedProposal, Position, Step, TokenRecord, VersionKey } from './records.js'
 
 export interface Proposal {
   scope: string
@@ -19,6 +19,7 @@ export interface Proposal {
    * log already has it.
    */
   returned?: LeasedProposal & { at: string }
+  imported?: ImportOrigin
   /** Called after the commit, with the reason, if a version of the proposal is held for review. */
   onHeld?: ((sentence: string) => void) | undefined
 }
@@ -36,7 +37,8 @@ export interface Ledger {
 }
 
 /** A step as the log records it. `now` is used unless a node accepted the step earlier under a lease. */
-export function changeOf(step: Step, { scope, by, returned }: Proposal, now: string): Change {
+export function changeOf(step: Step, { scope, by, returned, imported }: Proposal, now: string): Change {
+  if (imported) return { ...step, scope, at: now, by, imported }
   if (!returned) return { ...step, scope, at: now, by }
   const { id, number, at } = returned
   return { ...step, scope, at, by, lease: { id, number } }

@@ -488,8 +488,14 @@ export interface LeasedProposal {
   number: number
 }
 
+/** The import that made a change. `quiet`: the change causes no event. */
+export interface ImportOrigin {
+  name: string
+  quiet?: true
+}
+
 /** One step in the history of a scope, as hashed into the log. `at`: ISO 8601; `by`: name of the principal. */
-export type Change = Step & { scope: string; at: string; by: string; lease?: LeasedProposal }
+export type Change = Step & { scope: string; at: string; by: string; lease?: LeasedProposal; imported?: ImportOrigin }
 
 /** The scope that holds access records and the configuration of repositories. */
 export const FLEET = 'fleet'

@@ -80,6 +80,8 @@ export interface PrimarySettings extends PartSettings {
   /** Bytes. */
   maxUploadBytes: number
   storage: StorageSettings
+  /** The only folder that imports read from. undefined: `import` in the data folder. */
+  importFolder?: string | undefined
   /** undefined: no backups are made. */
   backups?: BackupSettings | undefined
   /** Address ranges and hosts that upstreams may have, in addition to public addresses. */

@@ -138,6 +138,9 @@ export const SETTINGS = {
   storageRedirects: setting(kinds.flag, PRIMARY, 'no', {
     help: 'Send clients to the bucket for large files that are not cached',
   }),
+  importFolder: optional(kinds.folder, PRIMARY, 'import in the data directory', {
+    help: 'The only directory that imports read from',
+  }),
   backup: optional(kinds.backupPlace, PRIMARY, 'no backups', {
     help: 'Where daily backups go: a directory, or a bucket s3://bucket/prefix',
   }),

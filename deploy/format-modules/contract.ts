@@ -73,6 +73,7 @@ const FIELDS = {
   advisories: having({ ecosystems: listOf(text) }).optional(),
   lock: having({ files: listOf(having({ read: callable })), names: text, find: callable }).optional(),
   bareFiles: having({ endings: listOf(text), requests: callable }).optional(),
+  imports: callable.optional(),
   environment: callable.optional(),
   clients: callable.optional(),
 } satisfies Record<keyof Format, z.ZodType>

@@ -3,7 +3,7 @@
  * the address of cargo's default registry is not there; it is in the Cargo.lock that cargo packs since version 1.84.
  */
 import { RegistryError } from '../../protocol/errors.js'
-import type { BareFile, BareFileSupport } from '../../protocol/format/bare-file.js'
+import type { BareFile, BareFileSupport, ClientRequest } from '../../protocol/format/bare-file.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { JsonObject } from '../text/json.js'
 import { stringsIn } from '../text/json.js'
@@ -11,19 +11,22 @@ import { parseToml, type TomlTable, type TomlValue, tableAt, tablesAt, textAt } 
 
 export const bareFiles: BareFileSupport = {
   endings: ['.crate'],
-  async *requests(file) {
-    const { manifest, locked } = await readDocuments(file)
-    const metadata = metadataOf(manifest, registriesOf(locked), `sparse+${file.base}/`)
-    const document = Buffer.from(JSON.stringify(metadata))
-    const { bytes, signal } = file
-    yield {
-      method: 'PUT',
-      path: '/api/v1/crates/new',
-      body: framed(document, bytes.size, bytes.read(undefined, signal)),
-      length: document.length + bytes.size + 8,
-      publishes: { package: String(metadata.name), version: String(metadata.vers) },
-    }
-  },
+  requests: (file) => publishCrate(file, {}),
+}
+
+/** `known`: fields of the metadata that count before those from the crate. */
+export async function* publishCrate(file: BareFile, known: JsonObject): AsyncGenerator<ClientRequest, void, undefined> {
+  const { manifest, locked } = await readDocuments(file)
+  const metadata = { ...metadataOf(manifest, registriesOf(locked), `sparse+${file.base}/`), ...known }
+  const document = Buffer.from(JSON.stringify(metadata))
+  const { bytes, signal } = file
+  yield {
+    method: 'PUT',
+    path: '/api/v1/crates/new',
+    body: framed(document, bytes.size, bytes.read(undefined, signal)),
+    length: document.length + bytes.size + 8,
+    publishes: { package: String(metadata.name), version: String(metadata.vers) },
+  }
 }
 
 const DOCUMENT_BYTES = 16 * 1024 * 1024

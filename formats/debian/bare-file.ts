@@ -2,8 +2,8 @@
 import { type BareFileSupport, sendWhole } from '../../protocol/format/bare-file.js'
 import { placeOf } from './place.js'
 
-const SUITE = 'stable'
-const COMPONENT = 'main'
+export const SUITE = 'stable'
+export const COMPONENT = 'main'
 
 export const bareFiles: BareFileSupport = {
   endings: ['.deb', '.ddeb'],

@@ -8,7 +8,7 @@ import { canonicalName, checkName, checkVersion, filePath } from './name.js'
 import { Paragraph, unsigned } from './paragraph.js'
 import type { Publication } from './publish.js'
 
-const DSC_LIMIT = 1024 * 1024
+export const DSC_LIMIT = 1024 * 1024
 /** Written anew for the index, under other names or with the .dsc file itself. */
 const REPLACED = new Set([
   'source',

@@ -5,6 +5,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
+import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { Bytes } from '../../protocol/ports.js'
@@ -33,7 +34,8 @@ export async function putZip(call: ModuleFileCall): Promise<Reply> {
   if (present?.files.some((file) => 'digest' in file && file.digest === sent.digest))
     return publishedReply(call, what, readEntry(present.meta), 200)
   const bytes = await call.repository.open(sent)
-  const source = await readSource(bytes, what.module, `${what.module}@${what.version}/`, call.request.signal)
+  const read = await readSource(bytes, what.module, `${what.module}@${what.version}/`, call.request.signal)
+  const source = keptVerbatim(call, read)
   const entry = await entryOf(call, what, bytes, source)
   if (!present) return publish(call, target, what, { sent, bytes, source, entry })
   if (entry.sum === readEntry(present.meta).sum) return publishedReply(call, what, entry, 200)
@@ -68,13 +70,20 @@ async function receive(
   return { path: pathOf(module, version, 'zip'), ...(await target.receive(body, options)) }
 }
 
+/** A zip that another proxy has served stays as it is, because go.sum files have its checksum. */
+function keptVerbatim({ request: { imported, query } }: ModuleFileCall, source: ModuleSource): ModuleSource {
+  if (source.isModuleZip || !imported || !new URLSearchParams(query).has('verbatim')) return source
+  imported.waive('The zip has files that the go command leaves out of a module today')
+  return { ...source, files: source.entries, isModuleZip: true }
+}
+
 async function entryOf(
   call: ModuleFileCall,
   what: ModuleFile,
   bytes: Bytes,
   { files, goMod }: ModuleSource,
 ): Promise<GoEntry> {
-  const parsed = checkGoMod(call, what, goMod)
+  const parsed = waivable(call.request, () => checkGoMod(call, what, goMod)) ?? { module: what.module, retracted: [] }
   return {
     sum: await filesSum(bytes, files, call.request.signal),
     goModSum: goModSum(goMod ?? generatedGoMod(what)),

@@ -18,6 +18,8 @@ import { CONTENT_LIMITS, DIRECTORY_LIMITS } from './sum.js'
 export interface ModuleSource {
   /** In the order of the archive. A LICENSE from the top folder of the repository comes last. */
   files: ZipCopy[]
+  /** Everything in the archive, under its own name. */
+  entries: ZipCopy[]
   /** undefined when the module has no go.mod. */
   goMod: Buffer | undefined
   /** True when the archive contains exactly these files under these names. */
@@ -45,6 +47,7 @@ export async function readSource(
   )
   return {
     files: kept.map(({ path, entry }) => ({ name: `${prefix}${path}`, entry })),
+    entries: entries.map((entry) => ({ name: entry.name, entry })),
     goMod,
     isModuleZip: folder === '' && kept.length === entries.length,
   }

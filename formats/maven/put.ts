@@ -5,6 +5,7 @@
  */
 import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import type { FileRecord, StoredBlob } from '../../protocol/records.js'
@@ -42,7 +43,7 @@ export async function put(call: FileCall): Promise<Reply> {
   if (folder !== undefined) return endDeploy(call, sum ? undefined : folder)
   if (sum) return putChecksum(call, sum.path, sum.algorithm)
   const at = parseArtifact(path)
-  checkVersionPolicy(target.record, at.base)
+  waivable(call.request, () => checkVersionPolicy(target.record, at.base))
   const expected = mergeDigests(fileDigests(call.request.headers), bodyDigests(call.request.headers))
   const present = await call.repository.file(path)
   if (present && !target.record.redeploy) return compareWithStored(call, present, expected)
@@ -87,7 +88,7 @@ async function receive(
     throw new RegistryError('invalid', 'Send the file without a Content-Encoding: it is stored as it arrives')
   const poms: Pom[] = []
   const isPom = at.rest === '.pom'
-  const stored = await target.receive(isPom ? parseWhileStreaming(body, at, poms) : body, {
+  const stored = await target.receive(isPom ? parseWhileStreaming(request, at, poms) : body, {
     hashes: HASHES,
     limit: isPom ? POM_LIMIT : FILE_LIMIT,
     signal,
@@ -99,14 +100,14 @@ async function receive(
 
 /** Yields the same bytes. The stream only ends normally when they are a valid POM, so that no invalid POM is stored. */
 async function* parseWhileStreaming(
-  body: AsyncIterable<Uint8Array>,
+  request: FileCall['request'],
   at: ArtifactPath,
   poms: Pom[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const chunks: Buffer[] = []
-  for await (const chunk of bounded(body, POM_LIMIT)) {
+  for await (const chunk of bounded(request.body, POM_LIMIT)) {
     chunks.push(Buffer.from(chunk))
     yield chunk
   }
-  poms.push(parsePom(Buffer.concat(chunks), at))
+  poms.push(waivable(request, () => parsePom(Buffer.concat(chunks), at)) ?? { packaging: '', about: {} })
 }

@@ -25,7 +25,13 @@ export interface PublishedVersion {
   readme: { filename: string; text: string } | undefined
 }
 
-export function checkPublish(document: JsonObject, name: string, received: ReceivedTarball): PublishedVersion {
+/** `defaultTags`: for a document that names none. */
+export function checkPublish(
+  document: JsonObject,
+  name: string,
+  received: ReceivedTarball,
+  defaultTags: string[] = ['latest'],
+): PublishedVersion {
   if ((document.name ?? name) !== name || (document._id ?? name) !== name)
     throw invalid(`The document is not about ${name}, to which it was sent`)
   const entry = onlyVersion(document.versions, received.version)
@@ -36,7 +42,7 @@ export function checkPublish(document: JsonObject, name: string, received: Recei
   checkDist(entry.dist, received.stored)
   return {
     entry: withoutReadme(entry),
-    tags: tagsOf(document['dist-tags'], received.version),
+    tags: tagsOf(document['dist-tags'], received.version) ?? defaultTags,
     bundle: checkAttachments(document._attachments, name, received),
     readme: readmeOf(entry) ?? readmeOf(document),
   }
@@ -70,7 +76,7 @@ function checkIntegrity(expression: string, hashes: StoredBlob['hashes']): void 
   if (Buffer.from(value, 'base64').toString('hex') !== hash) throw mismatch('integrity')
 }
 
-function tagsOf(sent: unknown, version: string): string[] {
+function tagsOf(sent: unknown, version: string): string[] | undefined {
   if (sent !== undefined && !isObject(sent)) throw invalid('"dist-tags" is not an object')
   const tags = Object.entries(sent ?? {})
   for (const [tag, named] of tags) {
@@ -78,7 +84,7 @@ function tagsOf(sent: unknown, version: string): string[] {
     if (named !== version)
       throw invalid(`The tag ${tag} names ${String(named)}, which is not the version that is published`)
   }
-  return tags.length === 0 ? ['latest'] : tags.map(([tag]) => tag)
+  return tags.length === 0 ? undefined : tags.map(([tag]) => tag)
 }
 
 /** Returns the text of the Sigstore bundle, if there is one. */

@@ -3,6 +3,7 @@
  * the document around it is still arriving. The version is committed only after all checks have passed.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
@@ -84,7 +85,7 @@ async function receive(
   await target.lookUp(name, version, tarballPath(name, version))
   const known = await call.repository.package(name)
   if (!known) await checkNew(call)
-  const inspection = new Inspection()
+  const inspection = new Inspection(call.request.imported?.waive)
   const stored = await target.receive(inspection.watch(decodeBase64(data)), {
     hashes: HASHES,
     limit: TARBALL_LIMIT,
@@ -93,12 +94,17 @@ async function receive(
   return { file, version, stored, inspected: inspection.result, known }
 }
 
-async function checkNew({ repository, params: { package: name } }: PackageCall): Promise<void> {
-  checkNewName(name)
+async function checkNew({ repository, request, params: { package: name } }: PackageCall): Promise<void> {
+  waivable(request, () => checkNewName(name))
   // People take two such names for one, and so do disks that ignore case.
   const spelled = await repository.packages({ anyCase: name, limit: 2 })
-  if (spelled.some((other) => other.name !== name))
-    throw new RegistryError('conflict', `${name} differs from the name of another package here in capital letters only`)
+  waivable(request, () => {
+    if (spelled.some((other) => other.name !== name))
+      throw new RegistryError(
+        'conflict',
+        `${name} differs from the name of another package here in capital letters only`,
+      )
+  })
 }
 
 async function publish(
@@ -109,11 +115,13 @@ async function publish(
 ): Promise<Reply> {
   const { package: name } = call.params
   if (await isPublished(call, target, document, tarball)) return acceptedReply(name, tarball.known?.last ?? 0)
-  const published = checkPublish(document, name, tarball)
+  const published = checkPublish(document, name, tarball, call.request.imported ? [] : ['latest'])
   refusePrivacy(call, document, published.entry)
-  const entry = entryFor(published.entry, tarball.inspected)
+  const entry = waivable(call.request, () => entryFor(published.entry, tarball.inspected)) ?? published.entry
   const provenance =
-    published.bundle === undefined ? undefined : parseBundle(published.bundle, name, tarball.version, tarball.stored)
+    published.bundle === undefined
+      ? undefined
+      : waivable(call.request, () => parseBundle(published.bundle, name, tarball.version, tarball.stored))
   const files: HeldFile[] = [{ path: tarballPath(name, tarball.version), ...tarball.stored }]
   if (provenance) files.push(await keepBundle(call, target, provenance, bundlePath(name, tarball.version)))
   const meta = writeEntry(entryOf(call, entry, published.tags, tarball.inspected), {
@@ -143,13 +151,18 @@ function acceptedReply(name: string, last: number): Reply {
 }
 
 /** Adds the publisher, and facts that installers would otherwise have to unpack the tarball for. */
-function entryOf({ principal }: PackageCall, entry: JsonObject, tags: string[], inspected: Inspected): JsonObject {
+function entryOf(
+  { principal, request }: PackageCall,
+  entry: JsonObject,
+  tags: string[],
+  inspected: Inspected,
+): JsonObject {
   const { hasInstallScript: _, _hasShrinkwrap: __, ...sent } = entry
   return {
     ...sent,
     _hasShrinkwrap: inspected.hasShrinkwrap,
     ...(hasInstallScript(entry) ? { hasInstallScript: true } : {}),
-    _npmUser: personOf(principal),
+    _npmUser: request.imported ? sent._npmUser : personOf(principal),
     [PUBLISHED_TAGS]: tags,
   }
 }

@@ -30,6 +30,12 @@ export class Inspection {
   #fileCount = 0
   #unpackedSize = 0
   #result: Inspected | undefined
+  readonly #waive: ((reason: string) => void) | undefined
+
+  /** `waive`: for imports, which take tarballs with several package.json files. The last one counts, as it does for npm. */
+  constructor(waive?: (reason: string) => void) {
+    this.#waive = waive
+  }
 
   /** Yields the same bytes. The stream only ends normally when the tarball is complete and valid. Throws `invalid`. */
   async *watch(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
@@ -92,7 +98,10 @@ export class Inspection {
 
   /** Which of two package.json files wins, or of two that differ only in case, would depend on the program that unpacks the tarball. */
   #countManifest(): void {
-    if (++this.#seenManifests > 1) throw invalid('The tarball has more than one package.json')
+    if (++this.#seenManifests === 1) return
+    const reason = 'The tarball has more than one package.json'
+    if (!this.#waive) throw invalid(reason)
+    this.#waive(reason)
   }
 }
 

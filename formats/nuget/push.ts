@@ -3,6 +3,7 @@
  * succeeds and changes nothing. A package of symbols (.snupkg) is added to the version that it belongs to.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { boundaryOf, type FormPart, readParts } from '../../protocol/http/multipart.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
@@ -65,7 +66,9 @@ async function receivePart(call: RouteCall<unknown>, target: PublishTarget, part
 
 async function publish(call: RouteCall<unknown>, target: PublishTarget, received: ReceivedPackage): Promise<boolean> {
   const { id, version, stored, archive } = received
-  checkNuspec(archive)
+  waivable(call.request, () => checkNamedFiles(archive))
+  if (writeEntry(archive.nuspec.entry).length > MAX_ENTRY)
+    throw invalidNuspec(`has texts of more than ${MAX_ENTRY} characters`)
   const path = packagePath(id, version)
   if (await isHeld(call, target, { path, ...stored })) return false
   const { document } = archive
@@ -125,10 +128,9 @@ async function isHeld({ repository }: RouteCall<unknown>, target: PublishTarget,
   )
 }
 
-/** The files that the nuspec refers to must be in the package, and its texts short enough for a list of all versions. */
-function checkNuspec({ entries, nuspec: { entry, files } }: PackageArchive): void {
+/** The files that the nuspec refers to must be in the package. */
+function checkNamedFiles({ entries, nuspec: { files } }: PackageArchive): void {
   for (const [what, path] of Object.entries(files))
     if (path !== undefined && !findPart(entries, path))
       throw invalidNuspec(`names the ${what} ${path.slice(0, 200)}, which is not in the package`)
-  if (writeEntry(entry).length > MAX_ENTRY) throw invalidNuspec(`has texts of more than ${MAX_ENTRY} characters`)
 }

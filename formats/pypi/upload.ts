@@ -4,6 +4,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
+import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { FormPart } from '../../protocol/http/multipart.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
@@ -39,9 +40,9 @@ export async function upload(call: RouteCall<unknown>): Promise<Reply> {
   if (!file) throw invalid('The form has no file in its field "content"')
   checkForm(fields, file.distribution)
   const blake2 = checkDigests(fields, file.stored, file.blake2)
-  const metadata = parseMetadata(file.metadata)
-  checkMetadata(metadata, file.distribution)
-  const needs = requiresPython(metadata)
+  const metadata = waivable(call.request, () => parseMetadata(file.metadata)) ?? { fields: new Map(), description: '' }
+  waivable(call.request, () => checkMetadata(metadata, file.distribution))
+  const needs = waivable(call.request, () => requiresPython(metadata))
   const isNew = await publish(call, target, {
     distribution: file.distribution,
     files: await withCompanionFiles(call, target, file, single(fields, 'attestations')),
@@ -82,11 +83,22 @@ async function receive(
   if (distribution.archive === 'tar') {
     const inspection = new SourceInspection()
     const stored = await target.receive(inspection.watch(body), options)
-    return { distribution, stored, metadata: inspection.packageInfo(), blake2: hash?.digest() }
+    const metadata = waivable(call.request, () => inspection.packageInfo()) ?? namingMetadata(distribution)
+    return { distribution, stored, metadata, blake2: hash?.digest() }
   }
   const stored = await target.receive(body, options)
   const bytes = await call.repository.open({ path, ...stored })
-  return { distribution, stored, metadata: await readZipMetadata(bytes, distribution, signal), blake2: hash?.digest() }
+  return {
+    distribution,
+    stored,
+    metadata: await readZipMetadata(bytes, distribution, call.request),
+    blake2: hash?.digest(),
+  }
+}
+
+/** Stands in for the PKG-INFO that an old source archive lacks. */
+function namingMetadata({ name, version }: PythonDistribution): Buffer {
+  return Buffer.from(`Metadata-Version: 1.0\nName: ${name}\nVersion: ${version}\n`)
 }
 
 /** When the form announces other bytes than those that are published, the client need not send the whole file. */
@@ -115,8 +127,8 @@ async function withCompanionFiles(
   }
   const held: HeldFile[] = [{ path, ...stored }, await keep(metadataPath(path), metadata)]
   if (attestations === undefined || attestations === '') return held
-  const document = parseAttestations(attestations, file, stored, principal.name)
-  return [...held, await keep(provenancePath(path), document)]
+  const document = waivable(request, () => parseAttestations(attestations, file, stored, principal.name))
+  return document ? [...held, await keep(provenancePath(path), document)] : held
 }
 
 function checkAction(fields: FormFields): void {

@@ -1,5 +1,7 @@
 /** Extracts the core metadata from a stored zip archive: a wheel, or an old source archive. */
 import { RegistryError } from '../../protocol/errors.js'
+import { waivable } from '../../protocol/format/imported-file.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
 import type { Bytes } from '../../protocol/ports.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
@@ -24,8 +26,9 @@ const LIMITS: ZipLimits = {
 export async function readZipMetadata(
   bytes: Bytes,
   distribution: PythonDistribution,
-  signal: AbortSignal,
+  request: Pick<HttpRequest, 'signal' | 'imported'>,
 ): Promise<Buffer> {
+  const { signal } = request
   const entries = await readDirectory(bytes, LIMITS, signal)
   const isWheel = distribution.kind === 'bdist_wheel'
   const found = entries.filter(({ name }) => (isWheel ? isMetadata(name) : isPackageInfo(name)))
@@ -34,7 +37,7 @@ export async function readZipMetadata(
     throw invalid(
       `has ${entry ? 'more than one' : 'no'} ${isWheel ? '*.dist-info/METADATA' : 'PKG-INFO in its top folder'}`,
     )
-  if (isWheel) checkFolder(entry.name, entries, distribution)
+  if (isWheel) waivable(request, () => checkFolder(entry.name, entries, distribution))
   // Some installers use the local headers for unpacking and never read the directory.
   await checkHeaders(bytes, entries, signal)
   return readEntry(bytes, entry, METADATA_LIMIT, signal)

@@ -26,6 +26,7 @@ import { exportEndpoint } from './export.js'
 import { grantEndpoints } from './grants.js'
 import { groupEndpoints, roleEndpoints } from './groups.js'
 import { heldEndpoints } from './held.js'
+import { importEndpoints } from './imports.js'
 import { jobEndpoints } from './jobs.js'
 import { leaseEndpoints } from './leases.js'
 import { lockSurveyEndpoints } from './lock-surveys.js'
@@ -87,6 +88,7 @@ const PRIMARY_ENDPOINTS = [
   pluginFactsEndpoint,
   subscriptionEndpoints,
   backupEndpoints,
+  importEndpoints,
   exportEndpoint,
   activityEndpoints,
   usageEndpoints,

@@ -54,7 +54,7 @@ const immutable = z
   .max(100)
   .meta({ description: 'Globs for tags that cannot be changed once set: moving or deleting one is refused with 409' })
 /** These credentials can be written but never read. */
-const auth = z
+export const upstreamAuth = z
   .union([
     z.strictObject({
       username: z
@@ -89,7 +89,7 @@ const auth = z
     description:
       'Credentials for the upstream: Basic, bearer or a custom header. They are never returned; null removes them',
   })
-type UpstreamAuth = NonNullable<z.output<typeof auth>>
+type UpstreamAuth = NonNullable<z.output<typeof upstreamAuth>>
 const setting = z.union([z.string().max(256), z.number(), z.null()])
 const type = z.enum(['local', 'remote', 'virtual'])
 
@@ -119,7 +119,7 @@ export function repositoryEndpoints(parts: {
     quota_bytes: quota.optional(),
     upstream_url: upstream.nullable().optional(),
     upstream_mirrors: mirrors.optional(),
-    upstream_auth: auth.optional(),
+    upstream_auth: upstreamAuth.optional(),
     upstream_keys: upstreamKeys.optional(),
     metadata_ttl_seconds: ttl.nullable().optional(),
     max_staleness_seconds: staleness.optional(),
@@ -297,7 +297,7 @@ function memberEndpoints(repositories: Repositories, metadata: Metadata, gate: G
   ]
 }
 
-function credentialOf(auth: UpstreamAuth): UpstreamCredential {
+export function credentialOf(auth: UpstreamAuth): UpstreamCredential {
   if ('header' in auth) return { kind: 'header', ...auth }
   return 'token' in auth ? { kind: 'bearer', ...auth } : { kind: 'basic', ...auth }
 }

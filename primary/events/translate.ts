@@ -46,6 +46,8 @@ async function ofPackage(
   { formats, repository: find }: TranslationParts,
 ): Promise<Draft[]> {
   if (change.scope === FLEET) return []
+  // Reviewers are told what waits for them, even if an import has brought it.
+  if (change.imported?.quiet && !('note' in change && change.note)) return []
   const repository = await find(change.scope)
   const format = formats.find(({ name }) => name === repository?.format)
   if (!repository || !format) return []

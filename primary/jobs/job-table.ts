@@ -53,8 +53,8 @@ interface ScheduleRow {
 }
 
 /**
- * After this many attempts that were interrupted, the job has failed. Either something that it needs was unavailable, or the process ended,
- * perhaps because of the job.
+ * After this many attempts that were interrupted without reaching a new position, the job has failed. Either something that it needs was
+ * unavailable, or the process ended, perhaps because of the job.
  */
 const MAX_INTERRUPTIONS = 5
 const LOST = 'The primary ended several times while it ran this job'
@@ -132,7 +132,8 @@ export class JobTable {
     }: { progress?: JobProgress | undefined; position?: JobData | undefined; aliveUntil: string },
   ): Promise<{ isCancelled: boolean } | undefined> {
     const { rows } = await this.#db.query<{ is_cancelled: boolean }>(
-      `update job set alive_until = $3, progress = coalesce($4, progress), position = coalesce($5, position)
+      `update job set alive_until = $3, progress = coalesce($4, progress), position = coalesce($5, position),
+         losses = case when coalesce($5, position) is distinct from position then 0 else losses end
        where id = $1 and runner = $2 and state = 'running' returning is_cancelled`,
       [id, runner, aliveUntil, progress ? JSON.stringify(progress) : null, position ? JSON.stringify(position) : null],
     )

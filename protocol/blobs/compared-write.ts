@@ -1,7 +1,16 @@
 /** Stores a body that probably is a blob which is here: it is compared with the blob, and written only if they differ. */
 import type { Blobs, Bytes, WriteOptions } from '../ports.js'
-import type { StoredBlob } from '../records.js'
+import type { HashName, StoredBlob } from '../records.js'
 import { bounded } from './bounded.js'
+
+/** Bodies that are known to be a whole blob. */
+const WHOLE = new WeakMap<AsyncIterable<Uint8Array>, StoredBlob>()
+
+/** Says that a body, which nobody has begun to read, has exactly the bytes of a blob. It then need not be compared. */
+export function wholeBlob(blob: StoredBlob, body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  WHOLE.set(body, blob)
+  return body
+}
 
 export async function writeUnlessSame(
   blobs: Blobs,
@@ -11,17 +20,26 @@ export async function writeUnlessSame(
   options: WriteOptions & { length?: number },
 ): Promise<StoredBlob> {
   const { hashes = [], limit, length = known.size, signal } = options
-  const lacksHash = hashes.some((name) => known.hashes[name] === undefined)
-  if (length !== known.size || known.size > limit || lacksHash) return blobs.write(body, options)
+  const whole = WHOLE.get(body)
+  if (whole && whole.size <= limit && hasAll(whole, hashes)) return withOnly(whole, hashes)
+  if (length !== known.size || known.size > limit || !hasAll(known, hashes)) return blobs.write(body, options)
   const bytes = await blobs.open(known, scope)
   const unread = bounded(body, limit, signal)
   try {
     const other = await firstDifference(bytes, unread, signal)
     if (other) return await blobs.write(joined(bytes, other, unread), options)
-    return { ...known, hashes: Object.fromEntries(hashes.map((name) => [name, known.hashes[name]])) }
+    return withOnly(known, hashes)
   } finally {
     await unread.return()
   }
+}
+
+function hasAll(blob: StoredBlob, hashes: readonly HashName[]): boolean {
+  return hashes.every((name) => blob.hashes[name] !== undefined)
+}
+
+function withOnly(blob: StoredBlob, hashes: readonly HashName[]): StoredBlob {
+  return { ...blob, hashes: Object.fromEntries(hashes.map((name) => [name, blob.hashes[name]])) }
 }
 
 interface Difference {

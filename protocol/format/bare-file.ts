@@ -22,7 +22,7 @@ export interface BareFile {
 
 /** A request as the ecosystem's client would send it. */
 export interface ClientRequest {
-  method: 'PUT' | 'POST'
+  method: 'PUT' | 'POST' | 'DELETE'
   /** Inside the repository, percent-encoded, with a leading slash. */
   path: string
   /** Without '?'. */

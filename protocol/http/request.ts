@@ -1,5 +1,6 @@
 /** A request as handlers see it, independent of the HTTP library. */
 import type { StoredBlob } from '../records.js'
+import type { PublishTarget } from '../repository.js'
 
 export interface HttpRequest {
   /** Identifies the request in X-Request-Id and in the log. */
@@ -27,7 +28,9 @@ export interface HttpRequest {
   /** Path prefix below which the client sees the registry, for instance '/cairn'; '' at the root of the host. */
   readonly prefix: string
   /** A blob of this machine's content store that the body consists of or contains, so that it need not be written again. */
-  readonly stored?: StoredBlob
+  readonly stored?: StoredBlob | undefined
+  /** Set by an import, never by a client. Its target records the original date. `waive`: see format/imported-file.ts. */
+  readonly imported?: { target: PublishTarget; waive(reason: string): void }
 }
 
 export function isRead({ method }: Pick<HttpRequest, 'method'>): boolean {

@@ -167,8 +167,9 @@ class Reduction {
     await this.#putFiles(manifest.files, manifest)
     this.#put(key, { first: before && !before.removedAt ? before.first : this.#number, ...manifest })
     for (const tag of tags) await this.#putTag(manifest.package, tag, manifest.version)
-    await this.#touch(manifest.package, ({ versions }) => ({
+    await this.#touch(manifest.package, ({ versions, created }) => ({
       versions: versions + (before && !before.removedAt ? 0 : 1),
+      created: this.#change.imported && manifest.publishedAt < created ? manifest.publishedAt : created,
     }))
   }
 

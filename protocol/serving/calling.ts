@@ -92,8 +92,9 @@ export class RepositoryCall implements RouteCall {
   }
 
   target(): PublishTarget {
-    const { target, record } = this.repository
-    const { stored } = this.request
+    const { record } = this.repository
+    const { stored, imported } = this.request
+    const { target } = imported ?? this.repository
     if (!target)
       throw new RegistryError('unsupported', `${record.key} is a ${record.type} repository: publish to a local one`)
     const knowing = stored ? target.knowing(stored) : target
@@ -104,7 +105,8 @@ export class RepositoryCall implements RouteCall {
   }
 
   async indexed(): Promise<void> {
-    await this.#parts.indexed?.(this.repository.record.scope)
+    // An import waits once, at its end.
+    if (!this.request.imported) await this.#parts.indexed?.(this.repository.record.scope)
   }
 
   may(action: Action, path?: string): boolean {

@@ -87,6 +87,12 @@ const ASKS: Record<string, Asks> = {
   'tokens.list': 'authenticated',
   'tokens.rotate': 'authenticated',
   'tokens.revoke': 'authenticated',
+  // A plan names the source's repositories and people.
+  'imports.list': 'administrator',
+  'imports.get': 'administrator',
+  'imports.progress': 'administrator',
+  'imports.report': 'administrator',
+  'imports.published_since': 'administrator',
   'subscriptions.list': 'authenticated',
   'subscriptions.create': 'authenticated',
   'subscriptions.test': 'authenticated',

@@ -744,6 +744,7 @@ async function build({ pool }: TestDatabase) {
     webhooks: over({}) as Webhooks,
     plugins: over({}) as OpenPlugins,
     subscriptions: () => assert.fail('not used here'),
+    imports: () => assert.fail('not used here'),
     catalogue: over({}) as Catalogue,
     disk: () => assert.fail(),
     doctor: async () => [],

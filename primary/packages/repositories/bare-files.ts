@@ -107,14 +107,19 @@ export function checkName(name: string, endings: readonly string[]): void {
 }
 
 /** The request has the client's address and identity, and nothing else of the request that brought the file. */
-function asRequest(original: HttpRequest, base: string, sent: ClientRequest, stored: StoredBlob): HttpRequest {
+export function asRequest(
+  original: Pick<HttpRequest, 'id' | 'signal' | 'remote' | 'origin' | 'prefix'>,
+  base: string,
+  sent: ClientRequest,
+  stored: StoredBlob | undefined,
+): HttpRequest {
   const { method, path, query = '', headers = {}, body, length } = sent
   const { id, signal, remote, origin, prefix } = original
   const own = { method, path: base + path, query, headers: new Map(Object.entries(headers)), length, body }
   return { ...own, id, signal, remote, origin, prefix, stored }
 }
 
-function refuseFailure({ status, body }: Reply): void {
+export function refuseFailure({ status, body }: Reply): void {
   if (status < 400) return
   const said = typeof body === 'string' && body !== '' ? body.slice(0, 500) : `The file was refused with ${status}`
   throw new RegistryError(kindOf(status) ?? 'invalid', said)

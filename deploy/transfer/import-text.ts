@@ -1,0 +1,64 @@
+/** What `cairn import` prints. */
+import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
+import { printable } from '../client.js'
+import { size, table } from '../terminal.js'
+
+export function surveyText({ survey }: ImportStatus, file: string): string {
+  if (!survey) return ''
+  const { product, files, bytes, seconds, notes, repositories } = survey
+  const rows = repositories.map((one) => [
+    one.from,
+    one.key ?? '(skipped)',
+    one.type,
+    one.format,
+    one.files,
+    size(one.bytes),
+  ])
+  const lines = [
+    ...repositories.flatMap(({ from, notes: own }) => own.map((note) => `${from}: ${note}`)),
+    `${product}: ${files} files, ${size(bytes)}, about ${duration(seconds)}.`,
+    ...notes,
+    `Nothing was written here. The plan is in ${file}. Edit it if you like, then: cairn import apply ${file}`,
+  ]
+  return [table(['FROM', 'TO', 'TYPE', 'FORMAT', 'FILES', 'SIZE'], rows), '', ...lines.map(printable)].join('\n')
+}
+
+export function statusText(status: ImportStatus): string {
+  const { name, state, repositories, rounds, secrets, next_round_at: next, error } = status
+  const rows = repositories.map((one) => [
+    one.from,
+    one.key,
+    one.copied.files,
+    size(one.copied.bytes),
+    one.waiting,
+    one.failed,
+  ])
+  const [last] = rounds
+  const lines = [
+    ...repositories.flatMap(({ from, problem }) => (problem === null ? [] : [`${from}: ${problem}`])),
+    ...secrets.map(({ key, upstream_url: url }) => `${key} still needs its secret for ${url}: apply the plan again`),
+    last &&
+      `Round ${last.round} took ${duration(last.seconds)}: ${last.files} files copied or changed, ${size(last.bytes)}, ${last.removed} removed, ${last.failed} failed`,
+    state === 'copying' || state === 'planning'
+      ? progressLine(status)
+      : `${name}: ${state}${error ? `: ${error}` : ''}`,
+    next && `The next round begins at ${next}`,
+  ].filter((line) => typeof line === 'string')
+  const head = rows.length > 0 ? [table(['FROM', 'TO', 'FILES', 'SIZE', 'WAITING', 'FAILED'], rows), ''] : []
+  return [...head, ...lines.map(printable)].join('\n')
+}
+
+export function progressLine({ progress, error }: Pick<ImportStatus, 'progress' | 'error'>): string {
+  if (!progress) return printable(error ? `Waiting to try again: ${error}` : 'Waiting for its turn')
+  const { repository, done, total, seconds_left: left } = progress
+  const name = printable(repository).slice(0, 24)
+  if (!total) return `Listing ${name}: ${done.files} files`
+  const amounts = `${done.files}/${total.files} files, ${size(done.bytes)}/${size(total.bytes)}`
+  return `${name}: ${amounts}${left === null ? '' : `, ${duration(left)} left`}`
+}
+
+function duration(seconds: number): string {
+  if (seconds < 90) return `${seconds} s`
+  const minutes = Math.round(seconds / 60)
+  return minutes < 90 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
+}

@@ -1,0 +1,228 @@
+/** The dialogue of `cairn import` with its user and the primary. Ending the command does not end the import. */
+import { writeFile } from 'node:fs/promises'
+import { basename, resolve } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { parseDocument } from 'yaml'
+import type { z } from 'zod'
+import {
+  type ImportStatus,
+  importList,
+  importReport,
+  importShape,
+  importSummary,
+  publishedSince,
+} from '../../protocol/api/shapes/imports.js'
+import { RegistryError } from '../../protocol/errors.js'
+import { type Client, printable, record } from '../client.js'
+import { readJsonObject, readTextFile } from '../commands/input-file.js'
+import { usageError } from '../exit-code.js'
+import { ask, type ClientFlags, print, readLine, type Terminal, tableOf } from '../terminal.js'
+import { progressLine, statusText, surveyText } from './import-text.js'
+
+export interface ImportFlags extends ClientFlags {
+  name?: string
+  kind?: string
+  option?: string[]
+  requests?: number
+  rate?: number
+  out?: string
+  yes?: boolean
+  user?: string
+  token?: boolean
+  secrets?: string
+  wait?: boolean
+  watch?: boolean
+  quick?: boolean
+  last?: boolean
+  forceDeletions?: boolean
+}
+
+const IMPORTS = '/api/v1/imports'
+const LOOK_MS = 1000
+/** Where nobody watches, progress goes into a log, and is written less often. */
+const LOG_MS = 30_000
+
+export class ImportConversation {
+  readonly #client: Client
+  readonly #terminal: Terminal
+  readonly #flags: ImportFlags
+
+  constructor(client: Client, terminal: Terminal, flags: ImportFlags) {
+    this.#client = client
+    this.#terminal = terminal
+    this.#flags = flags
+  }
+
+  async plan(address: string): Promise<void> {
+    const { name = nameFor(address), kind, option, requests, rate, yes, json } = this.#flags
+    const source = { address, kind, options: option && optionsIn(option) }
+    const limits = { requests, bytes_per_second: rate }
+    await this.#client.json('POST', IMPORTS, { name, source, limits, auth: await this.#auth() })
+    const planned = await this.#awaitEnd(name)
+    const file = await this.#save(name, planned.plan ?? '')
+    if (!json || !yes) print(this.#terminal, this.#flags, planned, () => surveyText(planned, file))
+    const isAsked = !yes && !json && this.#terminal.interactive
+    if (yes || (isAsked && /^y/i.test(await ask(`Apply ${file} now? [y/N] `, this.#terminal))))
+      await this.#apply(await readTextFile(file, this.#terminal), undefined)
+  }
+
+  async apply(file: string): Promise<void> {
+    await this.#apply(await readTextFile(file, this.#terminal), await this.#auth())
+  }
+
+  async round(name: string, options: object): Promise<void> {
+    await this.#client.json('POST', `${pathOf(name)}/rounds`, options)
+    await this.#follow(name)
+  }
+
+  async status(name: string | undefined): Promise<void> {
+    if (name !== undefined && this.#flags.watch) return this.#follow(name)
+    if (name !== undefined) return this.#show(await this.#get(name))
+    const { items } = importList.parse(await this.#client.json('GET', IMPORTS))
+    const columns = { NAME: 'name', SOURCE: 'address', STATE: 'state', BEGAN: 'began_at' }
+    print(this.#terminal, this.#flags, items, () => (items.length > 0 ? tableOf(columns, items) : 'No imports'))
+  }
+
+  async report(name: string): Promise<void> {
+    let count = 0
+    for await (const { items } of this.#pages(`${pathOf(name)}/report`, importReport))
+      for (const line of items) {
+        const { outcome, repository, path, reason, retry } = line
+        const lines = [`${outcome}  ${repository}  ${path}`, `    ${reason}`, ...(retry ? [`    ${retry}`] : [])]
+        print(this.#terminal, this.#flags, line, () => lines.map(printable).join('\n'))
+        count++
+      }
+    if (count === 0) this.#terminal.err.write('No file has failed or was marked\n')
+  }
+
+  async since(name: string): Promise<void> {
+    let began: string | null = null
+    for await (const { items, since } of this.#pages(`${pathOf(name)}/published-since`, publishedSince)) {
+      began = since
+      for (const file of items)
+        print(this.#terminal, this.#flags, file, () => printable(`${file.at}  ${file.repository}  ${file.path}`))
+    }
+    if (began) this.#terminal.err.write(`To take these files back: cairn export FOLDER --since ${began}\n`)
+  }
+
+  async stop(name: string): Promise<void> {
+    await this.#client.json('POST', `${pathOf(name)}/stop`)
+    print(this.#terminal, this.#flags, { name }, () => `Stopped. To go on: cairn import round ${name}`)
+  }
+
+  async forget(name: string): Promise<void> {
+    await this.#client.json('DELETE', pathOf(name))
+    print(this.#terminal, this.#flags, { name }, () => `Forgot ${name}`)
+  }
+
+  async #apply(plan: string, auth: object | undefined): Promise<void> {
+    const document = parseDocument(plan)
+    const name = document.get('name')
+    if (typeof name !== 'string') throw usageError('The file is no plan: it has no name')
+    await this.#client.json('POST', `${pathOf(name)}/apply`, { plan, auth, secrets: await this.#secrets(name) })
+    await this.#follow(name)
+  }
+
+  /** Asks in one list for what the source has masked. */
+  async #secrets(name: string): Promise<object | undefined> {
+    const { secrets: file } = this.#flags
+    if (file !== undefined) return readJsonObject(file, this.#terminal)
+    if (!this.#terminal.interactive) return undefined
+    const { items } = importList.parse(await this.#client.json('GET', IMPORTS))
+    const wanted = items.some((one) => one.name === name) ? (await this.#get(name)).secrets : []
+    const secrets: Record<string, string> = {}
+    for (const { key, upstream_url: url, username } of wanted) {
+      const question = `${key}: ${username === null ? 'token' : `password of ${username}`} at ${url} (Enter: later): `
+      const secret = await ask(printable(question), this.#terminal, true)
+      if (secret !== '') secrets[key] = secret
+    }
+    return secrets
+  }
+
+  async #auth(): Promise<object | undefined> {
+    const { user: username, token } = this.#flags
+    if (username === undefined && !token) return undefined
+    if (username !== undefined && token) throw usageError('Give either --user or --token')
+    const question = token ? 'Token for the source: ' : `Password of ${username} at the source: `
+    const secret = await (this.#terminal.interactive ? ask(question, this.#terminal, true) : readLine(this.#terminal))
+    return token ? { token: secret } : { username, password: secret }
+  }
+
+  /** A file that nobody named is not overwritten, since it may have been edited. */
+  async #save(name: string, plan: string): Promise<string> {
+    const { out } = this.#flags
+    for (let number = 1; ; number++) {
+      const file = out ?? `${name}${number === 1 ? '' : `-${number}`}.yaml`
+      try {
+        await writeFile(resolve(this.#terminal.folder, file), plan, { flag: out === undefined ? 'wx' : 'w' })
+        return file
+      } catch (cause) {
+        if (record(cause).code !== 'EEXIST') throw usageError(`${file} cannot be written`, cause)
+      }
+    }
+  }
+
+  /** Throws if the round has not brought everything. */
+  async #follow(name: string): Promise<void> {
+    if (this.#flags.wait === false) return this.#show(await this.#get(name))
+    const status = await this.#awaitEnd(name)
+    this.#show(status)
+    if (status.repositories.some(({ failed, problem }) => failed > 0 || problem !== null))
+      throw new RegistryError('upstream', `Not everything has come: cairn import report ${name}`)
+  }
+
+  async #awaitEnd(name: string): Promise<ImportStatus> {
+    const { err, watched } = this.#terminal
+    let writtenMs = Date.now()
+    for (let pauseMs = 20; ; pauseMs = Math.min(LOOK_MS, pauseMs * 1.5)) {
+      const summary = importSummary.parse(await this.#client.json('GET', `${pathOf(name)}/progress`))
+      const isBusy = summary.state === 'planning' || summary.state === 'copying'
+      if (watched) err.write(`\r\x1b[K${isBusy ? progressLine(summary) : ''}`)
+      if (summary.state === 'failed') throw new RegistryError('upstream', printable(summary.error ?? 'It has failed'))
+      if (summary.state === 'stopped') throw new RegistryError('conflict', `Somebody has stopped the import ${name}`)
+      if (!isBusy) return this.#get(name)
+      if (!watched && Date.now() - writtenMs > LOG_MS) {
+        writtenMs = Date.now()
+        err.write(`${progressLine(summary)}\n`)
+      }
+      await delay(pauseMs)
+    }
+  }
+
+  async #get(name: string): Promise<ImportStatus> {
+    return importShape.parse(await this.#client.json('GET', pathOf(name)))
+  }
+
+  #show(status: ImportStatus): void {
+    print(this.#terminal, this.#flags, status, () => statusText(status))
+  }
+
+  async *#pages<T extends { next: string | null }>(path: string, shape: z.ZodType<T>): AsyncGenerator<T> {
+    for (let after = ''; ; ) {
+      const page = shape.parse(await this.#client.json('GET', `${path}?limit=1000${after}`))
+      yield page
+      if (page.next === null) return
+      after = `&after=${encodeURIComponent(page.next)}`
+    }
+  }
+}
+
+function pathOf(name: string): string {
+  return `${IMPORTS}/${encodeURIComponent(name)}`
+}
+
+function nameFor(address: string): string {
+  const word = address.includes('://') && URL.canParse(address) ? new URL(address).host : basename(address)
+  const name = word.toLowerCase().replace(/[^a-z0-9._-]+/g, '-')
+  return name.replace(/^[._-]+/, '').slice(0, 63) || 'folder'
+}
+
+function optionsIn(texts: readonly string[]): Record<string, string> {
+  return Object.fromEntries(
+    texts.map((text) => {
+      const [, name, value] = /^([^=]+)=(.*)$/s.exec(text) ?? []
+      if (name === undefined || value === undefined) throw usageError(`--option takes name=value, not "${text}"`)
+      return [name, value]
+    }),
+  )
+}

@@ -1,0 +1,45 @@
+/** Imports a revision when its manifest comes, with all its files or not at all. Archives of `conan cache save` are bare files. */
+import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
+import { type ImportedFile, type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
+import { encodePath } from '../generic/record.js'
+import { MANIFEST } from './manifest.js'
+import { isMetadata, parsePath } from './path.js'
+import { textOf } from './reference.js'
+
+export const imports: ImportSupport = {
+  place({ path }) {
+    const known = parsePath(path)
+    if (!known) return path.endsWith('.tgz') ? {} : undefined
+    if (known.isDocument) return undefined
+    const group = textOf(known.reference)
+    const { folder, name } = split(path)
+    if (isMetadata(name)) return { group, stage: 2 }
+    if (name !== MANIFEST) return { group, isPart: true }
+    return { group, stage: folder.split('/').length > RECIPE_SEGMENTS ? 1 : 0 }
+  },
+  requests(file) {
+    const { path } = file.item
+    if (!parsePath(path)) return undefined
+    return split(path).name === MANIFEST ? sendRevision(file) : onlyRequest(put(path, file))
+  },
+}
+
+/** NAME/VERSION/USER/CHANNEL/revisions/R/files/ */
+const RECIPE_SEGMENTS = 8
+
+async function* sendRevision(file: ImportedFile): AsyncGenerator<ClientRequest, void, undefined> {
+  const { path } = file.item
+  if ((await file.repository.file(path))?.digest === file.sha256) return
+  for (const part of await file.partsBelow(split(path).folder))
+    yield put(part, { ...file, bytes: await file.part(part) })
+  yield put(path, file)
+}
+
+function put(path: string, file: ImportedFile): ClientRequest {
+  return sendWhole('PUT', `/v2/conans/${encodePath(path)}`, file)
+}
+
+function split(path: string): { folder: string; name: string } {
+  const [, folder = '', name = ''] = /^((?:[^/]+\/){6}(?:packages\/(?:[^/]+\/){3})?files\/)(.+)$/.exec(path) ?? []
+  return { folder, name }
+}

@@ -1,0 +1,70 @@
+/** Imports binary packages into their suites, and source packages as dput uploads them. Indexes are made and signed here. */
+import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
+import {
+  type ImportedFile,
+  type ImportedItem,
+  type ImportSupport,
+  onlyRequest,
+  sendText,
+} from '../../protocol/format/imported-file.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { encodePath } from '../generic/record.js'
+import { COMPONENT, SUITE } from './bare-file.js'
+import { parseSums } from './changes.js'
+import { packageIn } from './name.js'
+import { Paragraph, unsigned } from './paragraph.js'
+import { placeOf } from './place.js'
+import { DSC_LIMIT } from './source.js'
+
+const INDEX = /(?:^|\/)(?:dists\/|(?:In)?Release(?:\.gpg)?$|(?:Packages|Sources)(?:\.\w+)?$)|\.(?:changes|buildinfo)$/
+const SOURCES = /\.(?:tar\.\w+(?:\.asc)?|diff\.gz)$/
+
+export const imports: ImportSupport = {
+  place({ path }) {
+    const group = packageIn(path)
+    if (SOURCES.test(path)) return { group, isPart: true }
+    return /\.(?:d?deb|dsc)$/.test(path) || !INDEX.test(path) ? { group } : undefined
+  },
+  requests(file) {
+    if (file.name.endsWith('.dsc')) return sendSources(file)
+    if (!isFlat(file.item) || !file.name.endsWith('.deb')) return undefined
+    return onlyRequest(sendWhole('PUT', `/${packageIn(file.name).replace(/[^\w.+-]/g, '')}_flat.deb`, file))
+  },
+  remove({ path, package: name, version }, item) {
+    if (isFlat(item)) return sendText('DELETE', `/${encodePath(path)}`)
+    const architecture = /_([^_]+)\.d?deb$/.exec(path)?.[1] ?? 'source'
+    return sendText('DELETE', `/${encodePath(`pool/${placeIn(item)}/${name}/${version}/${architecture}`)}`)
+  },
+}
+
+/** A source says that it has no suites with an empty name. */
+function isFlat({ fields }: ImportedItem): boolean {
+  return fields?.suite === ''
+}
+
+function placeIn({ fields }: ImportedItem): string {
+  return placeOf(fields?.suite || SUITE, fields?.component || COMPONENT)
+}
+
+async function* sendSources(file: ImportedFile): AsyncGenerator<ClientRequest, void, undefined> {
+  const { name, bytes, sha256, item } = file
+  const archives = parseSums(Paragraph.parse(unsigned(await collect(bytes.read(), DSC_LIMIT)), name), name)
+  const folder = item.path.slice(0, -name.length)
+  for (const archive of archives)
+    yield sendWhole('PUT', incoming(archive.name), { ...file, bytes: await file.part(folder + archive.name) })
+  yield sendWhole('PUT', incoming(name), file)
+  const files = [...archives, { name, size: bytes.size, sha256 }]
+  const [suite, component] = placeIn(item).split('/')
+  const changes = [
+    `Distribution: ${suite}`,
+    'Files:',
+    ...files.map((one) => ` - ${one.size} ${component}/misc optional ${one.name}`),
+    'Checksums-Sha256:',
+    ...files.map((one) => ` ${one.sha256} ${one.size} ${one.name}`),
+  ]
+  yield sendText('PUT', incoming(`${name}.changes`), `${changes.join('\n')}\n`)
+}
+
+function incoming(name: string): string {
+  return `/incoming/${encodeURIComponent(name)}`
+}

@@ -1,0 +1,9 @@
+/** An imported file keeps its path. */
+import { sendWhole } from '../../protocol/format/bare-file.js'
+import { type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
+import { encodePath } from './record.js'
+
+export const imports: ImportSupport = {
+  place: ({ path }) => ({ group: path }),
+  requests: (file) => onlyRequest(sendWhole('PUT', `/${encodePath(file.item.path)}`, file)),
+}

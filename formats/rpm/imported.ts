@@ -1,0 +1,43 @@
+/** An imported package keeps its path if clients can request that. Of the indexes, only those that people write come along. */
+import { pipeline } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { RegistryError } from '../../protocol/errors.js'
+import { type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
+import { type ImportedFile, type ImportSupport, onlyRequest } from '../../protocol/format/imported-file.js'
+import { copiedChunks } from '../../protocol/runtime/chunks.js'
+import { encodePath } from '../generic/record.js'
+import { checkPackagePath, INDEXES } from './name.js'
+
+const WRITTEN = /(?:^|\/)repodata\/(?:[0-9a-f]+-)?(comps\.xml|modules\.yaml|updateinfo\.xml)(\.gz)?$/
+
+export const imports: ImportSupport = {
+  place({ path }) {
+    if (WRITTEN.test(path)) return { group: INDEXES }
+    return /(?:^|\/)repodata\//.test(path) ? undefined : {}
+  },
+  requests(file) {
+    const { path } = file.item
+    const [, name, packed] = WRITTEN.exec(path) ?? []
+    if (name !== undefined) return onlyRequest(sendWritten(file, name, packed !== undefined))
+    try {
+      checkPackagePath(path)
+    } catch {
+      return undefined
+    }
+    return onlyRequest(sendWhole('PUT', `/${encodePath(path)}`, file))
+  },
+}
+
+function sendWritten(file: ImportedFile, name: string, isPacked: boolean): ClientRequest {
+  const path = `/${INDEXES}/${name}`
+  return isPacked ? { method: 'PUT', path, body: unpacked(file) } : sendWhole('PUT', path, file)
+}
+
+/** The route limits the size. */
+async function* unpacked({ name, bytes, signal }: ImportedFile): AsyncGenerator<Uint8Array, void, undefined> {
+  try {
+    yield* pipeline(copiedChunks(bytes.read(undefined, signal)), createGunzip(), () => undefined)
+  } catch (cause) {
+    throw cause instanceof RegistryError ? cause : new RegistryError('invalid', `${name} cannot be unpacked`, { cause })
+  }
+}

@@ -1,0 +1,149 @@
+/** Makes the repositories of a plan. Applying it again changes only what differs, and only in repositories that the import has created. */
+import { isDeepStrictEqual } from 'node:util'
+import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { RepositoryRecord } from '../../protocol/records.js'
+import { checkDraft, checkUpstream, type RepositoryDraft } from '../packages/repositories/draft.js'
+import { withOtherNames } from '../packages/repositories/other-names.js'
+import { changedSettings } from '../packages/repositories/setting-changes.js'
+import type { UpstreamCredential } from '../packages/upstream/credentials.js'
+import { Journal } from './journal.js'
+import type { ImportParts } from './parts.js'
+import { type ImportPlan, invalidPlan, type PlannedRepository, wantedIn } from './plan.js'
+
+/** Passwords and tokens of upstreams, by the key of the remote repository. */
+export type UpstreamSecrets = Readonly<Record<string, string>>
+
+/** Throws `invalid` before anything is written. */
+export function checkApplicable(parts: ImportParts, plan: ImportPlan, secrets: UpstreamSecrets): void {
+  const wanted = wantedIn(plan)
+  const kindOf = (key: string) => parts.metadata.repository(key) ?? wanted.find((one) => one.key === key)
+  for (const planned of wanted) {
+    const { from, key, type, format, members = [] } = planned
+    try {
+      const kind = kindOf(key)
+      if (kind?.type !== type || kind.format !== format)
+        throw new RegistryError('conflict', `${key} is a ${kind?.type} ${kind?.format} repository; choose another key`)
+      const stranger = members.find((member) => member === key || kindOf(member)?.format !== format)
+      if (stranger !== undefined)
+        throw new RegistryError('invalid', `Its member ${stranger} is no other ${format} repository`)
+      checkDraft({ ...draftOf(planned), members }, { ...offeredBy(parts), metadata: { repository: () => undefined } })
+      checkNames(parts, draftOf(planned))
+      changedSettings(parts.formats.find(({ name }) => name === format)?.settings ?? {}, {}, planned.settings ?? {})
+    } catch (error) {
+      throw error instanceof RegistryError ? invalidPlan(`is wrong at ${from}: ${error.message}`) : error
+    }
+  }
+  const stray = Object.keys(secrets).find((key) => !wanted.some((one) => one.key === key && one.upstream_auth))
+  if (stray !== undefined) throw invalidPlan(`has no remote repository ${stray} that needs a secret`)
+}
+
+export async function applyRepositories(
+  parts: ImportParts,
+  plan: ImportPlan,
+  secrets: UpstreamSecrets,
+  by: string,
+): Promise<void> {
+  const { metadata } = parts
+  const { repositories } = parts.repositories
+  const created = new Set(
+    (await Journal.of(parts, plan.name)).flatMap(({ head }) => (head.is_created ? head.scope : [])),
+  )
+  const owned = new Map<string, PlannedRepository>()
+  for (const planned of wantedIn(plan)) {
+    const { from: source, key } = planned
+    const draft = draftOf(planned)
+    const present = metadata.repository(key)
+    const record = present ?? (await repositories.create(draft, by))
+    if (!present) created.add(record.scope)
+    const isCreated = created.has(record.scope)
+    await Journal.ensure(parts, { name: plan.name, source, scope: record.scope, isCreated })
+    // Of several entries with one key, the first has the settings.
+    if (isCreated && !owned.has(key)) {
+      owned.set(key, planned)
+      if (differs(record, draft)) await repositories.update(key, draft, by)
+    }
+    const credential = credentialOf(planned, secrets)
+    if (credential && metadata.repository(key)?.upstream === draft.upstream)
+      await repositories.update(key, { credential }, by)
+  }
+  for (const { key, members = [] } of owned.values()) {
+    const present = metadata.repository(key)?.members ?? []
+    if (isDeepStrictEqual(present, members)) continue
+    for (const [i, member] of members.entries()) await repositories.addMember(key, member, i + 1, by)
+    for (const member of present) if (!members.includes(member)) await repositories.removeMember(key, member, by)
+  }
+}
+
+/** The remote repositories of the plan that have no credential yet. */
+export async function wantedSecrets(parts: ImportParts, plan: ImportPlan): Promise<ImportStatus['secrets']> {
+  const asking = wantedIn(plan).filter(({ upstream_auth }) => upstream_auth)
+  const scopeOf = (key: string) => parts.metadata.repository(key)?.scope ?? ''
+  const having = await parts.credentials.among(asking.map(({ key }) => scopeOf(key)))
+  return asking
+    .filter(({ key }) => !having.has(scopeOf(key)))
+    .map(({ key, upstream_url = '', upstream_auth: auth }) => ({
+      key,
+      upstream_url,
+      username: auth?.kind === 'basic' ? auth.username : null,
+    }))
+}
+
+export function offeredBy({
+  metadata,
+  formats,
+}: Pick<ImportParts, 'metadata' | 'formats'>): Parameters<typeof checkDraft>[1] {
+  return {
+    metadata,
+    formats: formats.map(({ name }) => name),
+    remoteFormats: formats.filter(({ upstream }) => upstream).map(({ name }) => name),
+    types: ['local', 'remote', 'virtual'],
+  }
+}
+
+/** Throws if a former name or a host is none, or leads to another repository here. */
+export function checkNames(
+  { metadata, formats }: Pick<ImportParts, 'metadata' | 'formats'>,
+  draft: RepositoryDraft,
+): void {
+  const { key, format, type } = draft
+  const blank = { scope: '', name: key, public: false, redeploy: false, description: '', members: [], createdAt: '' }
+  const formatOf = (name: string) => formats.find((one) => one.name === name)
+  withOtherNames({ ...blank, key, format, type }, draft, metadata.repositories(), formatOf)
+}
+
+/** Without members, which may not exist yet. */
+function draftOf(planned: PlannedRepository): RepositoryDraft {
+  const { key, type, format, description, redeploy, settings, upstream_url: upstream } = planned
+  return {
+    key,
+    type,
+    format,
+    description,
+    public: planned.public,
+    redeploy,
+    immutableTags: planned.immutable_tags,
+    quota: planned.quota_bytes,
+    settings,
+    upstream: upstream === undefined ? undefined : checkUpstream(upstream),
+    metadataTtlSeconds: planned.metadata_ttl_seconds,
+    formerNames: planned.former_names,
+    hosts: planned.hosts,
+  }
+}
+
+function differs(record: RepositoryRecord, draft: RepositoryDraft): boolean {
+  const present = new Map<string, unknown>(Object.entries({ settings: {}, formerNames: [], hosts: [], ...record }))
+  return Object.entries(draft).some(
+    ([field, value]) => value !== undefined && !isDeepStrictEqual(present.get(field), value),
+  )
+}
+
+function credentialOf(
+  { key, upstream_auth: auth }: PlannedRepository,
+  secrets: UpstreamSecrets,
+): UpstreamCredential | undefined {
+  const secret = Object.hasOwn(secrets, key) ? secrets[key] : undefined
+  if (!auth || !secret) return undefined
+  return auth.kind === 'basic' ? { ...auth, password: secret } : { kind: 'bearer', token: secret }
+}

@@ -1,0 +1,192 @@
+/**
+ * Copies the pending files of one repository. Many are fetched side by side, and those of one group are published in their order. Memory
+ * depends on the size of the window, not on the number of files.
+ */
+import { RegistryError } from '../../protocol/errors.js'
+import type { ImportedFile } from '../../protocol/format/imported-file.js'
+import type { StoredBlob } from '../../protocol/records.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import type { Destination } from './destination.js'
+import { fetchedBytes, fetchItem } from './fetch.js'
+import type { ItemOutcome, ItemState, Journal, JournalItem } from './journal.js'
+import type { RoundProgress } from './progress.js'
+import { checkItemPath, publishItem } from './publish.js'
+import type { SourceItem } from './source.js'
+import { followState } from './version-state.js'
+
+export interface CopyParts {
+  destination: Destination
+  journal: Journal
+  read: (item: SourceItem) => AsyncIterable<Uint8Array>
+  /** The plan's limit. */
+  requests: number
+  progress: RoundProgress
+  /** The listing had only what is new, so it does not show that a version has lost a tag. */
+  isQuick: boolean
+  onUnexpected: (error: unknown) => void
+}
+
+/** Files that are on their way at once. */
+const WINDOW = 256
+const SETTLE_MS = 1000
+/** After this many files in a row the source or the primary counts as down, and the round is postponed. */
+const MOST_UNAVAILABLE = 20
+
+export class Copy {
+  readonly #parts: CopyParts
+  readonly #fetching: ParallelQueue
+  /** The last file of each group in the window. */
+  readonly #lastOf = new Map<string, Promise<void>>()
+  #outcomes: ItemOutcome[] = []
+  #done = 0
+  #unavailable = 0
+  #failure: { error: unknown } | undefined
+
+  constructor(parts: CopyParts) {
+    this.#parts = parts
+    // A file has given its request back while it is synced to the disk.
+    this.#fetching = new ParallelQueue(parts.requests * 3)
+  }
+
+  async run(): Promise<void> {
+    const { journal } = this.#parts
+    for (let before = -1; this.#done > before; ) {
+      before = this.#done
+      await journal.reopen(['early'])
+      await this.#pass()
+    }
+    await journal.failWaiting()
+  }
+
+  async #pass(): Promise<void> {
+    const { journal, destination } = this.#parts
+    const window = new Set<Promise<void>>()
+    let freed = (): void => undefined
+    let settledMs = performance.now()
+    try {
+      for await (const row of journal.inState('pending')) {
+        while (window.size >= WINDOW) await new Promise<void>((resolve) => (freed = resolve))
+        if (this.#failure || destination.signal.aborted) break
+        const copied: Promise<void> = this.#copy(row, this.#lastOf.get(row.group)).then(() => {
+          if (this.#lastOf.get(row.group) === copied) this.#lastOf.delete(row.group)
+          window.delete(copied)
+          freed()
+        })
+        this.#lastOf.set(row.group, copied)
+        window.add(copied)
+        if (performance.now() - settledMs < SETTLE_MS) continue
+        settledMs = performance.now()
+        await this.#settle()
+      }
+      // The last files may take hours.
+      while (window.size > 0) {
+        await new Promise<void>((resolve) => (freed = resolve))
+        if (performance.now() - settledMs < SETTLE_MS) continue
+        settledMs = performance.now()
+        await this.#settle()
+      }
+    } catch (error) {
+      this.#failure ??= { error }
+    }
+    await Promise.all(window)
+    await this.#settle()
+    destination.signal.throwIfAborted()
+    if (this.#failure) throw this.#failure.error
+  }
+
+  async #settle(): Promise<void> {
+    const outcomes = this.#outcomes
+    this.#outcomes = []
+    if (outcomes.length > 0) await this.#parts.journal.settle(outcomes)
+  }
+
+  /** Never rejects. `previous`: the file before it in its group. */
+  async #copy(row: JournalItem, previous: Promise<void> | undefined): Promise<void> {
+    const { destination, progress } = this.#parts
+    const { id, item } = row
+    let isFetched = false
+    try {
+      if (item.refusal !== undefined) throw new RegistryError('invalid', item.refusal)
+      checkItemPath(item)
+      const stored = hasSameBytes(row) ? undefined : await this.#fetch(item)
+      isFetched = true
+      await previous
+      this.#requireRunning()
+      this.#outcomes.push(...(await this.#publish(row, stored)))
+      this.#done++
+      this.#unavailable = 0
+    } catch (error) {
+      await previous
+      if (this.#failure || destination.signal.aborted) return
+      const outcome = this.#failed(error, isFetched)
+      this.#outcomes.push({ id, ...outcome })
+      if (outcome.state === 'early') return
+    }
+    progress.ended(item)
+  }
+
+  #fetch(item: SourceItem): Promise<StoredBlob> {
+    const { destination, read, progress } = this.#parts
+    return this.#fetching.run(() => {
+      this.#requireRunning()
+      return fetchItem(destination, item, () => progress.counted(item, read(item)))
+    })
+  }
+
+  /** `stored`: undefined if only the state of the version has changed. */
+  async #publish(row: JournalItem, stored: StoredBlob | undefined): Promise<ItemOutcome[]> {
+    const { destination, journal, isQuick, progress } = this.#parts
+    const { id, group, item, copied, recorded = '' } = row
+    const used: JournalItem[] = []
+    const { file, notes } = stored
+      ? await publishItem(destination, item, stored, this.#partsOf(group, used))
+      : { file: await destination.repository.file(recorded), notes: [] }
+    const onUntagged = isQuick ? (paths: string[]) => journal.outdate(group, paths) : undefined
+    if (file) notes.push(...(await followState(destination, { file, before: copied, now: item, onUntagged })))
+    for (const part of used) progress.ended(part.item)
+    const reason = [...new Set(notes)].join('; ') || undefined
+    const parts = used.map((part): ItemOutcome => ({ id: part.id, state: 'done' }))
+    return [...parts, { id, state: 'done', recorded: file?.path, reason }]
+  }
+
+  #partsOf(group: string, used: JournalItem[]): Pick<ImportedFile, 'part' | 'partsBelow'> {
+    const { destination, journal } = this.#parts
+    return {
+      partsBelow: async (prefix) => [...new Set((await journal.parts(group, prefix)).map(({ item }) => item.path))],
+      part: async (path) => {
+        // A part may be listed several times, with other fields.
+        const rows = (await journal.parts(group, path)).filter(({ item }) => item.path === path)
+        const [first] = rows
+        if (!first) throw new RegistryError('upstream', `It needs ${path}, which the source does not list`)
+        const stored = await this.#fetch(first.item)
+        used.push(...rows)
+        return fetchedBytes(destination, stored)
+      },
+    }
+  }
+
+  #failed(error: unknown, isFetched: boolean): { state: ItemState; reason: string } {
+    if (!(error instanceof RegistryError)) {
+      this.#parts.onUnexpected(error)
+      return { state: 'failed', reason: 'An unexpected error; the log of the primary says more' }
+    }
+    const { kind, message: reason } = error
+    if (kind === 'unavailable' && ++this.#unavailable >= MOST_UNAVAILABLE) this.#failure = { error }
+    if (kind === 'missing' && isFetched) return { state: 'early', reason }
+    return { state: kind === 'invalid' ? 'refused' : 'failed', reason }
+  }
+
+  #requireRunning(): void {
+    this.#parts.destination.signal.throwIfAborted()
+    if (this.#failure) throw this.#failure.error
+  }
+}
+
+/** A source may learn further digests of a file, so those that both listings have decide. */
+function hasSameBytes({ item, copied }: JournalItem): boolean {
+  if (!copied || (copied.yanked !== undefined && item.yanked === undefined)) return false
+  const before = new Map(Object.entries(copied.digests ?? {}))
+  const shared = Object.entries(item.digests ?? {}).filter(([name]) => before.has(name))
+  if (shared.length > 0) return shared.every(([name, value]) => before.get(name) === value)
+  return item.size === copied.size && item.revision === copied.revision && item.publishedAt === copied.publishedAt
+}

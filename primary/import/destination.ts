@@ -1,0 +1,112 @@
+/** A repository here as an import writes to it: by the requests of clients, on behalf of an administrator, through an `ImportLedger`. */
+import type { ClientRequest } from '../../protocol/format/bare-file.js'
+import type { ImportSupport } from '../../protocol/format/imported-file.js'
+import { type Format, formatMissingError } from '../../protocol/format.js'
+import { HostedRepository } from '../../protocol/kinds/hosted.js'
+import type { Principal } from '../../protocol/ports.js'
+import type { Digest, FileRecord, RepositoryRecord, Step, StoredBlob } from '../../protocol/records.js'
+import type { PublishTarget, Repository } from '../../protocol/repository.js'
+import { holdersIn } from '../database/postgres/holders.js'
+import { asRequest, refuseFailure } from '../packages/repositories/bare-files.js'
+import { restorableMs } from '../packages/repositories/store-maintenance.js'
+import { ImportLedger, type ImportLedgerParts, type MarkedFile } from './import-ledger.js'
+import { ImportedRecords } from './imported-records.js'
+import type { ImportParts } from './parts.js'
+import type { ImportPlan } from './plan.js'
+
+export interface ImportWriter {
+  plan: ImportPlan
+  principal: Principal
+  signal: AbortSignal
+}
+
+/** The changes for one file. */
+export interface ImportSession {
+  ledger: ImportLedger
+  send(request: ClientRequest): Promise<void>
+  commit(steps: Step[], unchanged?: { package: string; last: number }): Promise<void>
+}
+
+export class Destination {
+  readonly record: RepositoryRecord
+  readonly format: Format
+  readonly support: ImportSupport
+  /** Without the rules about what may be read. */
+  readonly repository: Repository
+  /** Stores bytes within the quota. */
+  readonly target: PublishTarget
+  /** The repository's URL. */
+  readonly base: string
+  readonly signal: AbortSignal
+  readonly #parts: ImportParts
+  readonly #principal: Principal
+  readonly #ledger: ImportLedgerParts
+  readonly #origin: string
+
+  static async open(parts: ImportParts, record: RepositoryRecord, writer: ImportWriter): Promise<Destination> {
+    const format = parts.formats.find(({ name }) => name === record.format)
+    if (!format) throw formatMissingError(record)
+    return new Destination(parts, record, writer, format, (await format.imports?.()) ?? {})
+  }
+
+  private constructor(
+    parts: ImportParts,
+    record: RepositoryRecord,
+    { plan, principal, signal }: ImportWriter,
+    format: Format,
+    support: ImportSupport,
+  ) {
+    const { metadata, pool, repositories, settings } = parts
+    this.record = record
+    this.format = format
+    this.support = support
+    this.signal = signal
+    this.repository = repositories.registry.recorded(record)
+    this.#parts = parts
+    this.#principal = principal
+    this.#origin = settings.publicUrls[0]?.replace(/\/$/, '') ?? `http://localhost:${settings.port}`
+    this.base = `${this.#origin}/repository/${record.key}`
+    this.#ledger = {
+      ledger: plan.validate ? repositories.admission : parts.ledger,
+      metadata,
+      scope: record.scope,
+      records: new ImportedRecords(pool, record.scope, plan.name),
+      imported: plan.announce ? { name: plan.name } : { name: plan.name, quiet: true },
+    }
+    this.target = this.#targetFor(new ImportLedger(this.#ledger))
+  }
+
+  /** `file`: what is published in the session. */
+  session(file?: Omit<MarkedFile, 'digest'> & { stored: StoredBlob; publishedAt: string | undefined }): ImportSession {
+    const ledger = new ImportLedger(this.#ledger, file && { ...file, digest: file.stored.digest })
+    const target = this.#targetFor(ledger, file?.publishedAt)
+    const imported = { target, waive: (reason: string) => void ledger.waived.add(reason) }
+    const sender = { id: 'import', signal: this.signal, remote: '', origin: this.#origin, prefix: '' }
+    return {
+      ledger,
+      send: async (sent) => {
+        const request = asRequest(sender, `/repository/${this.record.key}`, sent, file?.stored)
+        refuseFailure(await this.#parts.repositories.registry.handleFor(this.#principal, { ...request, imported }))
+      },
+      commit: async (steps, unchanged) => {
+        await target.commit(steps, this.#principal, unchanged)
+      },
+    }
+  }
+
+  /** The files here that have these bytes. */
+  async filesWith(digest: Digest): Promise<FileRecord[]> {
+    const holders = (await holdersIn(this.#parts.pool)(digest)).filter(({ scope }) => scope === this.record.scope)
+    const files = await Promise.all(holders.slice(0, 100).map(({ path }) => this.repository.file(path)))
+    return files.filter((file) => file !== undefined)
+  }
+
+  /** A date in the future would keep a version in every cooldown. */
+  #targetFor(ledger: ImportLedger, publishedAt?: string): PublishTarget {
+    const { metadata, blobs, settings, nowMs } = this.#parts
+    const now = () => new Date(Math.min(nowMs(), publishedAt ? Date.parse(publishedAt) : Infinity)).toISOString()
+    const { maxUploadBytes, restoreDays } = settings
+    const hosted = { blobs, ledger, now, maxUploadBytes, restoreMs: restorableMs(restoreDays) }
+    return new HostedRepository(this.record, metadata, hosted).target
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * The ledger that one imported file is published through, whatever its format. It keeps three promises: what was published here is never
+ * replaced or removed, a file that is recorded already is not recorded again, and a version gets its marks in the same commit as its file.
+ */
+import { type Properties, readProperties } from '../../protocol/api/properties.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { Ledger, Proposal } from '../../protocol/ledger.js'
+import type { Metadata } from '../../protocol/ports.js'
+import type { Change, Digest, Manifest, PackageFile, Position, Step, VersionKey } from '../../protocol/records.js'
+import type { ImportedRecords } from './imported-records.js'
+import { WAIVED, waivedAfter, withProperties } from './properties.js'
+
+export interface ImportLedgerParts {
+  ledger: Ledger
+  metadata: Metadata
+  scope: string
+  records: ImportedRecords
+  imported: NonNullable<Change['imported']>
+}
+
+/** The file that is being published. */
+export interface MarkedFile {
+  name: string
+  digest: Digest
+  properties: Properties
+}
+
+export class ImportLedger implements Ledger {
+  /** Reasons for which a client's publish would have been refused. */
+  readonly waived = new Set<string>()
+  /** Other things that the report should say. */
+  readonly notes = new Set<string>()
+  /** The paths that the file's bytes were recorded under. */
+  readonly paths: string[] = []
+  readonly #parts: ImportLedgerParts
+  readonly #file: MarkedFile | undefined
+
+  constructor(parts: ImportLedgerParts, file?: MarkedFile) {
+    this.#parts = parts
+    this.#file = file
+  }
+
+  async commit(proposal: Proposal): Promise<Position> {
+    const { ledger, metadata, imported } = this.#parts
+    const allowed: Step[] = []
+    for (const step of proposal.steps) allowed.push(...(await this.#allowed(step)))
+    if (allowed.length === 0) return metadata.head
+    const position = await ledger.commit({ ...proposal, steps: await this.#marked(allowed), imported })
+    for (const step of allowed) this.paths.push(...this.#ownFiles(step).map(({ path }) => path))
+    return position
+  }
+
+  usage(...scopes: string[]): Promise<number> {
+    return this.#parts.ledger.usage(...scopes)
+  }
+
+  async recount(): Promise<void> {
+    await this.#parts.ledger.recount?.()
+  }
+
+  /** The step, or what may be done of it. Throws `conflict`. */
+  async #allowed(step: Step): Promise<Step[]> {
+    const { metadata, scope } = this.#parts
+    switch (step.kind) {
+      case 'publish':
+        return this.#allowedPublish(step)
+      case 'add':
+        await this.#requireImported(await this.#replaced(step.files))
+        return [step]
+      case 'remove':
+        await this.#requireImported((await metadata.version(scope, step.package, step.version))?.files ?? [])
+        return [step]
+      case 'withdraw':
+        await this.#requireImported([step])
+        return [step]
+      case 'tag':
+        return (await this.#mayMove(step.package, step.tag, step.version)) ? [step] : []
+      case 'amend':
+        return [step.version === null ? step : await this.#keepingProperties(step, step.version)]
+      default:
+        return [step]
+    }
+  }
+
+  async #allowedPublish(step: Step & { kind: 'publish' }): Promise<Step[]> {
+    const { package: name, version, files } = step.manifest
+    const before = await this.#parts.metadata.version(this.#parts.scope, name, version)
+    if (before && files.length > 0 && files.every((file) => before.files.some((one) => isSame(one, file)))) return []
+    await this.#requireImported([...(before?.files ?? []), ...(await this.#replaced(files))])
+    const tags: string[] = []
+    for (const tag of step.tags ?? []) if (await this.#mayMove(name, tag, version)) tags.push(tag)
+    return [step.tags ? { ...step, tags } : step]
+  }
+
+  async #replaced(files: readonly PackageFile[]): Promise<PackageFile[]> {
+    const { metadata, scope } = this.#parts
+    const present = await Promise.all(files.map(({ path }) => metadata.file(scope, path)))
+    return files.filter((file, i) => present[i] && !isSame(present[i], file))
+  }
+
+  async #requireImported(files: readonly { path: string }[]): Promise<void> {
+    const [first] = files
+    if (!first || (await this.#parts.records.hasFiles(files.map(({ path }) => path)))) return
+    throw new RegistryError('conflict', `${first.path} was published here, and an import never changes that`, {
+      code: 'published_here',
+    })
+  }
+
+  async #mayMove(name: string, tag: string, version: string | null): Promise<boolean> {
+    const { metadata, scope, records } = this.#parts
+    const present = (await metadata.tag(scope, name, tag)) ?? null
+    if (present === version) return false
+    if (present === null || (await records.hasTag(name, tag))) return true
+    this.notes.add(`The tag ${tag} was set here, and stays on ${present}`)
+    return false
+  }
+
+  /** Some formats write an entry anew when a version gets another file. */
+  async #keepingProperties(step: Step & { kind: 'amend' }, version: string): Promise<Step> {
+    if (!this.#file) return step
+    const before = await this.#parts.metadata.version(this.#parts.scope, step.package, version)
+    return { ...step, meta: withProperties(step.meta, readProperties(before?.meta ?? '')) }
+  }
+
+  async #marked(steps: Step[]): Promise<Step[]> {
+    const { name = '', properties = {} } = this.#file ?? {}
+    if (this.waived.size === 0 && Object.keys(properties).length === 0) return steps
+    const marked = (meta: string) =>
+      withProperties(
+        meta,
+        this.waived.size === 0 ? properties : { ...properties, [WAIVED]: waivedAfter(meta, name, this.waived) },
+      )
+    const step = steps.findLast((one) => this.#ownFiles(one).length > 0)
+    if (step?.kind === 'publish') {
+      const manifest: Manifest = { ...step.manifest, meta: marked(step.manifest.meta) }
+      return steps.map((one) => (one === step ? { ...step, manifest } : one))
+    }
+    if (step?.kind !== 'add') return steps
+    const meta = marked(await this.#metaAfter(steps, step))
+    return [...steps, { kind: 'amend', package: step.package, version: step.version, meta }]
+  }
+
+  async #metaAfter(steps: readonly Step[], { package: name, version }: VersionKey): Promise<string> {
+    const amend = steps.findLast((one) => one.kind === 'amend' && one.package === name && one.version === version)
+    if (amend?.kind === 'amend') return amend.meta
+    return (await this.#parts.metadata.version(this.#parts.scope, name, version))?.meta ?? ''
+  }
+
+  #ownFiles(step: Step): PackageFile[] {
+    const files = step.kind === 'publish' ? step.manifest.files : step.kind === 'add' ? step.files : []
+    return files.filter((file) => 'digest' in file && file.digest === this.#file?.digest)
+  }
+}
+
+function isSame(a: PackageFile, b: PackageFile): boolean {
+  return a.path === b.path && 'digest' in a && 'digest' in b && a.digest === b.digest
+}

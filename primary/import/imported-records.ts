@@ -1,0 +1,39 @@
+/** Tells imported records from those that people made here. The log says it, so the answer is right even where the journal lags behind. */
+import type { ImportParts } from './parts.js'
+
+export class ImportedRecords {
+  readonly #db: ImportParts['pool']
+  readonly #scope: string
+  readonly #name: string
+
+  constructor(db: ImportParts['pool'], scope: string, importName: string) {
+    this.#db = db
+    this.#scope = scope
+    this.#name = importName
+  }
+
+  /** Whether this import has written all of these files. */
+  hasFiles(paths: readonly string[]): Promise<boolean> {
+    return this.#has('file', paths, '')
+  }
+
+  /** Whether this import was the last to set the tag. */
+  hasTag(name: string, tag: string): Promise<boolean> {
+    return this.#has('tag', [name], tag)
+  }
+
+  async #has(kind: 'file' | 'tag', names: readonly string[], sub: string): Promise<boolean> {
+    const { rowCount } = await this.#db.query(
+      `select from record left join log on log.number = record.since
+       where kind = $1 and record.scope = $2 and name = any($3) and sub = $4 and until is null
+         and coalesce(position($5 in body), 0) = 0 limit 1`,
+      [kind, this.#scope, names, sub, markInLog(this.#name)],
+    )
+    return rowCount === 0
+  }
+}
+
+/** Stands in each change of the import. Texts of users cannot contain it, since JSON escapes their quotes. Without a name: of any import. */
+export function markInLog(importName?: string): Buffer {
+  return Buffer.from(`"imported":{"name":${importName === undefined ? '' : JSON.stringify(importName)}`)
+}

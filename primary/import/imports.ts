@@ -1,0 +1,271 @@
+/**
+ * Imports, as REST and the jobs use them. An import has one job at a time, which plans or copies, so the limit of its plan holds for all
+ * requests to its source.
+ */
+import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
+import { RegistryError } from '../../protocol/errors.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
+import type { JobData, RunningJob } from '../jobs/job.js'
+import type { JobRecord } from '../jobs/job-table.js'
+import type { OriginCredential, UpstreamCredential } from '../packages/upstream/credentials.js'
+import { applyRepositories, checkApplicable, type UpstreamSecrets, wantedSecrets } from './apply.js'
+import { checkSource, urlOf, withSource } from './connect.js'
+import { type ImportRecord, ImportTable } from './import-table.js'
+import { PLAN_JOB, type PlanInput, ROUND_JOB, type RoundInput, type RoundOptions } from './job-inputs.js'
+import type { Journal } from './journal.js'
+import { mapRepositories } from './mapping.js'
+import type { ImportParts } from './parts.js'
+import { checkPlan, type ImportPlan, invalidPlan, parsePlan } from './plan.js'
+import { planText } from './plan-text.js'
+import { RoundProgress } from './progress.js'
+import { type ListPage, publishedHere, reportOf } from './report.js'
+import { plannedJournals, runRound } from './round.js'
+import { type ImportSummary, isBusy, repositoryStatus, summaryOf } from './status.js'
+import { survey } from './survey.js'
+
+export interface PlanApproval {
+  /** YAML. Default: the plan that waits for a yes, or the one that was applied. */
+  plan?: string | undefined
+  credential?: UpstreamCredential | undefined
+  secrets?: UpstreamSecrets | undefined
+}
+
+export class Imports {
+  readonly #parts: ImportParts
+  readonly #table: ImportTable
+  readonly #turn = new SerialQueue()
+  /** The progress of the jobs that run in this process, by import. */
+  readonly #running = new Map<string, RoundProgress>()
+
+  constructor(parts: ImportParts) {
+    this.#parts = parts
+    this.#table = new ImportTable(parts)
+  }
+
+  async list(): Promise<ImportSummary[]> {
+    return Promise.all((await this.#table.list()).map((record) => this.#summary(record)))
+  }
+
+  async summary(name: string): Promise<ImportSummary> {
+    return this.#summary(await this.#existing(name))
+  }
+
+  async status(name: string): Promise<ImportStatus> {
+    const summary = await this.summary(name)
+    const record = await this.#existing(name)
+    const text = record.draft ?? record.plan
+    const journals = await this.#journals(record)
+    return {
+      ...summary,
+      plan: text ?? null,
+      survey: record.survey ?? null,
+      secrets: text === undefined ? [] : await wantedSecrets(this.#parts, parsePlan(text)),
+      repositories: await Promise.all(journals.map((journal) => repositoryStatus(this.#parts, journal))),
+    }
+  }
+
+  /** Starts a job that writes a plan. An applied plan stays in force until the new one is applied. */
+  plan(input: PlanInput, credential: UpstreamCredential | undefined, by: string): Promise<void> {
+    return this.#turn.run(async () => {
+      const { name, source } = input
+      await checkSource(this.#parts, source)
+      const [before] = await this.#table.list(name)
+      if (before?.plan !== undefined && parsePlan(before.plan).source.address !== source.address)
+        throw new RegistryError('conflict', `The import ${name} has another source; choose another name`)
+      await this.#requireIdle(before)
+      await this.#table.ensure(name, boundTo(source.address, credential))
+      await this.#table.setJob(name, (await this.#parts.jobs.add(PLAN_JOB, input, by)).id)
+    })
+  }
+
+  /** Makes the repositories, and starts a round. */
+  apply(name: string, { plan: given, credential, secrets = {} }: PlanApproval, by: string): Promise<void> {
+    return this.#turn.run(async () => {
+      const { metadata, nowMs } = this.#parts
+      const [before] = await this.#table.list(name)
+      const text = given ?? before?.draft ?? before?.plan
+      if (text === undefined) throw new RegistryError('missing', `There is no plan for an import ${name}`)
+      const plan = parsePlan(text)
+      if (plan.name !== name) throw invalidPlan(`is that of the import ${plan.name}, not of ${name}`)
+      await checkSource(this.#parts, plan.source)
+      checkApplicable(this.#parts, plan, secrets)
+      await this.#requireIdle(before)
+      await this.#table.ensure(name, boundTo(plan.source.address, credential))
+      await applyRepositories(this.#parts, plan, secrets, by)
+      await this.#table.setPlan(name, text, { at: new Date(nowMs()).toISOString(), number: metadata.head.number })
+      await this.#startRound(name, {}, by)
+    })
+  }
+
+  round(name: string, options: RoundOptions, by: string): Promise<void> {
+    return this.#turn.run(async () => {
+      const record = await this.#existing(name)
+      const { repository } = options.retry ?? {}
+      if (
+        !appliedPlan(record).repositories.some(({ from }) => from === (repository ?? from)) &&
+        repository !== undefined
+      )
+        throw new RegistryError('missing', `The plan of ${name} has no repository ${repository}`)
+      if (options.last && options.quick) throw new RegistryError('invalid', 'The last round must list everything')
+      await this.#requireIdle(record)
+      await this.#startRound(name, options, by)
+    })
+  }
+
+  /** Ends the present job. The next round goes on where it ended. */
+  stop(name: string): Promise<void> {
+    return this.#turn.run(async () => {
+      const job = await this.#jobOf(await this.#existing(name))
+      if (job) await this.#parts.jobs.cancel(job.id)
+    })
+  }
+
+  /** Forgets plan, journal and credential. What was imported stays. */
+  remove(name: string): Promise<void> {
+    return this.#turn.run(async () => {
+      await this.#requireIdle(await this.#existing(name))
+      await this.#table.remove(name)
+    })
+  }
+
+  async report(name: string, page: ListPage): ReturnType<typeof reportOf> {
+    return reportOf(this.#parts, name, await this.#journals(await this.#existing(name)), page)
+  }
+
+  async publishedSince(name: string, page: ListPage): ReturnType<typeof publishedHere> {
+    const record = await this.#existing(name)
+    return publishedHere(this.#parts, record, await this.#journals(record), page)
+  }
+
+  async runPlan({ name, source: wanted, limits: asked }: PlanInput, job: RunningJob): Promise<JobData> {
+    const { signal } = job
+    const { plan: applied } = await this.#ownedBy(job, name)
+    const earlier = checkPlan(
+      applied === undefined ? { name, source: { ...wanted, kind: '' }, repositories: [] } : parsePlan(applied),
+    )
+    const limits = { ...earlier.limits, ...asked, requests: asked?.requests ?? earlier.limits.requests }
+    const access = { source: wanted, limits, credential: await this.#table.credential(name), signal }
+    const planning = this.#tracked(name, job, (progress) =>
+      withSource(this.#parts, access, async (source, kind) => {
+        const mapped = mapRepositories(this.#parts, await source.repositories(), earlier.repositories)
+        const product = source.product ?? kind.title
+        const found = await survey(this.#parts, { source, product, limits, progress, signal }, mapped)
+        const repositories = mapped.map(({ planned }) => planned)
+        const plan = checkPlan({ ...earlier, source: { ...wanted, kind: kind.name }, limits, repositories })
+        await this.#table.setDraft(name, planText(plan, found), found)
+        return { files: found.files, bytes: found.bytes }
+      }),
+    )
+    // Somebody waits for the plan, so the job is not postponed.
+    return planning.catch((error: unknown) => {
+      throw error instanceof RegistryError ? new RegistryError('upstream', error.message, { cause: error }) : error
+    })
+  }
+
+  async runRound(input: RoundInput, job: RunningJob): Promise<JobData> {
+    const { metadata, nowMs } = this.#parts
+    const { name, round } = input
+    const { signal, by } = job
+    const record = await this.#ownedBy(job, name)
+    const plan = appliedPlan(record)
+    const user = metadata.access('user', by)
+    if (!user || user.disabled)
+      throw new RegistryError('forbidden', `${by} may no longer import; start a round yourself`)
+    const principal = { name: by, user, token: undefined }
+    const access = { ...plan, credential: await this.#table.credential(name), signal }
+    const counts = await this.#tracked(name, job, (progress) =>
+      withSource(this.#parts, access, (source) =>
+        runRound(this.#parts, { source, input, plan, principal, progress, signal, job }),
+      ),
+    )
+    const isLast = input.last ?? (input.retry !== undefined && record.rounds[0]?.is_last === true)
+    const seconds = Math.round((nowMs() - Date.parse((await this.#jobOf(record))?.startedAt ?? '')) / 1000) || 0
+    await this.#turn.run(async () => {
+      signal.throwIfAborted()
+      await this.#table.addRound(record, {
+        round,
+        ended_at: new Date(nowMs()).toISOString(),
+        seconds,
+        is_last: isLast,
+        ...counts,
+      })
+      const dueAt = new Date(nowMs() + plan.every_minutes * 60_000).toISOString()
+      if (plan.every_minutes > 0 && !isLast) await this.#startRound(name, { quick: true }, by, dueAt)
+    })
+    return counts
+  }
+
+  async #tracked<T>(name: string, job: RunningJob, work: (progress: RoundProgress) => Promise<T>): Promise<T> {
+    const progress: RoundProgress = new RoundProgress(this.#parts.nowMs, () => {
+      const { done, total } = progress.status
+      // A new position tells the jobs that this run has got further, however often it is interrupted.
+      job.progress(
+        { done: done.files, total: total?.files, unit: 'files' },
+        total ? { left: total.files - done.files } : undefined,
+      )
+    })
+    this.#running.set(name, progress)
+    try {
+      return await work(progress)
+    } finally {
+      this.#running.delete(name)
+    }
+  }
+
+  async #startRound(name: string, options: RoundOptions, by: string, dueAt?: string): Promise<void> {
+    const input = { ...options, name, round: await this.#table.nextRound(name) }
+    await this.#table.setJob(name, (await this.#parts.jobs.add(ROUND_JOB, input, by, dueAt)).id)
+  }
+
+  /** Throws `conflict` for a job that a newer one has replaced, or that somebody started among the jobs. */
+  async #ownedBy({ id }: RunningJob, name: string): Promise<ImportRecord> {
+    const record = await this.#turn.run(() => this.#existing(name))
+    if (record.job === id) return record
+    throw new RegistryError('conflict', `Job ${id} is not the present one of the import ${name}; use cairn import`)
+  }
+
+  /** A round that would follow by itself gives way. */
+  async #requireIdle(record: ImportRecord | undefined): Promise<void> {
+    const job = record && (await this.#jobOf(record))
+    if (job?.state === 'running')
+      throw new RegistryError('conflict', `The import ${record?.name} is at work; wait for it, or stop it`, {
+        code: 'import_busy',
+      })
+    if (job?.state === 'waiting') await this.#parts.jobs.cancel(job.id)
+  }
+
+  async #summary(before: ImportRecord): Promise<ImportSummary> {
+    const job = await this.#jobOf(before)
+    // A job that has just ended has changed the record.
+    const [record = before] = isBusy(job) ? [] : await this.#table.list(before.name)
+    return summaryOf(record, job, this.#running.get(record.name)?.status)
+  }
+
+  async #journals({ plan }: ImportRecord): Promise<Journal[]> {
+    return plan === undefined ? [] : plannedJournals(this.#parts, parsePlan(plan))
+  }
+
+  /** Jobs are forgotten some months after their end. */
+  async #jobOf({ job }: ImportRecord): Promise<JobRecord | undefined> {
+    return this.#parts.jobs.get(job ?? '').catch((error: unknown) => {
+      if (error instanceof RegistryError && error.kind === 'missing') return undefined
+      throw error
+    })
+  }
+
+  async #existing(name: string): Promise<ImportRecord> {
+    const [record] = name.includes('\0') ? [] : await this.#table.list(name)
+    if (record) return record
+    throw new RegistryError('missing', `There is no import ${name}`)
+  }
+}
+
+function appliedPlan({ name, plan }: ImportRecord): ImportPlan {
+  if (plan !== undefined) return parsePlan(plan)
+  throw new RegistryError('conflict', `The plan of ${name} has not been applied`)
+}
+
+function boundTo(address: string, credential: UpstreamCredential | undefined): OriginCredential | undefined {
+  const url = urlOf(address)
+  return url && credential && { origin: url.origin, credential }
+}

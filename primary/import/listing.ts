@@ -1,0 +1,65 @@
+/** The first half of a round: writes what the source holds into the journal, and notes what it no longer holds. */
+import { RegistryError } from '../../protocol/errors.js'
+import type { ImportSupport } from '../../protocol/format/imported-file.js'
+import type { RoundInput } from './job-inputs.js'
+import type { Journal } from './journal.js'
+import { type PlacedItem, placeItem } from './placed-item.js'
+import type { RoundProgress } from './progress.js'
+import type { Source, SourceRepository } from './source.js'
+
+export interface ListingParts {
+  source: Source
+  repository: SourceRepository
+  journal: Journal
+  support: ImportSupport
+  progress: RoundProgress
+  /** The plan's setting. */
+  deletions: boolean
+  signal: AbortSignal
+}
+
+const BATCH = 500
+/** A source that seems to have lost more than half of its files, and more than these, has more likely lost the right to see them. */
+const FEW_DELETIONS = 20
+
+/** A listing that fails is noted as the repository's problem, and deletes nothing. */
+export async function listRepository(parts: ListingParts, input: RoundInput): Promise<void> {
+  const { journal, signal } = parts
+  try {
+    await journal.setListed(input.round, await list(parts, input), undefined)
+  } catch (error) {
+    signal.throwIfAborted()
+    if (!(error instanceof RegistryError)) throw error
+    await journal.setListed(input.round, undefined, `It could not be listed: ${error.message}`)
+  }
+}
+
+/** Returns the source's mark. */
+async function list(parts: ListingParts, input: RoundInput): Promise<string | undefined> {
+  const { source, repository, journal, support, progress, signal } = parts
+  const { changes } = source
+  const { mark: before } = journal.head
+  const mark = await changes?.mark(repository)
+  const changed = input.quick && before !== null ? changes?.since(repository, before) : undefined
+  const batch: PlacedItem[] = []
+  const write = async () => {
+    await journal.addListed(input.round, batch)
+    const bytes = batch.reduce((sum, { item }) => sum + (item.size ?? 0), 0)
+    progress.listed(batch.splice(0).length, bytes)
+  }
+  for await (const item of changed ?? source.items(repository)) {
+    signal.throwIfAborted()
+    const placed = placeItem(item, support)
+    if (placed && batch.push(placed) === BATCH) await write()
+  }
+  await write()
+  if (!changed) await journal.markUnlisted(input.round, await whyKept(parts, input))
+  return mark
+}
+
+async function whyKept({ journal, deletions }: ListingParts, input: RoundInput): Promise<string | undefined> {
+  if (!deletions) return 'The source has deleted it, and the plan does not follow deletions'
+  const { unlisted, all } = await journal.countUnlisted(input.round)
+  if (input.force_deletions || unlisted <= Math.max(FEW_DELETIONS, all / 2)) return undefined
+  return `The source no longer lists most of this repository. If that is right: cairn import round ${input.name} --force-deletions`
+}

@@ -1,0 +1,159 @@
+/** Decides what the repositories of a source become here: their keys, their settings, and what stands in the way. */
+import { RegistryError } from '../../protocol/errors.js'
+import type { RepositoryRecord } from '../../protocol/records.js'
+import { checkDraft, checkUpstream } from '../packages/repositories/draft.js'
+import { checkNames, offeredBy } from './apply.js'
+import type { ImportParts } from './parts.js'
+import type { PlannedRepository } from './plan.js'
+import type { SourceRepository } from './source.js'
+
+export interface MappedRepository {
+  source: SourceRepository
+  planned: PlannedRepository
+  notes: string[]
+}
+
+type MappingParts = Pick<ImportParts, 'metadata' | 'formats'>
+
+/** `earlier`: the entries of the applied plan, which stay as they were edited. */
+export function mapRepositories(
+  parts: MappingParts,
+  repositories: readonly SourceRepository[],
+  earlier: readonly PlannedRepository[],
+): MappedRepository[] {
+  const taken = new Set(earlier.map(({ key }) => key))
+  const names = new Set(repositories.map(({ name }) => name))
+  const mapped = repositories.map((source): MappedRepository => {
+    const notes = [...(source.losses ?? [])]
+    const before = earlier.find(({ from }) => from === source.name)
+    if (before) return { source, planned: before, notes }
+    const { name, type, format } = source
+    const refusal = source.refusal ?? refusalOf(parts, source)
+    if (refusal !== undefined)
+      return { source, planned: { from: name, key: plainKey(name), type, format, skip: true }, notes: [refusal] }
+    // A name that is a key already belongs to the repository that has it.
+    const key = keyFor(parts, source, (one) => taken.has(one) || (one !== name && names.has(one)), notes)
+    taken.add(key)
+    const planned = { ...plannedFor(source, key), ...otherNames(parts, source, key, notes) }
+    return { source, planned, notes: [...notes, ...consequences(parts, source, key)] }
+  })
+  const keys = new Map(mapped.map(({ planned }) => [planned.from, planned.skip ? undefined : planned.key]))
+  for (const { source, planned, notes } of mapped) {
+    if (planned.type !== 'virtual' || planned.skip || earlier.includes(planned)) continue
+    const members = source.settings?.members ?? []
+    planned.members = [...new Set(members.flatMap((name) => keys.get(name) ?? []))]
+    for (const name of members) if (!keys.get(name)) notes.push(`Its member ${name} does not come along`)
+  }
+  return mapped
+}
+
+function refusalOf({ formats }: MappingParts, { type, format, settings }: SourceRepository): string | undefined {
+  const known = formats.find(({ name }) => name === format)
+  if (!known) return `Cairn has no format ${format}`
+  if (type !== 'remote') return undefined
+  if (!known.upstream) return `Cairn cannot read ${format} from an upstream`
+  return faultOf(() => checkUpstream(settings?.upstream ?? ''))
+}
+
+function keyFor(
+  parts: MappingParts,
+  source: SourceRepository,
+  isTaken: (key: string) => boolean,
+  notes: string[],
+): string {
+  const plain = plainKey(source.name)
+  const whyNot = (key: string): string | undefined => {
+    if (isTaken(key)) return `Another repository of the source becomes ${key}`
+    const present = parts.metadata.repository(key)
+    if (present) return collisionWith(present, source)
+    const draft = { key, format: source.format, type: 'local' } as const
+    return faultOf(() => checkDraft(draft, offeredBy(parts)))
+  }
+  const reason = whyNot(plain)
+  let key = plain
+  for (let number = 2; whyNot(key) !== undefined; number++) key = `${plain.slice(0, 56)}-${number}`
+  if (key !== source.name)
+    notes.push(`${reason ?? 'A key has only a-z, 0-9, ".", "_" and "-"'}, so this one is called ${key}`)
+  return key
+}
+
+/** undefined: the two can be one repository. */
+function collisionWith(present: RepositoryRecord, { type, format, settings }: SourceRepository): string | undefined {
+  const { key } = present
+  if (present.type !== type || present.format !== format)
+    return `${key} is a ${present.type} ${present.format} repository here`
+  if (present.public && !settings?.public) return `${key} is public here`
+  if (type === 'remote' && present.upstream !== checkUpstream(settings?.upstream ?? ''))
+    return `${key} has another upstream here`
+  return type === 'virtual' ? `${key} has its own members here` : undefined
+}
+
+function plainKey(name: string): string {
+  const key = name.toLowerCase().replace(/[^a-z0-9._-]+/g, '-')
+  return key.replace(/^[._-]+/, '').slice(0, 63) || 'imported'
+}
+
+function plannedFor({ name, type, format, settings = {} }: SourceRepository, key: string): PlannedRepository {
+  const [isLocal, isRemote] = [type === 'local', type === 'remote']
+  return {
+    from: name,
+    key,
+    type,
+    format,
+    description: settings.description?.slice(0, 4096) || undefined,
+    public: settings.public ?? false,
+    redeploy: isLocal ? settings.redeploy : undefined,
+    immutable_tags: isLocal ? settings.immutableTags : undefined,
+    quota_bytes: settings.quota || undefined,
+    settings: isLocal ? settings.format : undefined,
+    upstream_url: isRemote ? settings.upstream : undefined,
+    metadata_ttl_seconds: isRemote ? settings.metadataTtlSeconds : undefined,
+    upstream_auth: isRemote ? settings.credential : undefined,
+  }
+}
+
+/** The names by which clients of the source go on reaching the repository. */
+function otherNames(
+  parts: MappingParts,
+  { name, type, format, settings = {} }: SourceRepository,
+  key: string,
+  notes: string[],
+): Pick<PlannedRepository, 'former_names' | 'hosts'> {
+  const usable = (field: 'formerNames' | 'hosts', names: readonly string[]) => {
+    const found = [...new Set(names)].filter((one) => {
+      const fault = faultOf(() => checkNames(parts, { key, type, format, [field]: [one] }))
+      if (fault !== undefined) notes.push(`Clients that use the name ${one} must be changed: ${fault}`)
+      return fault === undefined
+    })
+    return found.length > 0 ? found : undefined
+  }
+  const formerNames = [name, ...(settings.formerNames ?? [])].filter((one) => one !== key)
+  return { former_names: usable('formerNames', formerNames), hosts: usable('hosts', settings.hosts ?? []) }
+}
+
+/** What an administrator would not expect. */
+function consequences({ metadata, formats }: MappingParts, source: SourceRepository, key: string): string[] {
+  const { type, format, settings } = source
+  const present = metadata.repository(key)
+  const isSigned = type !== 'remote' && formats.find(({ name }) => name === format)?.indexSets?.keyType !== undefined
+  const notes = [
+    present && `${key} exists here. It keeps its settings and everything that it holds`,
+    present?.retention && 'Its retention rules will count from the original dates',
+    isSigned && 'Cairn signs its indexes with a key of its own, which clients must trust before the switch',
+    type === 'remote' && 'What the source has cached is not copied, but fetched from the upstream when it is needed',
+    type === 'remote' &&
+      settings?.credential &&
+      'The source masks the secret for the upstream, so applying asks for it',
+  ]
+  return notes.filter((note) => typeof note === 'string')
+}
+
+function faultOf(check: () => unknown): string | undefined {
+  try {
+    check()
+    return undefined
+  } catch (error) {
+    if (error instanceof RegistryError) return error.message
+    throw error
+  }
+}

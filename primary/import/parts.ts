@@ -1,0 +1,31 @@
+/** What imports need of the primary. */
+import type pg from 'pg'
+import type { Format } from '../../protocol/format.js'
+import type { Ledger } from '../../protocol/ledger.js'
+import type { Logger } from '../../protocol/observe/log.js'
+import type { Blobs, Metadata } from '../../protocol/ports.js'
+import type { PrimarySettings } from '../../protocol/settings.js'
+import type { Jobs } from '../jobs/jobs.js'
+import type { OpenRepositories } from '../packages/repositories/open.js'
+import type { UpstreamClientOptions } from '../packages/upstream/client.js'
+import type { PostgresCredentials } from '../packages/upstream/credentials.js'
+import type { AccessControl } from '../people/open.js'
+
+export interface ImportParts {
+  settings: PrimarySettings
+  pool: Pick<pg.Pool, 'query'>
+  sealingKey: Uint8Array
+  metadata: Metadata
+  blobs: Blobs
+  /** Without validators and reviews. */
+  ledger: Ledger
+  formats: readonly Format[]
+  repositories: OpenRepositories
+  /** The credentials of remote repositories. */
+  credentials: PostgresCredentials
+  access: AccessControl
+  outside: UpstreamClientOptions
+  jobs: Jobs
+  log: Logger
+  nowMs: () => number
+}

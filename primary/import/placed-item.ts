@@ -1,0 +1,66 @@
+/** Turns what a source lists into a row of the journal: checks its values, and asks the format when its turn comes. */
+import type { ImportSupport } from '../../protocol/format/imported-file.js'
+import type { PromisedHashes } from '../../protocol/records.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
+import type { SourceItem } from './source.js'
+
+export interface PlacedItem {
+  id: string
+  /** As the journal can store it. */
+  path: string
+  group: string
+  /** Sorts by group, stage, date and path, and is unique. */
+  turn: string
+  isPart: boolean
+  item: SourceItem
+}
+
+/** Hexadecimal digits of each hash, the strongest first. */
+export const DIGITS = { sha256: 64, sha512: 128, sha1: 40, md5: 32 } as const
+/** Keeps keys within what a database index can hold. */
+const KEY_CHARACTERS = 200
+
+/** undefined: the format passes over the file. */
+export function placeItem(listed: SourceItem, support: ImportSupport): PlacedItem | undefined {
+  const item = checked(listed)
+  const place = support.place ? support.place(item) : {}
+  if (!place) return undefined
+  if (place.isUndated) item.publishedAt = undefined
+  const path = item.path.replaceAll('\0', '')
+  const id = sha256(JSON.stringify([item.path, Object.entries(item.fields ?? {}).sort()])).slice(0, 32)
+  const group = (place.group ?? stemOf(path)).replaceAll('\0', '').slice(0, KEY_CHARACTERS)
+  const turn = [group, place.stage ?? 0, item.publishedAt ?? '', path.slice(-KEY_CHARACTERS), id].join('\x01')
+  return { id, path, group, turn, isPart: place.isPart === true, item }
+}
+
+export function fileNameOf(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1)
+}
+
+function stemOf(path: string): string {
+  return fileNameOf(path)
+    .replace(/[-_.]v?\d.*$/s, '')
+    .toLowerCase()
+}
+
+function checked(item: SourceItem): SourceItem {
+  const { size, publishedAt = '', digests, tags } = item
+  const ms = Date.parse(publishedAt)
+  return {
+    ...item,
+    size: size !== undefined && Number.isSafeInteger(size) && size >= 0 ? size : undefined,
+    // NuGet's servers date unlisted versions to the year 1900.
+    publishedAt: ms > 0 && ms < Date.UTC(10_000, 0) ? new Date(ms).toISOString() : undefined,
+    digests: digests && wellFormed(digests),
+    tags: tags && [...new Set(tags)].sort(),
+  }
+}
+
+function wellFormed(digests: PromisedHashes): PromisedHashes {
+  const found: PromisedHashes = {}
+  for (const name of Object.keys(DIGITS) as (keyof PromisedHashes)[]) {
+    const value = digests[name]?.trim().toLowerCase()
+    if (value?.length === DIGITS[name] && /^[0-9a-f]+$/.test(value)) found[name] = value
+  }
+  return found
+}

@@ -1,0 +1,49 @@
+/** Writes a plan as YAML, with comments that say what each setting does and what the survey found. */
+import { Document, isMap, isScalar, isSeq } from 'yaml'
+import { amount } from '../../protocol/amount.js'
+import type { ImportSurvey } from '../../protocol/api/shapes/imports.js'
+import type { ImportPlan } from './plan.js'
+
+const HINTS: Readonly<Record<string, string>> = {
+  source: 'Its credentials are stored encrypted at the primary, never in this file.',
+  limits: 'The load on the source: requests at once, and a size such as 20MiB for each second.',
+  every_minutes: 'The pause after which a round follows by itself, until the last one. 0: only when you ask.',
+  deletions: 'Remove imported versions that the source has deleted. What was published here is never touched.',
+  announce: 'Tell webhooks, plugins and subscribers about every imported version.',
+  validate: 'Send imported versions through validators and reviews. Blocks and other rules apply in any case.',
+  repositories:
+    '`from` is the name at the source, `key` the one here. `skip: true` leaves a repository out.\n' +
+    'Several may have one key. A repository that was here before keeps its settings.',
+}
+
+export function planText(plan: ImportPlan, survey: ImportSurvey): string {
+  const limits = { ...plan.limits, bytes_per_second: plan.limits.bytes_per_second ?? null }
+  const document = new Document({ ...plan, limits }, { aliasDuplicateObjects: false })
+  document.commentBefore = comment([
+    `${survey.product}, as of ${survey.at.slice(0, 16)}Z: ${counted(survey)}.`,
+    `The first round takes about ${Math.ceil(survey.seconds / 60)} min.`,
+    ...survey.notes,
+    'Nothing is written until you run: cairn import apply FILE',
+  ])
+  for (const { key } of isMap(document.contents) ? document.contents.items : []) {
+    const hint = isScalar(key) ? HINTS[String(key.value)] : undefined
+    if (isScalar(key) && hint) Object.assign(key, { spaceBefore: true, commentBefore: comment(hint.split('\n')) })
+  }
+  const entries = document.get('repositories')
+  const found = new Map(survey.repositories.map((one) => [one.from, one]))
+  for (const entry of isSeq(entries) ? entries.items : []) {
+    const about = isMap(entry) ? found.get(String(entry.get('from'))) : undefined
+    const lines = about ? [...(about.files > 0 ? [counted(about)] : []), ...about.notes] : []
+    if (isMap(entry) && lines.length > 0) entry.commentBefore = comment(lines)
+  }
+  return document.toString({ lineWidth: 0 })
+}
+
+function counted({ files, bytes }: { files: number; bytes: number }): string {
+  return `${files} ${files === 1 ? 'file' : 'files'}, ${amount(bytes)}`
+}
+
+/** Texts of the source must not end a comment. */
+function comment(lines: readonly string[]): string {
+  return lines.map((line) => ` ${line.replace(/[\p{C}\p{Zl}\p{Zp}]+/gu, ' ')}`).join('\n')
+}

@@ -1,0 +1,94 @@
+/** The plan of an import: a YAML file without secrets, which an administrator may edit and apply any number of times. */
+import { parseDocument } from 'yaml'
+import { z } from 'zod'
+import { bytesIn } from '../../protocol/amount.js'
+import { importName, importSource } from '../../protocol/api/shapes/imports.js'
+import { RegistryError } from '../../protocol/errors.js'
+
+const names = z.array(z.string().min(1).max(255)).max(1000)
+/** A number of bytes, or a text such as `20MiB`. */
+const size = z
+  .union([z.number(), z.string().transform((text) => bytesIn(text) ?? Number.NaN)])
+  .pipe(z.int({ error: 'must be a size such as 20MiB' }).positive())
+
+const plannedRepository = z.strictObject({
+  from: z.string().min(1).max(512),
+  key: z.string(),
+  type: z.enum(['local', 'remote', 'virtual']),
+  format: z.string(),
+  skip: z.boolean().optional(),
+  description: z.string().max(4096).optional(),
+  public: z.boolean().optional(),
+  redeploy: z.boolean().optional(),
+  immutable_tags: names.optional(),
+  quota_bytes: size.optional(),
+  settings: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
+  upstream_url: z.string().max(2048).optional(),
+  metadata_ttl_seconds: z.int().nonnegative().optional(),
+  upstream_auth: z
+    .discriminatedUnion('kind', [
+      z.strictObject({ kind: z.literal('basic'), username: z.string().max(255) }),
+      z.strictObject({ kind: z.literal('bearer') }),
+    ])
+    .optional(),
+  members: names.optional(),
+  former_names: names.optional(),
+  hosts: names.optional(),
+})
+
+const planShape = z.strictObject({
+  name: importName,
+  source: importSource.required({ kind: true }),
+  limits: z
+    .strictObject({
+      requests: z.int().min(1).max(64).default(8),
+      bytes_per_second: size.pipe(z.number().min(65_536, 'must be 64KiB or more')).nullish(),
+    })
+    .prefault({}),
+  every_minutes: z.int().min(0).max(100_000).default(0),
+  deletions: z.boolean().default(true),
+  announce: z.boolean().default(false),
+  validate: z.boolean().default(false),
+  repositories: z.array(plannedRepository).max(10_000),
+})
+
+export type ImportPlan = z.output<typeof planShape>
+export type PlannedRepository = ImportPlan['repositories'][number]
+
+/** Throws `invalid` with the place of the first fault. */
+export function parsePlan(text: string): ImportPlan {
+  const document = parseDocument(text)
+  const [fault] = document.errors
+  if (fault) throw invalidPlan(`is not YAML (${fault.code} in line ${fault.linePos?.[0].line ?? 1})`)
+  let value: unknown
+  try {
+    value = document.toJS()
+  } catch {
+    throw invalidPlan('has aliases that cannot be resolved')
+  }
+  return checkPlan(value)
+}
+
+/** Fills in the defaults. */
+export function checkPlan(value: unknown): ImportPlan {
+  const { data: plan, error } = planShape.safeParse(value)
+  if (!plan) {
+    const { path = [], message = '' } = error.issues[0] ?? {}
+    throw invalidPlan(`is wrong at ${path.join('.') || 'its top'}: ${message}`)
+  }
+  const seen = new Set<string>()
+  for (const { from } of plan.repositories) {
+    if (seen.has(from)) throw invalidPlan(`names the repository ${from} twice`)
+    seen.add(from)
+  }
+  return plan
+}
+
+/** The repositories that are not skipped. */
+export function wantedIn({ repositories }: ImportPlan): PlannedRepository[] {
+  return repositories.filter(({ skip }) => !skip)
+}
+
+export function invalidPlan(how: string): RegistryError {
+  return new RegistryError('invalid', `The plan ${how}`, { code: 'invalid_plan' })
+}

@@ -1,0 +1,65 @@
+/** The state of an import, as REST shows it. */
+import type { z } from 'zod'
+import type { ImportProgress, ImportStatus, importSummary } from '../../protocol/api/shapes/imports.js'
+import type { JobRecord } from '../jobs/job-table.js'
+import type { ImportRecord } from './import-table.js'
+import { PLAN_JOB, planInput } from './job-inputs.js'
+import type { ItemState, Journal } from './journal.js'
+import type { ImportParts } from './parts.js'
+import { parsePlan } from './plan.js'
+
+export type ImportSummary = z.output<typeof importSummary>
+
+export function summaryOf(
+  record: ImportRecord,
+  job: JobRecord | undefined,
+  progress: ImportProgress | undefined,
+): ImportSummary {
+  const { name, draft, plan, began, rounds } = record
+  const text = draft ?? plan
+  return {
+    name,
+    address: planInput.safeParse(job?.input).data?.source.address ?? (text ? parsePlan(text).source.address : ''),
+    state: stateOf(record, job),
+    error: job?.error ?? null,
+    job: job?.id ?? null,
+    began_at: began?.at ?? null,
+    next_round_at: job && isScheduled(job) ? job.dueAt : null,
+    progress: progress ?? null,
+    rounds,
+  }
+}
+
+/** A round that follows by itself, and has not begun. */
+export function isScheduled({ state, startedAt, dueAt, createdAt }: JobRecord): boolean {
+  return state === 'waiting' && startedAt === undefined && dueAt > createdAt
+}
+
+export function isBusy(job: JobRecord | undefined): boolean {
+  return job?.state === 'running' || (job?.state === 'waiting' && !isScheduled(job))
+}
+
+function stateOf({ draft, rounds }: ImportRecord, job: JobRecord | undefined): ImportSummary['state'] {
+  if (isBusy(job)) return job?.kind === PLAN_JOB ? 'planning' : 'copying'
+  if (job?.state === 'failed') return 'failed'
+  if (draft !== undefined) return 'planned'
+  if (job?.state === 'cancelled' || rounds.length === 0) return 'stopped'
+  return rounds[0]?.is_last ? 'finished' : 'copied'
+}
+
+export async function repositoryStatus(
+  { metadata }: ImportParts,
+  journal: Journal,
+): Promise<ImportStatus['repositories'][number]> {
+  const counts = await journal.counts()
+  const sum = (what: 'files' | 'bytes', ...states: ItemState[]) =>
+    counts.reduce((total, one) => total + (states.includes(one.state) ? one[what] : 0), 0)
+  return {
+    from: journal.head.source,
+    key: metadata.scope(journal.head.scope)?.key ?? '',
+    copied: { files: sum('files', 'done'), bytes: sum('bytes', 'done') },
+    waiting: sum('files', 'pending', 'early'),
+    failed: sum('files', 'failed', 'refused'),
+    problem: journal.head.problem,
+  }
+}

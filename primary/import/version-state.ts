@@ -1,0 +1,72 @@
+/** Follows what can change about a version at the source: tags, properties, deprecation and yank. Repeating it changes nothing. */
+import { RegistryError } from '../../protocol/errors.js'
+import type { FileRecord, Step } from '../../protocol/records.js'
+import type { Destination, ImportSession } from './destination.js'
+import { fileNameOf } from './placed-item.js'
+import { propertiesLost, propertiesOf, waivedFor, withProperties } from './properties.js'
+import type { SourceItem } from './source.js'
+
+export interface StateChange {
+  file: FileRecord
+  /** The item as it was last copied. */
+  before: SourceItem | undefined
+  now: SourceItem
+  /** Called with the files of a version that loses a tag to this one. */
+  onUntagged?: ((paths: string[]) => Promise<void>) | undefined
+}
+
+/** Returns what the report should say. */
+export async function followState(destination: Destination, change: StateChange): Promise<string[]> {
+  const { file, before, now } = change
+  const { support } = destination
+  const session = destination.session()
+  const { meta = '' } = (await destination.repository.version(file.package, file.version)) ?? {}
+  await followProperties(destination, session, change)
+  if (support.checkTag) await followTags(destination, session, change)
+  if (support.deprecate && now.deprecated !== before?.deprecated)
+    await session.send(support.deprecate(file, now.deprecated))
+  const yank = now.yanked === before?.yanked ? undefined : support.yank?.(file, now.yanked)
+  if (yank) await session.send(yank)
+  return [...waivedFor(meta, fileNameOf(now.path)), ...propertiesLost(now), ...session.ledger.notes]
+}
+
+async function followProperties(
+  { repository, support }: Destination,
+  { commit }: ImportSession,
+  { file: { package: name, version }, before, now }: StateChange,
+): Promise<void> {
+  const dropped = Object.keys(propertiesOf(before, support)).map((property) => [property, null])
+  const changes = { ...Object.fromEntries(dropped), ...propertiesOf(now, support) }
+  if (Object.keys(changes).length === 0) return
+  const last = (await repository.package(name))?.last ?? 0
+  const present = (await repository.version(name, version))?.meta ?? ''
+  const meta = withProperties(present, changes)
+  if (meta !== present) await commit([{ kind: 'amend', package: name, version, meta }], { package: name, last })
+}
+
+async function followTags(
+  { repository, support }: Destination,
+  { commit, ledger }: ImportSession,
+  { file: { package: name, version }, before, now, onUntagged }: StateChange,
+): Promise<void> {
+  if (now.tags === undefined) return
+  const steps: Step[] = []
+  for (const tag of before?.tags ?? [])
+    if (!now.tags.includes(tag) && (await repository.tag(name, tag)) === version)
+      steps.push({ kind: 'tag', package: name, tag, version: null })
+  for (const tag of now.tags) {
+    try {
+      support.checkTag?.(tag)
+    } catch (error) {
+      if (!(error instanceof RegistryError)) throw error
+      ledger.notes.add(error.message)
+      continue
+    }
+    const present = await repository.tag(name, tag)
+    if (present === version) continue
+    steps.push({ kind: 'tag', package: name, tag, version })
+    if (present === undefined || !onUntagged) continue
+    await onUntagged((await repository.version(name, present))?.files.map(({ path }) => path) ?? [])
+  }
+  if (steps.length > 0) await commit(steps)
+}

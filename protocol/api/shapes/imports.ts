@@ -1,0 +1,103 @@
+/** Imports from other registries. */
+import { z } from 'zod'
+import { pageOf } from '../page.js'
+import { time } from '../shapes.js'
+
+export const importName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, 'must be 1 to 63 of a-z, 0-9, ".", "_" and "-"')
+
+export const importSource = z.strictObject({
+  address: z.string().min(1).max(2048).meta({ description: "A URL, or a path on the primary's machine" }),
+  kind: z.string().max(64).optional().meta({ description: 'Default: the source is asked' }),
+  options: z.record(z.string().max(64), z.string().max(4096)).optional(),
+})
+
+const amounts = z.object({ files: z.number(), bytes: z.number() })
+
+/** What the source held when the plan was made. */
+export const importSurvey = z.object({
+  product: z.string(),
+  at: time,
+  ...amounts.shape,
+  seconds: z.number().meta({ description: 'Estimated duration of the first round' }),
+  free_bytes: z.number().nullable().meta({ description: 'null: files are kept in a bucket' }),
+  notes: z.array(z.string()),
+  repositories: z.array(
+    z.object({
+      from: z.string(),
+      key: z.string().nullable().meta({ description: 'null: it is skipped' }),
+      type: z.string(),
+      format: z.string(),
+      ...amounts.shape,
+      notes: z.array(z.string()),
+    }),
+  ),
+})
+export type ImportSurvey = z.output<typeof importSurvey>
+
+export const importProgress = z.object({
+  phase: z.enum(['listing', 'copying']),
+  repository: z.string(),
+  done: amounts,
+  total: amounts.nullable(),
+  seconds_left: z.number().nullable(),
+})
+export type ImportProgress = z.output<typeof importProgress>
+
+export const importRound = z.object({
+  round: z.number(),
+  ended_at: time,
+  seconds: z.number(),
+  is_last: z.boolean(),
+  ...amounts.shape,
+  removed: z.number(),
+  failed: z.number(),
+})
+export type ImportRound = z.output<typeof importRound>
+
+export const importSummary = z.object({
+  name: z.string(),
+  address: z.string(),
+  state: z.enum(['planning', 'planned', 'copying', 'copied', 'finished', 'stopped', 'failed']),
+  error: z.string().nullable(),
+  job: z.string().nullable(),
+  began_at: time.nullable(),
+  next_round_at: time.nullable(),
+  progress: importProgress.nullable(),
+  rounds: z.array(importRound).meta({ description: 'The last ones, the newest first' }),
+})
+export const importList = z.object({ items: z.array(importSummary) })
+
+export const importShape = importSummary.extend({
+  plan: z.string().nullable().meta({ description: 'YAML: the plan that waits for a yes, or else the applied one' }),
+  survey: importSurvey.nullable(),
+  secrets: z
+    .array(z.object({ key: z.string(), upstream_url: z.string(), username: z.string().nullable() }))
+    .meta({ description: 'Remote repositories whose password or token is still wanted' }),
+  repositories: z.array(
+    z.object({
+      from: z.string(),
+      key: z.string(),
+      copied: amounts,
+      waiting: z.number(),
+      failed: z.number(),
+      problem: z.string().nullable(),
+    }),
+  ),
+})
+export type ImportStatus = z.output<typeof importShape>
+
+export const importReport = pageOf(
+  z.object({
+    repository: z.string().meta({ description: 'Its name at the source' }),
+    path: z.string(),
+    outcome: z.enum(['failed', 'marked', 'kept']),
+    reason: z.string(),
+    retry: z.string().nullable().meta({ description: 'A command that tries the file again' }),
+  }),
+)
+
+export const publishedSince = pageOf(
+  z.object({ repository: z.string(), path: z.string(), package: z.string(), version: z.string(), at: time }),
+).extend({ since: time.nullable() })

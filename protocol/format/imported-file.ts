@@ -1,0 +1,82 @@
+/**
+ * What a format must know about files that come from another registry (primary/import/). They are published like bare files, by the
+ * requests of a client, so a format without any of this is imported by its `bareFiles` alone.
+ */
+import { RegistryError } from '../errors.js'
+import type { HttpRequest } from '../http/request.js'
+import type { Bytes } from '../ports.js'
+import type { FileRecord } from '../records.js'
+import { singleChunk } from '../runtime/chunks.js'
+import type { BareFile, ClientRequest } from './bare-file.js'
+
+/** What the source says about a file. primary/import/source.ts describes the fields. */
+export interface ImportedItem {
+  readonly path: string
+  readonly fields?: Readonly<Record<string, string>> | undefined
+  readonly mediaType?: string | undefined
+  readonly entry?: string | undefined
+  readonly attestations?: string | undefined
+  readonly tags?: readonly string[] | undefined
+}
+
+export interface ImportedFile extends BareFile {
+  readonly item: ImportedItem
+  /** Marks the version with something that a publish by a client would have been refused for. */
+  waive(reason: string): void
+  /** The paths of the parts (`ImportPlace.isPart`) that begin with the prefix. */
+  partsBelow(prefix: string): Promise<string[]>
+  /** Fetches a part from the source. */
+  part(path: string): Promise<Bytes>
+}
+
+/** When a file is published. */
+export interface ImportPlace {
+  /** Files of one group are published one after another, the oldest first. Default: the file's name up to its version. */
+  group?: string
+  /** Lower stages of a group come first. Default: 0. */
+  stage?: number
+  /** The file is published together with another one of its group, which fetches it. */
+  isPart?: true
+  /** The file gets the time of the import instead of its own. */
+  isUndated?: true
+}
+
+export interface ImportSupport {
+  /** undefined: Cairn makes such a file itself, so the import passes over it. */
+  place?(item: ImportedItem): ImportPlace | undefined
+  /** undefined: the file is published as a bare file. */
+  requests?(file: ImportedFile): AsyncIterable<ClientRequest> | undefined
+  /** Throws `invalid` for a name that no tag may have. Absent: the format takes no tags from a source. */
+  checkTag?(tag: string): unknown
+  /** Sets a deprecation, or removes it. Absent: it becomes a property. */
+  deprecate?(file: FileRecord, message: string | undefined): ClientRequest
+  /** Yanks a version, or takes that back after its file was published again. Absent: it becomes a property. */
+  yank?(file: FileRecord, reason: string | undefined): ClientRequest | undefined
+  /** Removes a file that the source has deleted. Default: the version goes with its last imported file. */
+  remove?(file: FileRecord, item: ImportedItem): ClientRequest
+}
+
+/**
+ * Runs a check that old packages may fail. An import is let through, and its version is marked with the reason. Never for checks that
+ * guard safety: paths, sizes, digests. Returns undefined if the check was waived.
+ */
+export function waivable<T>({ imported }: Pick<HttpRequest, 'imported'>, check: () => T): T | undefined {
+  try {
+    return check()
+  } catch (error) {
+    if (!imported || !(error instanceof RegistryError)) throw error
+    imported.waive(error.message)
+    return undefined
+  }
+}
+
+/** A request whose body is a short text. */
+export function sendText(method: ClientRequest['method'], path: string, text = ''): ClientRequest {
+  const body = Buffer.from(text)
+  return { method, path, body: singleChunk(body), length: body.length }
+}
+
+/** For `ImportSupport.requests`. */
+export async function* onlyRequest(request: ClientRequest): AsyncGenerator<ClientRequest, void, undefined> {
+  yield request
+}
