@@ -58,7 +58,7 @@ export class ExportFolder {
   }
 
   async addDocument(repository: string, place: string, text: string): Promise<void> {
-    const file = { path: place, size: Buffer.byteLength(text), sha256: sha256(text) }
+    const file = { path: place, size: Buffer.byteLength(text), sha256: sha256(text), hashes: {} }
     if (await this.#find(repository, file)) return
     const staged = join(this.#root, UNFINISHED, file.sha256)
     await writeFile(staged, text)

@@ -96,15 +96,15 @@ class RepositoryExport {
         const owner = parts?.packageOf(one.name) ?? one.name
         const name = grammar?.release?.(owner)?.package ?? owner
         if (isIndexSet(one.name) || (name !== one.name) !== wantsParts) continue
-        if (globs.length === 0 || matchesAny(globs, name)) yield* this.#linesOf(one)
+        if (globs.length === 0 || matchesAny(globs, name)) yield* this.#linesOf(one, wantsParts ? name : undefined)
       }
   }
 
-  async *#linesOf(known: Package): AsyncGenerator<ExportLine, void, undefined> {
+  async *#linesOf(known: Package, whole: string | undefined): AsyncGenerator<ExportLine, void, undefined> {
     const { head, since } = this.#order
     const { name } = known
     const { key, scope } = this.#record
-    const of = { repository: key, package: name }
+    const of = { repository: key, package: name, part_of: whole }
     const changes = await changesIn(this.#parts.pool, { scope, name }, { since, until: head.number })
     const versions: VersionRecord[] = []
     for (const version of changes.versions) {
@@ -134,9 +134,9 @@ class RepositoryExport {
     return {
       version: version.version,
       published_at: version.publishedAt,
-      files: heldFiles(version).map(({ path, size, digest }) => {
+      files: heldFiles(version).map(({ path, size, digest, hashes }) => {
         const place = this.#format.layout?.place?.(path)
-        return { path, place: place === path ? undefined : place, size, sha256: digest }
+        return { path, place: place === path ? undefined : place, size, sha256: digest, hashes }
       }),
       deprecated,
       withdrawn,

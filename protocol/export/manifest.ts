@@ -47,7 +47,8 @@ const headShape = z.object({
   repositories: z.array(repositoryShape),
 })
 
-const ofPackage = { repository: key, package: text.min(1) }
+/** `part_of`: the package that people know, if this one only holds its layers or revisions. */
+const ofPackage = { repository: key, package: text.min(1), part_of: text.optional() }
 
 const fileShape = z.object({
   /** In the repository. */
@@ -56,6 +57,8 @@ const fileShape = z.object({
   place: path.optional(),
   size: count,
   sha256,
+  /** The further hashes that the format keeps. */
+  hashes: z.partialRecord(z.enum(['md5', 'sha1', 'sha512']), z.string().regex(/^[0-9a-f]{32,128}$/)),
 })
 
 const versionShape = z.object({
@@ -113,6 +116,7 @@ export type ExportLine = z.infer<typeof lineShape>
 export type ExportHead = z.infer<typeof headShape>
 export type ExportedRepository = z.infer<typeof repositoryShape>
 export type ExportedFile = z.infer<typeof fileShape>
+export type PlacedFile = Pick<ExportedFile, 'path' | 'place' | 'sha256'>
 export type ExportedVersion = z.infer<typeof versionShape>
 /** A line that changes a repository. */
 export type ExportedRecord = ExportedVersion | z.infer<typeof removedShape> | z.infer<typeof packageShape>
@@ -123,6 +127,6 @@ function isPlainPath(path: string): boolean {
 }
 
 /** Where a file may lie in the folder of an export. The usual place comes first. Windows reads a backslash as a slash. */
-export function placesOf(repository: string, { path, place = path, sha256 }: Omit<ExportedFile, 'size'>): string[] {
+export function placesOf(repository: string, { path, place = path, sha256 }: PlacedFile): string[] {
   return [...(place.includes('\\') ? [] : [`${repository}/${place}`]), `${BY_DIGEST}/${sha256}`]
 }
