@@ -2,11 +2,13 @@
  * Copies the pending files of one repository. Many are fetched side by side, and those of one group are published in their order. Memory
  * depends on the size of the window, not on the number of files.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { ImportedFile } from '../../protocol/format/imported-file.js'
 import type { StoredBlob } from '../../protocol/records.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import type { Destination } from './destination.js'
+import { fetchRecord, stepsFor } from './exported-record.js'
 import { fetchedBytes, fetchItem } from './fetch.js'
 import type { ItemOutcome, ItemState, Journal, JournalItem } from './journal.js'
 import type { RoundProgress } from './progress.js'
@@ -107,12 +109,11 @@ export class Copy {
     let isFetched = false
     try {
       if (item.refusal !== undefined) throw new RegistryError('invalid', item.refusal)
-      checkItemPath(item)
-      const stored = hasSameBytes(row) ? undefined : await this.#fetch(item)
+      const publish = await this.#prepare(row)
       isFetched = true
       await previous
       this.#requireRunning()
-      this.#outcomes.push(...(await this.#publish(row, stored)))
+      this.#outcomes.push(...(await publish()))
       this.#done++
       this.#unavailable = 0
     } catch (error) {
@@ -125,11 +126,29 @@ export class Copy {
     progress.ended(item)
   }
 
-  #fetch(item: SourceItem): Promise<StoredBlob> {
+  /** Fetches the bytes of an item, and returns the function that publishes them. */
+  async #prepare(row: JournalItem): Promise<() => Promise<ItemOutcome[]>> {
+    const { destination } = this.#parts
+    const { id, item } = row
+    if (!item.exported) {
+      checkItemPath(item)
+      const stored = hasSameBytes(row) ? undefined : await this.#fetch(item)
+      return () => this.#publish(row, stored)
+    }
+    const { record } = item.exported
+    const files = await fetchRecord(destination, record, (file) => this.#fetch(file, item))
+    return async () => {
+      const notes = await destination.commitIncrement(await stepsFor(destination, record, files))
+      return [{ id, state: 'done', reason: notes.join('; ') || undefined }]
+    }
+  }
+
+  /** `counted`: the item that the bytes count for. */
+  #fetch(item: SourceItem, counted = item): Promise<StoredBlob> {
     const { destination, read, progress } = this.#parts
     return this.#fetching.run(() => {
       this.#requireRunning()
-      return fetchItem(destination, item, () => progress.counted(item, read(item)))
+      return fetchItem(destination, item, () => progress.counted(counted, read(item)))
     })
   }
 

@@ -38,6 +38,8 @@ export class Destination {
   /** The repository's URL. */
   readonly base: string
   readonly signal: AbortSignal
+  /** What this import or any other has written here. */
+  readonly anyImported: ImportedRecords
   readonly #parts: ImportParts
   readonly #principal: Principal
   readonly #ledger: ImportLedgerParts
@@ -62,6 +64,7 @@ export class Destination {
     this.support = support
     this.signal = signal
     this.repository = repositories.registry.recorded(record)
+    this.anyImported = new ImportedRecords(pool, record.scope)
     this.#parts = parts
     this.#principal = principal
     this.#origin = settings.publicUrls[0]?.replace(/\/$/, '') ?? `http://localhost:${settings.port}`
@@ -92,6 +95,13 @@ export class Destination {
         await target.commit(steps, this.#principal, unchanged)
       },
     }
+  }
+
+  /** For increments, each of which is an import of its own and changes what earlier ones have written. Returns notes for the report. */
+  async commitIncrement(steps: Step[]): Promise<string[]> {
+    const ledger = new ImportLedger({ ...this.#ledger, records: this.anyImported })
+    await this.#targetFor(ledger).commit(steps, this.#principal)
+    return [...ledger.notes]
   }
 
   /** The files here that have these bytes. */

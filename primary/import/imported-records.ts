@@ -4,9 +4,10 @@ import type { ImportParts } from './parts.js'
 export class ImportedRecords {
   readonly #db: ImportParts['pool']
   readonly #scope: string
-  readonly #name: string
+  readonly #name: string | undefined
 
-  constructor(db: ImportParts['pool'], scope: string, importName: string) {
+  /** Without a name, what any import has written counts. */
+  constructor(db: ImportParts['pool'], scope: string, importName?: string) {
     this.#db = db
     this.#scope = scope
     this.#name = importName
@@ -22,7 +23,12 @@ export class ImportedRecords {
     return this.#has('tag', [name], tag)
   }
 
-  async #has(kind: 'file' | 'tag', names: readonly string[], sub: string): Promise<boolean> {
+  /** Whether this import was the last to change anything in the package. */
+  hasPackage(name: string): Promise<boolean> {
+    return this.#has('package', [name], '')
+  }
+
+  async #has(kind: 'file' | 'tag' | 'package', names: readonly string[], sub: string): Promise<boolean> {
     const { rowCount } = await this.#db.query(
       `select from record left join log on log.number = record.since
        where kind = $1 and record.scope = $2 and name = any($3) and sub = $4 and until is null

@@ -30,7 +30,11 @@ export function mapRepositories(
     const { name, type, format } = source
     const refusal = source.refusal ?? refusalOf(parts, source)
     if (refusal !== undefined)
-      return { source, planned: { from: name, key: plainKey(name), type, format, skip: true }, notes: [refusal] }
+      return {
+        source,
+        planned: { from: name, key: plainKey(name), type, format, skip: true },
+        notes: [refusal, ...notes],
+      }
     // A name that is a key already belongs to the repository that has it.
     const key = keyFor(parts, source, (one) => taken.has(one) || (one !== name && names.has(one)), notes)
     taken.add(key)

@@ -1,5 +1,5 @@
 /** Turns what a source lists into a row of the journal: checks its values, and asks the format when its turn comes. */
-import type { ImportSupport } from '../../protocol/format/imported-file.js'
+import type { ImportPlace, ImportSupport } from '../../protocol/format/imported-file.js'
 import type { PromisedHashes } from '../../protocol/records.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { SourceItem } from './source.js'
@@ -23,7 +23,7 @@ const KEY_CHARACTERS = 200
 /** undefined: the format passes over the file. */
 export function placeItem(listed: SourceItem, support: ImportSupport): PlacedItem | undefined {
   const item = checked(listed)
-  const place = support.place ? support.place(item) : {}
+  const place = placeOf(item, support)
   if (!place) return undefined
   if (place.isUndated) item.publishedAt = undefined
   const path = item.path.replaceAll('\0', '')
@@ -31,6 +31,13 @@ export function placeItem(listed: SourceItem, support: ImportSupport): PlacedIte
   const group = (place.group ?? stemOf(path)).replaceAll('\0', '').slice(0, KEY_CHARACTERS)
   const turn = [group, place.stage ?? 0, item.publishedAt ?? '', path.slice(-KEY_CHARACTERS), id].join('\x01')
   return { id, path, group, turn, isPart: place.isPart === true, item }
+}
+
+/** The lines of an export keep their order within a package. Stages are compared as texts, so these all have one length. */
+function placeOf(item: SourceItem, support: ImportSupport): ImportPlace | undefined {
+  if (!item.exported) return support.place ? support.place(item) : {}
+  const { record, turn } = item.exported
+  return { group: record.part_of ?? record.package, stage: 10 ** 12 + turn }
 }
 
 export function fileNameOf(path: string): string {

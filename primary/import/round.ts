@@ -2,6 +2,7 @@
  * One round: the records of all repositories first, then the bytes of what is new or changed, then the deletions. The journal holds all of
  * its state, so an interrupted round continues with the repository that was being listed, or with the files that had not come.
  */
+
 import type { ImportRound } from '../../protocol/api/shapes/imports.js'
 import { errorFields } from '../../protocol/observe/log.js'
 import type { RunningJob } from '../jobs/job.js'
@@ -14,6 +15,7 @@ import type { ImportParts } from './parts.js'
 import { type ImportPlan, wantedIn } from './plan.js'
 import type { RoundProgress } from './progress.js'
 import { removeGone } from './removal.js'
+import { advanceSeries, seriesFault } from './series.js'
 import type { Source, SourceRepository } from './source.js'
 
 export interface RoundParts extends ImportWriter {
@@ -38,7 +40,9 @@ export async function runRound(
   for (const { repository, journal, destination } of transfers) {
     progress.repository = repository.name
     await journal.distrustBefore(parts.metadata.head.epoch)
-    if (input.retry) await journal.reopen(['failed', 'refused'], input.retry.path)
+    const fault = await seriesFault(parts.pool, journal.head.scope, repository)
+    if (fault !== undefined) await journal.setListed(input.round, undefined, fault)
+    else if (input.retry) await journal.reopen(['failed', 'refused'], input.retry.path)
     else if (journal.head.listed < input.round) {
       await journal.reopen(['failed'])
       const { support } = destination
@@ -61,6 +65,7 @@ export async function runRound(
       onUnexpected: (error) => parts.log.warn(errorFields(error), 'a file was not imported'),
     }).run()
     removed += await removeGone(destination, journal)
+    await advanceSeries(parts.pool, journal, repository)
     await parts.repositories.indexer.built(destination.record.scope)
     job.log(`${repository.name} was copied to ${destination.record.key}`)
   }

@@ -3,6 +3,7 @@
 import { formats } from '../../formats/index.js'
 import type { SourceKind } from './source.js'
 import { artifactory } from './sources/artifactory.js'
+import { bundle } from './sources/bundle.js'
 import { folder } from './sources/folder.js'
 import { gitea } from './sources/gitea.js'
 import { harbor } from './sources/harbor.js'
@@ -12,6 +13,7 @@ import { verdaccio } from './sources/verdaccio.js'
 
 export const sourceKinds: readonly SourceKind[] = [
   // Products with an API or a folder of their own.
+  bundle,
   nexus,
   artifactory,
   harbor,
@@ -19,6 +21,5 @@ export const sourceKinds: readonly SourceKind[] = [
   verdaccio,
   // Registries that list themselves by the protocol of a format.
   ...ownProtocolKinds(formats),
-  // Bundles and folders.
   folder,
 ]

@@ -2,6 +2,7 @@
  * The contract of a source: an adapter that lists what another registry or a folder holds. A source only reads. The plan, limits, journal,
  * verification and publishing are common to all sources. A source throws `RegistryError`s whose sentences an administrator can act on.
  */
+import type { ExportedRecord } from '../../protocol/export/manifest.js'
 import type { PromisedHashes, RepositoryType } from '../../protocol/records.js'
 import type { SourcePeople } from './people/people.js'
 import type { SourceHttp } from './source-http.js'
@@ -77,6 +78,8 @@ export interface SourceRepository {
   refusal?: string | undefined
   /** What does not come along although the repository does, a sentence each, such as a cleanup policy. */
   losses?: string[] | undefined
+  /** For an export that is one of a series: its number and time, and those of the one that must have come before it. */
+  series?: { name: string; number: number; at: string; follows: { number: number; at: string } | undefined } | undefined
 }
 
 /** As the fields of `RepositoryDraft`. */
@@ -145,6 +148,8 @@ export interface SourceItem {
   deprecated?: string | undefined
   /** The version is yanked or unlisted, with the reason or ''. */
   yanked?: string | undefined
+  /** The item is no file, but a line of Cairn's own export, and this is its place among them. `read` is asked for its files. */
+  exported?: { record: ExportedRecord; turn: number } | undefined
   /** Why this file cannot come along. It is not read, and the report lists it. */
   refusal?: string | undefined
 }

@@ -1,4 +1,5 @@
 /** Counts what a source holds and what cannot come, and estimates time and space. It reads a few files to measure the source's speed. */
+
 import { statfs } from 'node:fs/promises'
 import { amount } from '../../protocol/amount.js'
 import type { ImportSurvey } from '../../protocol/api/shapes/imports.js'
@@ -8,6 +9,7 @@ import type { ImportParts } from './parts.js'
 import { placeItem } from './placed-item.js'
 import type { ImportPlan } from './plan.js'
 import type { RoundProgress } from './progress.js'
+import { seriesFault } from './series.js'
 import type { Source, SourceItem, SourceRepository } from './source.js'
 
 export interface SurveyParts {
@@ -45,6 +47,8 @@ export async function survey(
     const { from, key, type, format, skip } = planned
     const counted = skip || type !== 'local' ? undefined : await count(parts, surveying, source, format)
     const { files = 0, bytes = 0, unsized = 0, sample } = counted ?? {}
+    const fault = skip ? undefined : await seriesFault(parts.pool, parts.metadata.repository(key)?.scope, source)
+    if (fault !== undefined) notes.push(fault)
     repositories.push({
       from,
       key: skip ? null : key,
