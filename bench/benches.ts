@@ -1,4 +1,5 @@
 /** All benches, in the order in which they run. */
+
 import type { Bench } from './bench.js'
 import { backups } from './rows/backup.js'
 import { catchUp } from './rows/catch-up.js'
@@ -16,12 +17,14 @@ import { plugins } from './rows/plugins.js'
 import { publishes } from './rows/publish.js'
 import { simulation } from './rows/simulation.js'
 import { startAndIdle } from './rows/start.js'
+import { traces } from './rows/traces.js'
 import { upstreams } from './rows/upstream.js'
 
 export const benches: readonly Bench[] = [
   packument,
   indexes,
   engines,
+  traces,
   rss,
   publishes,
   plugins,

@@ -5,8 +5,8 @@
  *     <data>/version      owner and layout of the data: 'cairn primary 1', or 'cairn restore 1' while a backup is restored
  */
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { access, constants, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
 import { RegistryError } from '../protocol/errors.js'
 
@@ -40,6 +40,21 @@ export async function claim(data: string, part: PartName): Promise<Claim> {
   } catch (error) {
     throw folderError(error, data)
   }
+}
+
+/** Throws what `claim` would throw about the directory, and changes nothing. */
+export async function checkData(data: string, part: PartName): Promise<void> {
+  try {
+    const nearest = nearestExisting(data)
+    if (nearest === data) refuseOthers(await ownerOf(data), data, part)
+    await access(nearest, constants.W_OK)
+  } catch (error) {
+    throw folderError(error, data)
+  }
+}
+
+export function nearestExisting(path: string): string {
+  return existsSync(path) ? path : nearestExisting(dirname(path))
 }
 
 export interface RestoreClaim extends Claim {
@@ -140,9 +155,13 @@ async function writePid(path: string, data: string): Promise<void> {
 /** Takes an empty directory for this part. Throws `invalid` for the data of another part. */
 async function checkVersion(data: string, part: PartName): Promise<void> {
   const owner = await ownerOf(data)
-  if (owner === undefined) return await writeOwner(data, part)
+  refuseOthers(owner, data, part)
+  if (owner === undefined) await writeOwner(data, part)
+}
+
+function refuseOthers(owner: string | undefined, data: string, part: PartName): void {
   if (owner === RESTORE) throw new RegistryError('invalid', `A restore into ${data} was interrupted; run it again`)
-  if (owner !== part)
+  if (owner !== undefined && owner !== part)
     throw new RegistryError(
       'invalid',
       `${data} holds the data of a ${owner}, not of a ${part}; choose another directory with --data`,

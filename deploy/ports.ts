@@ -1,7 +1,9 @@
 /** Checks that ports are free before anything starts, so that the error can name the setting that changes the port. */
+
 import { createServer } from 'node:net'
 import { RegistryError } from '../protocol/errors.js'
 import { inheritedSockets } from '../protocol/http/engine/inherited.js'
+import type { NodeSettings, PrimarySettings } from '../protocol/settings.js'
 import { optionOf, type SettingKey, variableOf } from './config/table.js'
 
 export interface WantedPort {
@@ -9,6 +11,14 @@ export interface WantedPort {
   /** 0: any free one. */
   port: number
   setting: SettingKey
+}
+
+export function portsOf(settings: PrimarySettings | NodeSettings): WantedPort[] {
+  const clients: WantedPort = { host: settings.host, port: settings.port, setting: 'port' }
+  if ('fleetPort' in settings)
+    return [clients, { host: settings.fleetHost, port: settings.fleetPort, setting: 'fleetPort' }]
+  const { meshHost: host, meshPort, bulkPort } = settings
+  return [clients, { host, port: meshPort, setting: 'meshPort' }, { host, port: bulkPort, setting: 'bulkPort' }]
 }
 
 /** Throws `unavailable` for a port in use, `invalid` for one that this user may not listen on, or that systemd opened in vain. */

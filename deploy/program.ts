@@ -8,6 +8,7 @@ import { backupCommand } from './commands/backup.js'
 import { benchCommand } from './commands/bench.js'
 import { completionCommand } from './commands/completion.js'
 import { configCommand } from './commands/config.js'
+import { doctorCommand } from './commands/doctor.js'
 import { downgradeCommand } from './commands/downgrade.js'
 import { explainCommand } from './commands/explain.js'
 import { exportCommand } from './commands/export.js'
@@ -100,6 +101,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     notifyCommand(terminal),
     storageCommand(terminal),
     statusCommand(terminal),
+    doctorCommand(terminal, ended),
     configCommand(terminal),
     versionCommand(terminal),
     completionCommand(terminal, () => cairn),

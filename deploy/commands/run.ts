@@ -8,7 +8,7 @@ import type { SettingValues } from '../config/table.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { EXIT } from '../exit-code.js'
 import { loadFormats } from '../format-modules/setting.js'
-import { requireFreePorts } from '../ports.js'
+import { portsOf, requireFreePorts } from '../ports.js'
 import { built, packageRoot } from '../root.js'
 import { endingSignals } from '../signals.js'
 import { settingsFor, type Terminal } from '../terminal.js'
@@ -60,11 +60,7 @@ export function primaryCommand(terminal: Terminal): Command {
       'primary',
       values,
       async () => {
-        const { host, port, fleetHost, fleetPort } = settings
-        await requireFreePorts([
-          { host, port, setting: 'port' },
-          { host: fleetHost, port: fleetPort, setting: 'fleetPort' },
-        ])
+        await requireFreePorts(portsOf(settings))
         const { startPrimary } = await import('../../primary/main.js')
         return await startPrimary(settings, { root: packageRoot(), version: programVersion() })
       },
@@ -95,12 +91,7 @@ async function runNode(typed: Record<string, string>, terminal: Terminal): Promi
     'node',
     values,
     async () => {
-      const { host, port, meshHost, meshPort, bulkPort } = settings
-      await requireFreePorts([
-        { host, port, setting: 'port' },
-        { host: meshHost, port: meshPort, setting: 'meshPort' },
-        { host: meshHost, port: bulkPort, setting: 'bulkPort' },
-      ])
+      await requireFreePorts(portsOf(settings))
       const { startNode } = await import('../../node/main.js')
       return await startNode(settings, { version: programVersion() })
     },

@@ -1,4 +1,5 @@
 # Alert rules for Prometheus: name this file under `rule_files`, and scrape /metrics of each primary and node, under any job name.
+# If the scrapes of primaries send an auditor's token (`authorization: { credentials_file: … }`), upstreams are told apart by host.
 # After a change, `promtool test rules alerts.test.yaml` checks that each alert fires when it should.
 groups:
   - name: cairn
@@ -107,6 +108,19 @@ groups:
         annotations:
           summary: An upstream fails, so only cached packages of it are served
           description: Run `cairn doctor`, which tries each upstream and the proxy, and names the reason.
+      - alert: CairnAdvisoriesStale
+        expr: cairn_advisory_sources_failing > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: A source of advisories is not updated, so new vulnerabilities go unnoticed
+          description: The page Advisories in the console names the source and the reason.
+      - alert: CairnMalwareHeld
+        expr: cairn_versions_malicious > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The registry holds versions that are known as malware
+          description: The page Advisories in the console lists them. Find out who installed them, and remove them.
       - alert: CairnNodeOffline
         expr: cairn_nodes{state="offline"} > 0
         for: 15m

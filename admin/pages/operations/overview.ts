@@ -35,7 +35,7 @@ export const overviewPages: readonly AdminPage[] = [
 export async function operationsNow(rest: RestReader, nowMs: number): Promise<LivePart> {
   const [overview, alarms, traffic, usage, disk, jobs, backups] = await Promise.all([
     rest.get(api`/overview`, overviewShape),
-    alarmList(rest, nowMs),
+    alarmList(rest),
     ifAnswered(rest, api`/traffic`, trafficList, { hours: String(TRAFFIC_HOURS) }),
     ifAnswered(rest, api`/usage`, repositoryUsageList, { order: 'largest', limit: '1000' }),
     ifAnswered(rest, api`/disk`, diskShape),

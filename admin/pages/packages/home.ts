@@ -25,11 +25,11 @@ export const homePages: readonly AdminPage[] = [
     isOpen: true,
     link: { text: 'Packages', for: 'anybody' },
     show: async (context) => {
-      const { rest, audits, nowMs } = context
+      const { rest, audits } = context
       const [popular, newest, attention] = await Promise.all([
         rest.find(api`/popular-packages`, popularList, { limit: String(SHOWN_POPULAR) }),
         newestOf(rest),
-        audits && attentionLine(rest, nowMs),
+        audits && attentionLine(rest),
       ])
       const used = [...(popular?.items ?? []), ...newest.items].map(({ repository }) => repository)
       const repositories = await repositoryCards(context, new Set(used))

@@ -1,0 +1,78 @@
+/**
+ * The support bundle: one JSON file that people can read before they pass it on. It holds findings, versions, settings, metrics, the state of
+ * nodes, upstreams and jobs, and the end of the log if there is a file. Every text in it is censored, wherever it came from.
+ */
+import { createReadStream } from 'node:fs'
+import { rm, stat, writeFile } from 'node:fs/promises'
+import { availableParallelism, release, totalmem } from 'node:os'
+import { basename, dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { reasonOf } from '../../protocol/doctor/examine.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { type Client, readText, record, records } from '../client.js'
+import { configRows } from '../commands/config.js'
+import { KEYS, SETTINGS } from '../config/table.js'
+import type { Terminal } from '../terminal.js'
+import { programVersion } from '../version.js'
+import { censor } from './censor.js'
+import type { LocalPart } from './patient.js'
+import type { Examination } from './running.js'
+
+const LOG_BYTES = 256 * 1024
+const METRICS_BYTES = 4 * 1024 * 1024
+const METRICS_MS = 30_000
+const SECRET_NAME = /SECRET|TOKEN|PASSWORD|CREDENTIAL|_KEY|_HEADERS|_PROXY$/i
+
+export async function writeBundle(
+  path: string,
+  { findings, client }: Examination,
+  local: LocalPart | undefined,
+  { environment }: Terminal,
+): Promise<void> {
+  const { platform, arch, version: node } = process
+  const bundle = {
+    made_at: new Date().toISOString(),
+    program: { version: programVersion(), node, platform, arch, kernel: release() },
+    machine: { processors: availableParallelism(), memory_bytes: totalmem() },
+    findings,
+    settings: local && Object.fromEntries(configRows(local.resolved).map(({ name, value }) => [name, value])),
+    ...(client && (await stateOf(client))),
+    log: local && (await endOfLog(local.settings.data).catch(() => undefined)),
+  }
+  const secrets = [
+    ...KEYS.flatMap((key) => (SETTINGS[key].secret ? (local?.resolved.origins[key].text ?? []) : [])),
+    ...Object.entries(environment).flatMap(([name, value]) => (SECRET_NAME.test(name) ? (value ?? []) : [])),
+  ]
+  const censored = censor(secrets)
+  const json = JSON.stringify(bundle, (_, value: unknown) => (typeof value === 'string' ? censored(value) : value), 2)
+  // An existing file would keep its mode.
+  await rm(path, { force: true })
+  await writeFile(path, `${json}\n`, { mode: 0o600, flag: 'wx' })
+}
+
+async function stateOf(client: Client): Promise<Record<string, unknown>> {
+  const items = async (path: string) => records(record(await client.json('GET', `/api/v1/${path}`)).items)
+  const metrics = async () =>
+    readText(await client.raw('GET', '/metrics', { signal: deadline(METRICS_MS) }), METRICS_BYTES)
+  const asked = {
+    health: client.json('GET', '/health'),
+    nodes: items('edge-nodes?limit=1000'),
+    upstreams: items('upstreams?limit=1000'),
+    // The input of a job is whatever somebody typed.
+    jobs: items('jobs?limit=100').then((jobs) => jobs.map(({ input: _, ...job }) => job)),
+    metrics: metrics().then((all) => all.split('\n').filter((line) => /^\w/.test(line))),
+  }
+  const answers = Object.entries(asked).map(async ([name, answer]) => [name, await answer.catch(reasonOf)])
+  return Object.fromEntries(await Promise.all(answers))
+}
+
+/** Only `cairn up` keeps logs in files. The first line is left out where it may be cut, since half a secret would not be recognised. */
+async function endOfLog(data: string): Promise<string[]> {
+  const path = join(dirname(data), 'logs', `${basename(data)}.log`)
+  const start = Math.max(0, (await stat(path)).size - LOG_BYTES)
+  const lines = (await text(createReadStream(path, { start, end: start + LOG_BYTES })))
+    .split('\n')
+    .slice(start > 0 ? 1 : 0, -1)
+  // Other lines are for the person who started it, and may tell the first password.
+  return lines.filter((line) => line.startsWith('{'))
+}

@@ -1,0 +1,68 @@
+/** Examines the primary or node of this machine: by REST if it runs, and otherwise by trying what its start tries. */
+import { createHash, X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { isIPv6 } from 'node:net'
+import { join } from 'node:path'
+import { Agent, fetch as undiciFetch } from 'undici'
+import { stoppedNodeChecks } from '../../node/membership/stopped.js'
+import { stoppedPrimaryChecks } from '../../primary/doctor/stopped.js'
+import { PRIMARY_DISK } from '../../primary/doctor/storage.js'
+import { type DoctorChecks, examine, failedWith, failure, ok } from '../../protocol/doctor/examine.js'
+import { checkCertificate, checkDisk } from '../../protocol/doctor/machine.js'
+import { NODE_DISK } from '../../protocol/doctor/node-health.js'
+import { LOCAL_TOKEN_FILE, type PartSettings } from '../../protocol/settings.js'
+import { pinned } from '../../protocol/trust/pinned.js'
+import { checkData, nearestExisting, runningOn } from '../claim.js'
+import { Client } from '../client.js'
+import { EXIT } from '../exit-code.js'
+import { portsOf, requireFreePorts } from '../ports.js'
+import { packageRoot } from '../root.js'
+import { registryFor, type Terminal } from '../terminal.js'
+import type { LocalPart } from './patient.js'
+import { type Examination, examineRunning } from './running.js'
+
+export async function examineLocal(local: LocalPart, terminal: Terminal): Promise<Examination> {
+  const { part, settings } = local
+  const machine: DoctorChecks = {
+    disk: () => checkDisk(nearestExisting(settings.data), part === 'node' ? NODE_DISK : PRIMARY_DISK),
+    certificates: () => checkCertificate(settings, Date.now()),
+  }
+  if ((await runningOn(settings.data)) !== undefined) return examineRunning(await clientOf(settings, terminal), machine)
+  const start = `Mend the other failures, and start it. If there are none, the last line that \`cairn ${part}\` prints says why it ends`
+  const findings = await examine({
+    process: () => [failure(`No ${part} runs on ${settings.data}`, start)],
+    data: () =>
+      checkData(settings.data, part).then(
+        () => [ok(`${settings.data} can be used`)],
+        failedWith('Correct the folder, or CAIRN_DATA'),
+      ),
+    ports: () =>
+      requireFreePorts(portsOf(settings)).then(
+        () => [ok('The ports are free')],
+        failedWith('End the program that has the port, unless it is the socket unit of Cairn'),
+      ),
+    ...machine,
+    ...(local.part === 'node'
+      ? stoppedNodeChecks(local.settings)
+      : stoppedPrimaryChecks(local.settings, packageRoot())),
+  })
+  return { findings, code: EXIT.unavailable }
+}
+
+/** A primary keeps a token for those who can read its data. Its certificate need not be made for the loopback, so its key is pinned. */
+async function clientOf({ data, host, port, tls }: PartSettings, terminal: Terminal): Promise<Client> {
+  const address = host === '0.0.0.0' || host === '::' ? '127.0.0.1' : host
+  const url = `${tls ? 'https' : 'http'}://${isIPv6(address) ? `[${address}]` : address}:${port}`
+  const own = await readFile(join(data, LOCAL_TOKEN_FILE), 'utf8').catch(() => undefined)
+  const token = own?.trim() ?? (await registryFor({ url }, terminal)).token
+  const pin = tls && (await pinOf(tls.certFile).catch(() => undefined))
+  if (pin === undefined) return new Client({ url, token })
+  const dispatcher = new Agent({ connect: pinned(pin) })
+  const send = (to: string, init: object) => undiciFetch(to, { ...init, dispatcher }) as Promise<Response>
+  return new Client({ url, token, send })
+}
+
+async function pinOf(certFile: string): Promise<string> {
+  const key = new X509Certificate(await readFile(certFile)).publicKey.export({ type: 'spki', format: 'der' })
+  return createHash('sha256').update(key).digest('base64url')
+}

@@ -1,0 +1,77 @@
+/** Examines a primary or node by REST, and adds what only its client can see. Without rights, its public addresses still tell something. */
+import { doctorShape } from '../../protocol/api/shapes/doctor.js'
+import {
+  type DoctorChecks,
+  type DoctorFinding,
+  examine,
+  failure,
+  gravestFirst,
+  ok,
+  reasonOf,
+  warning,
+} from '../../protocol/doctor/examine.js'
+import { checkClock } from '../../protocol/doctor/machine.js'
+import { nodeHealthChecks } from '../../protocol/doctor/node-health.js'
+import { RegistryError } from '../../protocol/errors.js'
+import { type Client, record } from '../client.js'
+import { notReady } from '../commands/status.js'
+import { EXIT, exitCodeOf } from '../exit-code.js'
+
+export interface Examination {
+  findings: DoctorFinding[]
+  /** The exit code, if the part could not be examined fully. */
+  code?: number
+  /** Set if the part answers. */
+  client?: Client
+}
+
+const PATH = '/api/v1/doctor'
+
+/** `machine`: the checks that need no answer, if the part is on this machine. */
+export async function examineRunning(client: Client, machine?: DoctorChecks): Promise<Examination> {
+  let health: Record<string, unknown>
+  try {
+    health = record(await client.json('GET', '/health'))
+    if (typeof health.fleet !== 'string') throw new RegistryError('upstream', `${client.url} is no Cairn registry`)
+  } catch (error) {
+    const remedy = machine
+      ? 'Its process runs. Wait until it has started, or give `cairn doctor` the settings that it was started with'
+      : 'Check the address, and run `cairn doctor` without --url on that machine'
+    const findings = await examine({ process: () => [failure(reasonOf(error), remedy)], ...machine })
+    return { findings, code: EXIT.unavailable }
+  }
+  const process = () => [ok(`The ${health.part} answers at ${client.url}, in version ${health.version}`)]
+  try {
+    const beforeMs = Date.now()
+    const { findings, site, checked_at } = await report(client, health.part === 'primary')
+    const skewMs = Math.max(0, beforeMs - Date.parse(checked_at), Date.parse(checked_at) - Date.now())
+    const own = await examine({ process, ...(machine ? {} : fromOutside(client, site, skewMs)) })
+    return { findings: gravestFirst([...own, ...findings]), client }
+  } catch (error) {
+    const remedy = 'Log in as an administrator or auditor with `cairn login`, or set CAIRN_TOKEN'
+    const access = () => [warning(`Only some checks were made: ${reasonOf(error)}`, remedy)]
+    const findings = await examine({ process, access, ...machine, ...(await publicChecks(client, health)) })
+    // On its own machine, a node has been checked nearly in full.
+    return machine && health.part === 'node' ? { findings, client } : { findings, client, code: exitCodeOf(error) }
+  }
+}
+
+/** The thorough visit is for administrators, and is written to the audit trail first, which needs the database. */
+async function report(client: Client, isPrimary: boolean) {
+  const thorough = isPrimary ? await client.json('POST', PATH).catch(() => undefined) : undefined
+  return doctorShape.parse(thorough ?? (await client.json('GET', PATH)))
+}
+
+function fromOutside({ url }: Client, site: string, skewMs: number): DoctorChecks {
+  const remedy = `If clients use this address, add it to CAIRN_PUBLIC_URLS, or let the proxy send X-Forwarded-Host and -Proto`
+  return {
+    clock: () => checkClock(skewMs, 'this machine and the registry').filter(({ state }) => state !== 'ok'),
+    proxies: () => (site === url ? [] : [warning(`Links in replies to ${url} lead to ${site}`, remedy)]),
+  }
+}
+
+async function publicChecks(client: Client, health: Record<string, unknown>): Promise<DoctorChecks> {
+  const unready = await notReady(client).catch(reasonOf)
+  if (health.part === 'node') return nodeHealthChecks(health, unready)
+  return { ready: () => [unready === undefined ? ok('It is ready') : failure(unready, 'Read the log of the primary')] }
+}
