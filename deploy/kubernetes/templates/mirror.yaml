@@ -1,0 +1,81 @@
+{{/* The configuration that makes container runtimes pull through the node on their machine, and the pods that put it there. */}}
+{{- with .Values.mirror }}
+{{- if .enabled }}
+{{- $part := list $ "mirror" }}
+{{- $address := printf "127.0.0.1:%d" (int .port) }}
+{{- $mark := printf "# Written by %s in %s." (include "cairn.name" $part) $.Release.Namespace }}
+{{- if and (eq .configure "cri-o") (not .registries) }}
+{{- fail "CRI-O has no mirror for all registries: name them in `mirror.registries`" }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "cairn.metadata" $part | nindent 2 }}
+data:
+  hosts.toml: |
+    {{ $mark }}
+    # For containerd: /etc/containerd/certs.d/REGISTRY/hosts.toml, or _default/hosts.toml for all registries.
+    [host."http://{{ $address }}"]
+    capabilities = ["pull", "resolve"]
+  registries.yaml: |
+    # For k3s: /etc/rancher/k3s/registries.yaml, which it reads when it starts.
+    mirrors:
+      {{- range .registries | default (list "*") }}
+      {{ quote . }}: { endpoint: ["http://{{ $address }}"] }
+      {{- end }}
+  cairn.conf: |
+    {{ $mark }}
+    # For CRI-O: /etc/containers/registries.conf.d/cairn.conf. It does not tell a mirror the registry, so the path does.
+    {{- range .registries }}
+    [[registry]]
+    location = {{ quote . }}
+    mirror = [{ location = "{{ $address }}/{{ replace ":" "-" . }}", insecure = true }]
+    {{- end }}
+{{- if .configure }}
+{{- $folders := dict
+  "containerd" "/etc/containerd/certs.d"
+  "k3s" "/var/lib/rancher/k3s/agent/etc/containerd/certs.d"
+  "cri-o" "/etc/containers/registries.conf.d" }}
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {{- include "cairn.metadata" $part | nindent 2 }}
+spec:
+  selector:
+    matchLabels: {{- include "cairn.selector" $part | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "cairn.selector" $part | nindent 8 }}
+    spec:
+      {{- with pick $.Values.nodes.pod "nodeSelector" "affinity" "tolerations" "imagePullSecrets" "priorityClassName" }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: { runAsUser: 0, runAsGroup: 0, seccompProfile: { type: RuntimeDefault } }
+      containers:
+        - name: configure
+          image: {{ $.Values.image | quote }}
+          command:
+            - sh
+            - -euc
+            - {{ $.Files.Get "configure-runtime.sh" | replace "$" "$$" | quote }}
+            - configure-runtime
+            {{- if eq .configure "cri-o" }}
+            - cairn.conf
+            {{- else }}
+            {{- range .registries | default (list "_default") }}
+            - {{ printf "%s/hosts.toml" . | quote }}
+            {{- end }}
+            {{- end }}
+          readinessProbe: { exec: { command: [test, -e, /dev/shm/written] }, periodSeconds: 5, timeoutSeconds: 5 }
+          resources: { requests: { cpu: 1m, memory: 4Mi }, limits: { memory: 64Mi } }
+          {{- include "cairn.restrictedContainer" . | nindent 10 }}
+          volumeMounts:
+            - { name: wanted, mountPath: /wanted, readOnly: true }
+            - { name: machine, mountPath: /machine }
+      volumes:
+        - { name: wanted, configMap: { name: {{ include "cairn.name" $part }} } }
+        - { name: machine, hostPath: { path: {{ get $folders .configure }}, type: DirectoryOrCreate } }
+{{- end }}
+{{- end }}
+{{- end }}

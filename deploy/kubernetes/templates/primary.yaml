@@ -1,0 +1,53 @@
+{{- $part := list $ "primary" }}
+{{- $values := .Values.primary }}
+{{- if and (not .Values.bucket) (or (gt (int $values.replicas) 1) (not $values.volume.persistent)) }}
+{{- fail "Several primaries, and a primary without a persistent volume, keep their files in a bucket: set `bucket`" }}
+{{- end }}
+
+{{- $settings := dict
+  "CAIRN_PUBLIC_URLS" (list $values.url (include "cairn.urls" $part) "http://localhost:8080" "http://127.0.0.1:8080" | compact | join ",")
+  "CAIRN_FLEET_URL" (printf "%s.%s.svc" (include "cairn.name" $part) .Release.Namespace)
+  "AWS_ACCESS_KEY_ID" (dict "secretKeyRef" (dict "name" .Values.secret "key" "access-key-id" "optional" true))
+  "AWS_SECRET_ACCESS_KEY" (dict "secretKeyRef" (dict "name" .Values.secret "key" "secret-access-key" "optional" true)) }}
+{{- $secrets := list "database-url" "admin-password" "join-secret" }}
+{{- with .Values.bucket }}
+{{- $secrets = append $secrets "primaries-secret" }}
+{{- $_ := set $settings "CAIRN_STORAGE" . }}
+{{- $_ := set $settings "CAIRN_STORAGE_CACHE_BYTES" (printf "%dMiB" (mul $values.volume.gibibytes 512)) }}
+{{- $_ := set $settings "CAIRN_PRIMARY_ADDRESS" (dict "fieldRef" (dict "fieldPath" "status.podIP")) }}
+{{- end }}
+{{- with .Values.backup }}
+{{- $_ := set $settings "CAIRN_BACKUP" . }}
+{{- end }}
+{{- $ports := list (dict "name" "http" "containerPort" 8080) (dict "name" "fleet" "containerPort" 9080) }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "cairn.metadata" $part | nindent 2 }}
+spec:
+  replicas: {{ .Values.maintenance | ternary 1 $values.replicas }}
+  serviceName: {{ include "cairn.name" $part }}
+  # A primary that cannot start must not keep the others from starting. Upgrades still replace one at a time.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "cairn.selector" $part | nindent 6 }}
+  template:
+    {{- include "cairn.pod" (dict "root" $ "part" "primary" "values" $values "settings" $settings "secrets" $secrets "ports" $ports
+      "isPersistent" $values.volume.persistent "isIdle" .Values.maintenance) | nindent 4 }}
+  {{- if $values.volume.persistent }}
+  {{- include "cairn.volumeClaim" $values.volume | nindent 2 }}
+  {{- end }}
+---
+# Standbys are part of the Service: they pass requests on, and hold them while one of them takes over.
+apiVersion: v1
+kind: Service
+metadata: {{- include "cairn.metadata" $part | nindent 2 }}
+spec:
+  type: {{ $values.serviceType }}
+  selector: {{- include "cairn.selector" $part | nindent 4 }}
+  ports:
+    - { name: http, port: 8080, targetPort: http }
+    - { name: fleet, port: 9080, targetPort: fleet }
+{{- if gt (int $values.replicas) 1 }}
+---
+{{ include "cairn.disruptionBudget" $part }}
+{{- end }}

@@ -1,0 +1,89 @@
+# The image that was built from deploy/Dockerfile. Changing it upgrades one pod after the other.
+image: registry.example/cairn:0.1.0
+
+# An existing Secret with these keys:
+#   database-url                         postgres://USER:PASSWORD@HOST/DATABASE
+#   admin-password                       the first password of the user admin
+#   join-secret                          32 or more random characters, with which nodes join; nodes get no other key
+#   primaries-secret                     with a bucket: 32 or more random characters. Keep a copy, since a restore needs the same ones
+#   access-key-id, secret-access-key     for buckets, unless the service account has a role
+secret: cairn
+
+# Where files lie: s3://BUCKET/PREFIX, with ?endpoint=URL for another service than Amazon's. Empty: on the volume of the only primary.
+bucket: ''
+
+# Where daily backups go, in the same form. They begin after `cairn recovery create`.
+backup: ''
+
+# Replaces the primaries with one idle pod that has their settings and the first volume. Nodes go on. Use it for the commands that need
+# a stopped primary: `cairn backup restore`, `cairn rescue` and `cairn downgrade`.
+maintenance: false
+
+primary:
+  # One is active, and the others stand by. More than one need a bucket.
+  replicas: 1
+  # Where clients outside the cluster reach it, such as https://registry.example. The Ingress and the Gateway use its host.
+  url: ''
+  # Nodes outside the cluster need port 9080 of this Service, and its address in CAIRN_FLEET_URL.
+  serviceType: ClusterIP
+  # With a bucket, the volume holds a cache and the newest part of the log, and need not be persistent.
+  volume: { persistent: true, gibibytes: 20, storageClass: '' }
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 2Gi }
+  # Variables, as `cairn config` lists them. A value is a text, or a reference such as { secretKeyRef: { name: mail, key: url } }.
+  # An S3 service at a private address needs CAIRN_STORAGE_ALLOW, and an Ingress controller CAIRN_TRUSTED_PROXIES.
+  settings: {}
+  # Further fields of the pods, such as nodeSelector, tolerations, imagePullSecrets, or a serviceAccountName with a cloud's role.
+  pod: {}
+
+# These mean the same as above.
+nodes:
+  # A StatefulSet has a number of replicas. A DaemonSet has a node on each machine, whose volume is never persistent.
+  kind: StatefulSet
+  replicas: 2
+  url: ''
+  serviceType: ClusterIP
+  volume: { persistent: true, gibibytes: 20, storageClass: '' }
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 1Gi }
+  settings: {}
+  pod: {}
+
+# Makes the nodes a DaemonSet, from which the container runtime of each machine pulls images. If a node fails, the runtime asks the
+# registry itself. `cairn repo mirror REGISTRY...` tells Cairn which registries it may fetch from.
+# This is the only part of the chart that the pod security levels "restricted" and "baseline" refuse: the namespace must be "privileged".
+mirror:
+  enabled: false
+  # The host port, on 127.0.0.1. The pod network must support that, as those with the plugin portmap do.
+  port: 8081
+  # Names of the registries, as in the names of images. Empty: all of them, which CRI-O and containerd before 1.7 cannot do.
+  registries: []
+  # A second DaemonSet, which runs as root, keeps the configuration of this runtime on each machine, and removes it when it ends:
+  #   containerd    in /etc/containerd/certs.d, which its config_path must name
+  #   k3s           in the same folder of k3s
+  #   cri-o         in /etc/containers/registries.conf.d; reload CRI-O afterwards
+  # Empty: copy the files from the ConfigMap RELEASE-mirror to the machines yourself.
+  configure: ''
+
+# An Ingress for each `url` above. Let the controller pass large bodies, without buffering them.
+ingress:
+  enabled: false
+  className: ''
+  annotations: {}
+  # The Secret with the certificate for the hosts.
+  tlsSecret: ''
+
+# An HTTPRoute for each `url` above, attached to these Gateways, such as [{ name: public, namespace: gateways }].
+gateways: []
+
+# The lists hold peers of a NetworkPolicy, such as [{ ipBlock: { cidr: 192.0.2.0/24 } }].
+networkPolicy:
+  enabled: true
+  # Who may use the registry. Empty: everybody.
+  clients: []
+  # Nodes outside this release, which may reach the primaries' port 9080.
+  otherNodes: []
+  # What nodes may reach besides DNS, the primaries and each other, such as a collector of traces.
+  nodesReach: []

@@ -1,0 +1,77 @@
+/** The Helm chart as far as no cluster is needed: test/platforms/kubernetes.test.ts installs it. */
+import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { parseAllDocuments } from 'yaml'
+import { FILE_VARIABLES } from '../../deploy/config/secret-files.js'
+import { KEYS, variableOf } from '../../deploy/config/table.js'
+import { packageRoot } from '../../deploy/root.js'
+import { built, fails, missing, succeeds } from '../clients/client.js'
+
+const CHART = join(packageRoot(), 'deploy', 'kubernetes')
+const EVERYTHING = [
+  'bucket=s3://files/cairn,backup=s3://backups/cairn,primary.replicas=3',
+  'primary.url=https://registry.example:8443,ingress.enabled=true,gateways[0].name=public',
+  'mirror.enabled=true,mirror.configure=k3s',
+  'primary.settings.CAIRN_MAX_UPLOAD_BYTES=100000000000,primary.settings.CAIRN_BREAK_GLASS=$(HOME)',
+  'primary.settings.CAIRN_FLEET_URL=fleet.example,primary.pod.securityContext.runAsUser=2000',
+].join(',')
+
+let home: string
+before(async () => {
+  home = await mkdtemp(join(tmpdir(), 'cairn-chart-'))
+})
+after(() => rm(home, { recursive: true, force: true }))
+
+for (const helm of [built('helm'), built('helm-4')])
+  describe(`the chart with ${helm.name}`, missing(helm), () => {
+    const template = (values: string) => ['template', 'cairn', CHART, '--set', values]
+
+    it('passes helm lint with its defaults, and with everything switched on', async () => {
+      for (const values of [[], ['--set', EVERYTHING]])
+        await succeeds(helm, ['lint', '--strict', CHART, ...values], { cwd: home, home })
+    })
+
+    it('passes on values unchanged, and names only settings that exist', async () => {
+      const text = await succeeds(helm, template(EVERYTHING), { cwd: home, home })
+      const objects = parseAllDocuments(text).map((document) => document.toJS())
+      const find = (kind: string, name: string) =>
+        objects.find((one) => one?.kind === kind && one.metadata.name === `cairn-${name}`)
+      const { containers, securityContext } = find('StatefulSet', 'primary').spec.template.spec
+      const valuesOf = (wanted: string) =>
+        (containers[0].env as { name: string; value: string }[]).flatMap(({ name, value }) =>
+          name === wanted ? [value] : [],
+        )
+      assert.deepEqual(valuesOf('CAIRN_MAX_UPLOAD_BYTES'), ['100000000000'])
+      assert.deepEqual(valuesOf('CAIRN_BREAK_GLASS'), ['$$(HOME)'])
+      assert.deepEqual(valuesOf('CAIRN_FLEET_URL'), ['fleet.example'])
+      assert.deepEqual([securityContext.runAsUser, securityContext.runAsNonRoot], [2000, true])
+      assert.deepEqual(find('HTTPRoute', 'primary').spec.hostnames, ['registry.example'])
+      assert.equal(find('Ingress', 'primary').spec.rules[0].host, 'registry.example')
+      const { volumes } = find('DaemonSet', 'node').spec.template.spec
+      assert.deepEqual(volumes[0].secret.items, [{ key: 'join-secret', path: 'join-secret' }])
+
+      const known = [...KEYS.map(variableOf), ...FILE_VARIABLES]
+      assert.deepEqual(
+        text.match(/CAIRN_\w+/g)?.filter((name) => !known.includes(name)),
+        [],
+      )
+    })
+
+    for (const [values, sentence] of [
+      ['primary.replicas=2', /set `bucket`/],
+      ['primary.volume.persistent=false', /set `bucket`/],
+      ['primary.replicas=0', /replicas/],
+      ['primary.replica=2', /replica/],
+      ['bucket=my-bucket', /bucket/],
+      ['nodes.kind=Deployment', /kind/],
+      ['ingress.enabled=true', /needs a host/],
+      ['mirror.enabled=true,mirror.configure=cri-o', /name them in `mirror.registries`/],
+      ['mirror.registries={../etc}', /registries/],
+    ] as const)
+      it(`refuses ${values}`, async () => {
+        assert.match(await fails(helm, template(values), { cwd: home, home }), sentence)
+      })
+  })
