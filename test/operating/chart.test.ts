@@ -14,7 +14,7 @@ const CHART = join(packageRoot(), 'deploy', 'kubernetes')
 const EVERYTHING = [
   'bucket=s3://files/cairn,backup=s3://backups/cairn,primary.replicas=3',
   'primary.url=https://registry.example:8443,ingress.enabled=true,gateways[0].name=public',
-  'mirror.enabled=true,mirror.configure=k3s',
+  'mirror.enabled=true,mirror.configure=k3s,maintenance=true',
   'primary.settings.CAIRN_MAX_UPLOAD_BYTES=100000000000,primary.settings.CAIRN_BREAK_GLASS=$(HOME)',
   'primary.settings.CAIRN_FLEET_URL=fleet.example,primary.pod.securityContext.runAsUser=2000',
 ].join(',')

@@ -46,7 +46,7 @@ securityContext:
 
 {{/*
 The pod of a part. Takes a dict: root, part, values (those of the part), settings (the chart's own), secrets (keys of the Secret, each of
-which is named after its setting), ports, isPersistent and isIdle.
+which is named after its setting), ports and isPersistent.
 */}}
 {{- define "cairn.pod" -}}
 metadata:
@@ -74,9 +74,6 @@ topologySpreadConstraints:
 containers:
   - name: {{ .part }}
     image: {{ .root.Values.image | quote }}
-    {{- if .isIdle }}
-    command: [sh, -c, 'trap exit TERM; sleep infinity & wait']
-    {{- else }}
     args: [{{ .part }}]
     # A start may take half an hour, for a migration or the records of a large registry.
     startupProbe: { httpGet: { path: /health, port: http }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 }
@@ -84,7 +81,6 @@ containers:
     livenessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
     # A primary is ready if it has its database or can pass requests on, and a node if it has its records, even when it is cut off.
     readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5 }
-    {{- end }}
     ports: {{ toJson .ports }}
     env:
       {{- range $name, $value := $settings }}
@@ -115,16 +111,13 @@ volumes:
   {{- end }}
 {{- end }}
 
-{{/* Takes the value `volume` of a part. */}}
-{{- define "cairn.volumeClaim" -}}
-volumeClaimTemplates:
-  - metadata: { name: data }
-    spec:
-      accessModes: [ReadWriteOnce]
-      resources: { requests: { storage: {{ int64 .gibibytes }}Gi } }
-      {{- with .storageClass }}
-      storageClassName: {{ quote . }}
-      {{- end }}
+{{/* What a part claims. Takes its value `volume`. */}}
+{{- define "cairn.volume" -}}
+accessModes: [ReadWriteOnce]
+resources: { requests: { storage: {{ int64 .gibibytes }}Gi } }
+{{- with .storageClass }}
+storageClassName: {{ quote . }}
+{{- end }}
 {{- end }}
 
 {{- define "cairn.disruptionBudget" -}}

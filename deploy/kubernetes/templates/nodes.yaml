@@ -36,7 +36,9 @@ spec:
     {{- include "cairn.pod" (dict "root" $ "part" "node" "values" $values "settings" $settings "secrets" (list "join-secret")
       "ports" $ports "isPersistent" $isPersistent) | nindent 4 }}
   {{- if $isPersistent }}
-  {{- include "cairn.volumeClaim" $values.volume | nindent 2 }}
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: {{- include "cairn.volume" $values.volume | nindent 8 }}
   {{- end }}
 ---
 apiVersion: v1

@@ -20,21 +20,24 @@
 {{- $_ := set $settings "CAIRN_BACKUP" . }}
 {{- end }}
 {{- $ports := list (dict "name" "http" "containerPort" 8080) (dict "name" "fleet" "containerPort" 9080) }}
+{{- $pod := dict "root" $ "part" "primary" "values" $values "settings" $settings "secrets" $secrets "ports" $ports
+  "isPersistent" $values.volume.persistent }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "cairn.metadata" $part | nindent 2 }}
 spec:
-  replicas: {{ .Values.maintenance | ternary 1 $values.replicas }}
+  replicas: {{ .Values.maintenance | ternary 0 $values.replicas }}
   serviceName: {{ include "cairn.name" $part }}
   # A primary that cannot start must not keep the others from starting. Upgrades still replace one at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "cairn.selector" $part | nindent 6 }}
   template:
-    {{- include "cairn.pod" (dict "root" $ "part" "primary" "values" $values "settings" $settings "secrets" $secrets "ports" $ports
-      "isPersistent" $values.volume.persistent "isIdle" .Values.maintenance) | nindent 4 }}
+    {{- include "cairn.pod" $pod | nindent 4 }}
   {{- if $values.volume.persistent }}
-  {{- include "cairn.volumeClaim" $values.volume | nindent 2 }}
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: {{- include "cairn.volume" $values.volume | nindent 8 }}
   {{- end }}
 ---
 # Standbys are part of the Service: they pass requests on, and hold them while one of them takes over.
@@ -50,4 +53,8 @@ spec:
 {{- if gt (int $values.replicas) 1 }}
 ---
 {{ include "cairn.disruptionBudget" $part }}
+{{- end }}
+{{- if .Values.maintenance }}
+---
+{{ include "cairn.maintenance" $pod }}
 {{- end }}
