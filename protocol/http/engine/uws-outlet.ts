@@ -116,7 +116,8 @@ export class UwsOutlet implements Outlet {
   holdOpen(): void {
     if (!this.#alive) return
     this.#response.pause()
-    if (this.#reading) this.#response.resume()
+    // A paused connection does not report that it can be written to again.
+    if (this.#reading || this.#wake) this.#response.resume()
   }
 
   onAborted(gone: () => void): void {
