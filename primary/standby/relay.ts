@@ -24,6 +24,8 @@ const FIRST_BYTE_MS = 600_000
 const IDLE_MS = 60_000
 /** The active primary closes connections that were idle for 10 s. */
 const KEPT_MS = 5_000
+/** Time for clients to read the rest of the replies of a primary that has handed over. */
+const HANDOVER_MS = 5_000
 const CONNECTIONS = 256
 const REPLACED = new Set([STANDBY_HEADER])
 
@@ -34,12 +36,20 @@ export interface RelayOptions {
   pin: string
 }
 
+/** The connections to the active primary of one term. */
+interface RelayLine {
+  term: string
+  agent: Agent
+  sender: Dispatcher
+  /** One for each request whose reply has not begun. */
+  unanswered: Set<AbortController>
+}
+
 export class StandbyRelay {
   readonly #options: RelayOptions
   readonly #stopListening: () => void
   readonly #stop = new AbortController()
-  /** The connections to the active primary, and its term. */
-  #line: { term: string; agent: Agent; sender: Dispatcher } | undefined
+  #line: RelayLine | undefined
 
   constructor(options: RelayOptions) {
     this.#options = options
@@ -73,7 +83,7 @@ export class StandbyRelay {
   }
 
   /** undefined: the request can be sent again. */
-  async #send(line: { sender: Dispatcher }, request: HttpRequest, port: PortName): Promise<Reply | undefined> {
+  async #send(line: RelayLine, request: HttpRequest, port: PortName): Promise<Reply | undefined> {
     const { secret, election } = this.#options
     const address = election.active?.address
     if (address === undefined) return undefined
@@ -85,13 +95,15 @@ export class StandbyRelay {
       isBegun = true
       yield* request.body
     }
+    const replaced = new AbortController()
+    line.unanswered.add(replaced)
     try {
       const reply = await line.sender.request({
         origin: `https://${address}`,
         path: target,
         method: request.method as Dispatcher.HttpMethod,
         headers: Object.fromEntries(Object.entries(own).map(([name, value]) => [name, encodeHeaderValue(value)])),
-        signal: request.signal,
+        signal: AbortSignal.any([request.signal, replaced.signal]),
         ...(hasBody ? { body: body() as unknown as Dispatcher.DispatchOptions['body'] } : {}),
       } as Dispatcher.RequestOptions)
       return replyOf(request, reply)
@@ -104,14 +116,16 @@ export class StandbyRelay {
         retryAfter: 1,
         code: 'broken_off',
       })
+    } finally {
+      line.unanswered.delete(replaced)
     }
   }
 
-  /** Returns a connection to the active primary. Ends requests to the one before it, since they may never be answered. */
-  #follow(): { sender: Dispatcher } | undefined {
+  /** Returns the connections to the active primary, and retires those to the one before it. */
+  #follow(): RelayLine | undefined {
     const { active } = this.#options.election
     if (this.#line && this.#line.term !== active?.term) {
-      void this.#line.agent.destroy().catch(() => undefined)
+      retire(this.#line)
       this.#line = undefined
     }
     if (!active || this.#stop.signal.aborted) return undefined
@@ -124,10 +138,16 @@ export class StandbyRelay {
         bodyTimeout: IDLE_MS,
         keepAliveTimeout: KEPT_MS,
       })
-      this.#line = { term: active.term, agent, sender: agent.compose(refuseUnsendable) }
+      this.#line = { term: active.term, agent, sender: agent.compose(refuseUnsendable), unanswered: new Set() }
     }
     return this.#line
   }
+}
+
+/** Requests without a reply end at once, since they may never get one. A reply that has begun may be complete, and wait in buffers. */
+function retire({ agent, unanswered }: RelayLine): void {
+  for (const request of unanswered) request.abort()
+  setTimeout(() => void agent.destroy().catch(() => undefined), HANDOVER_MS).unref()
 }
 
 /** The headers are frozen, which tells the HTTP server that the form of the reply, such as its compression, is already chosen. */

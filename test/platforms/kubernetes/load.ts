@@ -68,7 +68,12 @@ export async function underLoad(
   const install = async (host: string) => {
     const project = await mkdtemp(join(home, 'project-'))
     await writeFile(join(project, 'package.json'), '{}')
-    const options = ['--no-audit', '--no-fund', `--cache=${project}/cache`, `--registry=http://${host}/repository/packages/`]
+    const options = [
+      '--no-audit',
+      '--no-fund',
+      `--cache=${project}/cache`,
+      `--registry=http://${host}/repository/packages/`,
+    ]
     await succeeds(NPM, ['install', ...options, PACKAGE], project)
     await rm(project, { recursive: true })
   }
