@@ -10,7 +10,9 @@ const INDEX = /(?:^|\/)(?:config\.json|(?:[12]|3\/.|..\/..)\/[\w-]+)$/
 export const imports: ImportSupport = {
   place: ({ path }) => (INDEX.test(path) ? undefined : {}),
   requests: (file) => publishCrate(file, fieldsOfLine(jsonIn(file.item.entry ?? ''))),
-  yank({ package: name, version }, reason) {
+  yank({ package: name, path: file }, reason) {
+    // The record's version lacks the build metadata, which the route wants.
+    const version = file.slice(`${name}/${name}-`.length, -'.crate'.length)
     const path = `/api/v1/crates/${encodePath(`${name}/${version}`)}`
     return reason === undefined ? sendText('PUT', `${path}/unyank`) : sendText('DELETE', `${path}/yank`)
   },

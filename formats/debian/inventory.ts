@@ -14,6 +14,8 @@ import { parseRelease } from './upstream.js'
 
 const IN_SUITE = /\/dists\/([^/]+)\/$/
 const LIST = /^(.*\/)?(Packages|Sources)(?:\.\w+)?$/
+/** Plain text, gzip or xz. Other registries have a page called Packages, too. */
+const LIST_START = /^(?:Package:|.\x8b|\xfd7zXZ)/
 const FLAT_LISTS = ['Packages.gz', 'Packages', 'Packages.xz']
 
 export const inventory: Inventory = {
@@ -75,8 +77,8 @@ async function namedByRelease(registry: OtherRegistry, folder: string): Promise<
 /** `dpkg-scanpackages` alone writes no Release file. */
 async function bareList(registry: OtherRegistry): Promise<string[] | undefined> {
   for (const path of FLAT_LISTS) {
-    const head = await registry.document(path, { method: 'HEAD' })
-    if (head && !head.headers.get('content-type')?.includes('html')) return [path]
+    const { body } = (await registry.document(path)) ?? {}
+    if (body && LIST_START.test(body.toString('latin1', 0, 8))) return [path]
   }
   return undefined
 }
