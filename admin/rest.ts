@@ -27,8 +27,8 @@ export interface RestReader {
 
 /** Read and write access. `send` returns undefined for a reply without a body. Text is sent as it is, everything else as JSON. */
 export interface RestClient extends RestReader {
-  /** Sends a file, with fields in the query. */
-  upload(path: string, query: RestQuery, content: AsyncIterable<Uint8Array>): Promise<unknown>
+  /** Sends a file, with fields in the query. Default: by PUT. */
+  upload(path: string, query: RestQuery, content: AsyncIterable<Uint8Array>, method?: 'POST'): Promise<unknown>
   send(
     method: Exclude<Method, 'GET' | typeof QUERY>,
     path: string,
@@ -67,8 +67,8 @@ export function restClient(
   console.demandOwn(request, visitor, form.get('csrf') ?? '')
   return {
     ...restReader(rest, request, visitor),
-    upload: async (path, query, body) =>
-      documentOf(await relay(rest, partOf(request, body), visitor, { method: 'PUT', path, query })),
+    upload: async (path, query, body, method) =>
+      documentOf(await relay(rest, partOf(request, body), visitor, { method: method ?? 'PUT', path, query })),
     send: async (method, path, body, query = {}) =>
       documentOf(await call(rest, request, visitor, { method, path, query, body })),
   }

@@ -3,6 +3,7 @@
 import { Command, CommanderError } from 'commander'
 import { RegistryError } from '../protocol/errors.js'
 import { loginCommand, logoutCommand, whoamiCommand } from './commands/account.js'
+import { advisoryCommand } from './commands/advisory.js'
 import { auditCommand } from './commands/audit.js'
 import { backupCommand } from './commands/backup.js'
 import { benchCommand } from './commands/bench.js'
@@ -71,6 +72,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     importCommand(terminal),
     repoCommand(terminal),
     heldCommand(terminal),
+    advisoryCommand(terminal),
     upstreamCommand(terminal),
     tokenCommand(terminal),
     leaseCommand(terminal),

@@ -3,7 +3,7 @@
  * distribution is stored at /{project}/{version}/{file}, next to its {file}.metadata and, if it was attested, its {file}.provenance.
  */
 
-import { read, write } from '../protocol/format/route.js'
+import { ask, read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
 import { contentTypeOf } from '../protocol/http/mime.js'
 import { rootRoute } from '../protocol/serving/root-route.js'
@@ -15,6 +15,7 @@ import { facts } from './pypi/facts.js'
 import { readProjectJson, readVersionJson } from './pypi/json-api.js'
 import { lock } from './pypi/lock.js'
 import { normalName } from './pypi/name.js'
+import { queryOsv, queryOsvBatch, readOsvDocument } from './pypi/osv.js'
 import { ownPath } from './pypi/other-paths.js'
 import { removeFile, removeVersion } from './pypi/remove.js'
 import { moveToRoot, readRoot, readTop } from './pypi/root.js'
@@ -55,6 +56,10 @@ export const pypi: Format = {
     write('PUT', '/pypi/:name/:version/yank', yank, OF_PROJECT),
     write('DELETE', '/pypi/:name/:version/yank', unyank, OF_PROJECT),
     write('DELETE', '/pypi/:name/:version', removeVersion, DELETES),
+
+    ask('/v1/query', queryOsv),
+    ask('/v1/querybatch', queryOsvBatch),
+    read('/v1/vulns/:id', readOsvDocument),
 
     read('/integrity/:name/:version/:file/provenance', readProvenance, OF_PROJECT),
   ],

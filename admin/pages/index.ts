@@ -1,5 +1,7 @@
 /** All pages by the area that they belong to. This order is that of the navigation. */
 
+import { advisoryPages } from './advisories/advisories.js'
+import { advisorySettingsPages } from './advisories/settings.js'
 import { joinPages } from './nodes/join.js'
 import { leasePages } from './nodes/leases.js'
 import { lockFilePages } from './nodes/lock-files.js'
@@ -65,6 +67,7 @@ export const areas: readonly Area[] = [
       ...comparePages,
       ...changesPages,
       ...whyPages,
+      ...advisoryPages,
       ...copiesPages,
     ],
   },
@@ -102,7 +105,17 @@ export const areas: readonly Area[] = [
       ...expiringPages,
     ],
   },
-  { title: 'Settings', pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages, ...pluginPages] },
+  {
+    title: 'Settings',
+    pages: [
+      ...providerPages,
+      ...newProviderPages,
+      ...trustPages,
+      ...advisorySettingsPages,
+      ...webhookPages,
+      ...pluginPages,
+    ],
+  },
 ]
 
 /** Reached by the visitor's name, not from the navigation. */

@@ -17,6 +17,8 @@ export const PACKAGES = `
 .version-menu a { display: flex; justify-content: space-between; align-items: baseline; gap: 1rem; padding: .35rem .6rem; border-radius: .3rem; color: inherit; text-decoration: none; overflow-wrap: anywhere; }
 .version-menu a:is(:hover, [aria-current]) { background: var(--raised); }
 .version-menu li:last-child a { color: var(--accent); }
+.glance .facts { grid-template-columns: repeat(auto-fit, minmax(min(100%, 8rem), 1fr)); margin-bottom: 1.25rem; padding: .8rem 1rem; background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); }
+.advisories { margin-bottom: 1.5rem; }
 .package { display: grid; grid-template-columns: minmax(0, 1fr); gap: 0 2.5rem; }
 @media (min-width: 60rem) { .package { grid-template-columns: minmax(0, 1fr) 18rem; align-items: start; } }
 .package .facts { grid-template-columns: repeat(auto-fill, minmax(8rem, 1fr)); gap: .9rem 1rem; margin-bottom: 1rem; }

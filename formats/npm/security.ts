@@ -1,26 +1,29 @@
 /**
- * Audits, and the keys for verifying registry signatures. This registry has no advisories of its own: it asks the upstreams behind the
- * repository, and leaves out the names of private packages. When no upstream can answer, the reply is an error, never an empty report,
- * which clients would take for "no vulnerabilities". `npm install` ignores the error.
+ * Audits, and the keys for verifying registry signatures. A report has the advisories of the upstreams behind the repository, which are not
+ * told the names of private packages, and those that the registry knows. When neither can answer, the reply is an error, never an empty
+ * report, which clients would take for "no vulnerabilities". `npm install` ignores the error.
  *
  *     POST /-/npm/v1/security/advisories/bulk   {name: [version, …]}                 → {name: [advisory, …]}
  *     POST /-/npm/v1/security/audits[/quick]    {dependencies: {name: {…}, …}, …}    → {advisories, actions, muted, metadata}
  */
+
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { ofUpstreams } from '../text/audit.js'
 import { readJson } from '../text/body.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
+import { quoted } from '../text/quoted.js'
 import { parseAnswer } from '../text/upstream-answer.js'
+import { bulkEntries, NPM_SEVERITIES, treeReport } from './audit-report.js'
 
 const BODY_LIMIT = 8 * 1024 * 1024
 /** Several times the number in the largest projects. */
 const MAX_NAMES = 50_000
 const NO_STORE = { 'cache-control': 'no-store' }
 const BULK = '-/npm/v1/security/advisories/bulk'
-const SEVERITIES = ['info', 'low', 'moderate', 'high', 'critical']
 
 const compress = promisify<Buffer, Buffer>(gzip)
 
@@ -33,6 +36,13 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
   for (const answer of answers)
     for (const [name, advisories] of Object.entries(answer))
       if (Array.isArray(advisories)) merged.set(name, [...(merged.get(name) ?? []), ...advisories])
+  const audit = call.audit()
+  if (audit)
+    for (const [name, listed] of Object.entries(versions)) {
+      const told = merged.get(name) ?? []
+      const known = await bulkEntries({ audit, request: call.request }, name, versionsIn(name, listed), told)
+      if (known.length > 0) merged.set(name, [...told, ...known])
+    }
   return json(Object.fromEntries(merged), 200, NO_STORE)
 }
 
@@ -43,7 +53,10 @@ export async function auditTree(call: RouteCall<unknown>): Promise<Reply> {
   collectNames(tree, names)
   const path = call.request.path.endsWith('/quick') ? '-/npm/v1/security/audits/quick' : '-/npm/v1/security/audits'
   const answers = await requestReports(call, path, [...names], (told) => withoutPrivateNames(tree, new Set(told)))
-  const [first = {}, ...others] = answers
+  const audit = call.audit()
+  const told = answers.flatMap(({ advisories }) => (isObject(advisories) ? Object.values(advisories) : []))
+  const known = audit ? [await treeReport({ audit, request: call.request }, tree, told)] : []
+  const [first = {}, ...others] = [...answers, ...known]
   return json(others.reduce(mergeReports, first), 200, NO_STORE)
 }
 
@@ -53,7 +66,7 @@ export async function readKeys(call: RouteCall<unknown>): Promise<Reply> {
   return json({ keys }, 200, { 'cache-control': 'public, max-age=300' })
 }
 
-/** Returns at least one report. Throws `missing` when no upstream offers audits. */
+/** The reports of the upstreams. Throws `missing` when none offers audits and the registry knows no advisories. */
 async function requestReports(
   call: RouteCall<unknown>,
   path: string,
@@ -61,7 +74,8 @@ async function requestReports(
   body: (told: readonly string[]) => JsonObject,
 ): Promise<JsonObject[]> {
   if (names.length > MAX_NAMES) throw new RegistryError('too_large', `An audit is of at most ${MAX_NAMES} packages`)
-  const answers = await call.consult(names, async (ask, told) => {
+  const audit = call.audit()
+  const asking = call.consult(names, async (ask, told) => {
     const report = parseAnswer(
       await ask({
         path,
@@ -73,8 +87,9 @@ async function requestReports(
       throw new RegistryError('upstream', 'The upstream answered with something that is not an audit report')
     return report
   })
+  const answers = await ofUpstreams(audit, asking)
   const reports = answers.filter((answer) => answer !== undefined)
-  if (reports.length > 0) return reports
+  if (reports.length > 0 || audit) return reports
   throw new RegistryError(
     'missing',
     answers.length === 0
@@ -88,6 +103,11 @@ async function readObject({ request }: RouteCall<unknown>): Promise<JsonObject> 
   const sent = await readJson(request, BODY_LIMIT)
   if (!isObject(sent)) throw new RegistryError('invalid', 'The body is not an object')
   return sent
+}
+
+function versionsIn(name: string, listed: unknown): string[] {
+  if (Array.isArray(listed) && listed.every((version) => typeof version === 'string')) return listed
+  throw new RegistryError('invalid', `The versions of ${quoted(name)} are not a list of texts`)
 }
 
 function collectNames({ name, requires, dependencies }: JsonObject, names: Set<string>): void {
@@ -138,7 +158,7 @@ function mergeReports(one: JsonObject, other: JsonObject): JsonObject {
       ...b,
       ...a,
       vulnerabilities: Object.fromEntries(
-        SEVERITIES.map((severity) => [severity, count(a, severity) + count(b, severity)]),
+        NPM_SEVERITIES.map((severity) => [severity, count(a, severity) + count(b, severity)]),
       ),
     },
   }

@@ -18,11 +18,11 @@ const TYPES: [path: string, name: string, versions: string[]][] = [
   [`${AT.content}/{lower_id}/{lower_version}/readme`, 'ReadmeUriTemplate', ['/6.13.0']],
   [AT.v2, 'LegacyGallery', ['', '/2.0.0', '/Versioned']],
 ]
-const OF_UPSTREAMS: typeof TYPES = [[`${AT.vulnerabilities}/index.json`, 'VulnerabilityInfo', ['/6.7.0']]]
+const OF_AUDITS: typeof TYPES = [[`${AT.vulnerabilities}/index.json`, 'VulnerabilityInfo', ['/6.7.0']]]
 
 export async function readServiceIndex(call: RouteCall<unknown>): Promise<Reply> {
   const { base, repository } = call
-  const types = (await hasVulnerabilities(call, repository)) ? [...TYPES, ...OF_UPSTREAMS] : TYPES
+  const types = (await hasVulnerabilities(call, repository)) ? [...TYPES, ...OF_AUDITS] : TYPES
   const resources = types.flatMap(([path, name, versions]) =>
     versions.map((version) => ({ '@id': base + path, '@type': name + version })),
   )

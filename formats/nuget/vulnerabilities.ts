@@ -1,17 +1,19 @@
 /**
- * VulnerabilityInfo: what a restore warns about. This registry knows no vulnerabilities of its own: it asks the upstreams behind the
- * repository. Without an upstream that knows any, and when one of them cannot be asked, the reply is an error, since clients would take a
- * shorter list for good news.
+ * VulnerabilityInfo: what a restore warns about. It has the vulnerabilities of the upstreams behind the repository, and the advisories that
+ * the registry knows. Where neither knows any, the reply is an error, since clients would take an empty list for good news.
  */
+import type { VersionSpan } from '../../protocol/advisories/advisory.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
+import { advisoryUrl, CLIENT_SEVERITIES, clientSeverity, isAmong, ofUpstreams } from '../text/audit.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
 import { AT } from './address.js'
+import { normalRange } from './range.js'
 import { askServiceIndex, readResources, resourceAt, SERVICE_INDEX, UPSTREAM } from './resources.js'
 
 /** Clients read no more pages than this. */
@@ -26,9 +28,10 @@ const NO_STORE = { 'cache-control': 'no-store' }
  * cannot be read may have it.
  */
 export async function hasVulnerabilities(
-  call: Pick<RouteCall<unknown>, 'elsewhere' | 'request'>,
+  call: Pick<RouteCall<unknown>, 'elsewhere' | 'request' | 'audit'>,
   repository: Repository,
 ): Promise<boolean> {
+  if (call.audit()) return true
   const { type, members = [] } = repository.record
   for (const key of members) {
     const member = call.elsewhere(key, '')
@@ -46,10 +49,10 @@ export async function hasVulnerabilities(
   }
 }
 
-/** The index names one page, with the vulnerabilities that all upstreams know. */
+/** The index names one page, with the vulnerabilities of all upstreams and of the registry. */
 export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<Reply> {
-  const known = someKnown(call, await call.consult([], askPages))
-  const times = known.map((page) => stringIn(page['@updated'])).sort()
+  const known = await someKnown(call, call.consult([], askPages))
+  const times = [call.audit()?.changedAt, ...known.map((page) => page['@updated'])].map((time) => stringIn(time)).sort()
   const page = {
     '@name': PAGE,
     '@id': `${call.base}${AT.vulnerabilities}/${PAGE}.json`,
@@ -59,15 +62,41 @@ export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<
 }
 
 export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Reply> {
-  const known = await call.consult([], async (ask) => {
+  const asking = call.consult([], async (ask) => {
     const pages = await askPages(ask)
     return pages && Promise.all(pages.map(async (page) => parseAnswer(await ask({ path: stringIn(page['@id']) }))))
   })
   const all = new Map<string, unknown[]>()
-  for (const page of someKnown(call, known))
+  for (const page of await someKnown(call, asking))
     for (const [id, vulnerabilities] of Object.entries(isObject(page) ? page : {}))
       if (Array.isArray(vulnerabilities)) all.set(id, [...(all.get(id) ?? []), ...vulnerabilities])
+  await addKnown(call, all)
   return json(Object.fromEntries(all), 200, NO_STORE)
+}
+
+/** Adds the advisories of the registry that the upstreams have not told. */
+async function addKnown(call: RouteCall<unknown>, all: Map<string, unknown[]>): Promise<void> {
+  const audit = call.audit()
+  if (!audit) return
+  for (const id of await audit.names()) {
+    const told = all.get(id) ?? []
+    const known = (await audit.about(id)).flatMap(({ advisory, entries }) => {
+      const url = advisoryUrl(advisory, call.request)
+      const severity = CLIENT_SEVERITIES.indexOf(clientSeverity(advisory))
+      const spans = entries.flatMap((entry) => [
+        ...entry.spans,
+        ...entry.versions.map((one) => ({ from: one, last: one })),
+      ])
+      return isAmong(advisory, told) ? [] : spans.flatMap(rangeOf).map((versions) => ({ severity, url, versions }))
+    })
+    if (known.length > 0) all.set(id, [...told, ...known])
+  }
+}
+
+/** Clients fail to read a whole page if one of its ranges is none. No version is below 0.0.0-0. */
+function rangeOf({ from = '0.0.0-0', fixed, limit, last }: VersionSpan): string[] {
+  const range = normalRange(`[${from}, ${last === undefined ? `${fixed ?? limit ?? ''})` : `${last}]`}`)
+  return range === undefined ? [] : [range]
 }
 
 /** undefined: the upstream does not tell vulnerabilities. */
@@ -77,9 +106,13 @@ async function askPages(ask: AskUpstream): Promise<JsonObject[] | undefined> {
   return Array.isArray(pages) ? pages.filter(isObject).slice(0, MAX_PAGES) : undefined
 }
 
-/** Throws `missing` if no upstream tells vulnerabilities. */
-function someKnown<T>({ repository }: RouteCall<unknown>, answers: (T[] | undefined)[]): T[] {
-  const known = answers.filter((answer) => answer !== undefined)
-  if (known.length > 0) return known.flat()
-  throw new RegistryError('missing', `No upstream of ${repository.key} tells vulnerabilities: nothing was compared`)
+/** What the upstreams tell. Throws `missing` if neither they nor the registry know vulnerabilities. */
+async function someKnown<T>(call: RouteCall<unknown>, asking: Promise<(T[] | undefined)[]>): Promise<T[]> {
+  const audit = call.audit()
+  const known = (await ofUpstreams(audit, asking)).filter((answer) => answer !== undefined)
+  if (known.length > 0 || audit) return known.flat()
+  throw new RegistryError(
+    'missing',
+    `No upstream of ${call.repository.key} tells vulnerabilities: nothing was compared`,
+  )
 }

@@ -2,6 +2,7 @@
  * GET /pypi/{project}/json and /pypi/{project}/{version}/json, for poetry and update bots. The description of a version comes from the core
  * metadata stored next to its files.
  */
+
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { VersionRecord } from '../../protocol/records.js'
@@ -10,6 +11,7 @@ import { type ListedDistribution, listDistributions, readEntry } from './entry.j
 import { type CoreMetadata, first, METADATA_LIMIT, parseMetadata } from './metadata.js'
 import { encodePath, metadataPath, normalName } from './name.js'
 import { readOfferedName } from './offered-name.js'
+import { vulnerabilitiesOf } from './osv.js'
 import { noProject } from './simple.js'
 import { redirectTo } from './simple-form.js'
 import { compareVersions, isPrerelease, normalVersion, parseVersion } from './version.js'
@@ -17,7 +19,7 @@ import { compareVersions, isPrerelease, normalVersion, parseVersion } from './ve
 export async function readProjectJson(call: RouteCall<{ name: string }>): Promise<Reply> {
   const name = normalName(call.params.name)
   if (name !== call.params.name) return redirectTo(call, 2, `pypi/${encodePath(name)}/json`)
-  return call.index(name, 'json api', () => render(call, name, undefined))
+  return call.index(name, `json api ${call.audit()?.stamp}`, () => render(call, name, undefined))
 }
 
 export async function readVersionJson(call: RouteCall<{ name: string; version: string }>): Promise<Reply> {
@@ -25,7 +27,7 @@ export async function readVersionJson(call: RouteCall<{ name: string; version: s
   const version = normalVersion(call.params.version) ?? call.params.version
   if (name !== call.params.name || version !== call.params.version)
     return redirectTo(call, 3, `pypi/${encodePath(`${name}/${version}`)}/json`)
-  return call.index(name, `json api ${version}`, () => render(call, name, version))
+  return call.index(name, `json api ${call.audit()?.stamp} ${version}`, () => render(call, name, version))
 }
 
 /** The newest version that is neither yanked nor a prerelease. If there is none, the newest prerelease, then the newest yanked version. */
@@ -48,16 +50,19 @@ async function render(call: RouteCall<unknown>, name: string, asked: string | un
   const shown = version === undefined ? undefined : versions.get(version)
   if (!entry || !shown) throw noProject(asked === undefined ? name : `${name} ${asked}`, repository)
   const files = (one: VersionRecord) => listDistributions(one).map((file) => jsonFile(file, base))
+  const audit = call.audit()
   const document = {
     info: describe(await metadataOf(call, shown), name, shown, base),
     last_serial: entry.last,
     ...(asked === undefined
       ? { releases: Object.fromEntries([...versions].map(([each, one]) => [each, files(one)])) }
       : {}),
-    // There is no list of vulnerabilities: an empty one would say that somebody had looked.
     urls: files(shown),
+    // Without advisories there is no list: an empty one would say that somebody had looked.
+    vulnerabilities: audit && (await vulnerabilitiesOf(audit, call.request, name, shown.version)),
   }
-  return { contentType: 'application/json', body: JSON.stringify(document), modified: entry.modified }
+  const modified = audit && audit.changedAt > entry.modified ? audit.changedAt : entry.modified
+  return { contentType: 'application/json', body: JSON.stringify(document), modified }
 }
 
 async function releases({ repository }: RouteCall<unknown>, name: string): Promise<Map<string, VersionRecord>> {

@@ -6,7 +6,7 @@ import type { Advisory, AffectedPackage } from './advisory.js'
 import { canonicalName, subjectOf } from './affects.js'
 import type { KnownAdvisories } from './known.js'
 
-export interface AuditFinding extends Pick<AdvisoryFinding, 'advisory' | 'isCertain'> {
+export interface AuditFinding extends Pick<AdvisoryFinding, 'advisory'> {
   /** What the advisory says about the package. */
   entries: AffectedPackage[]
   fixes: string[]
@@ -14,7 +14,7 @@ export interface AuditFinding extends Pick<AdvisoryFinding, 'advisory' | 'isCert
 
 export interface AuditParts {
   known: KnownAdvisories
-  metadata: Pick<Metadata, 'package'>
+  metadata: Pick<Metadata, 'package' | 'accessAll'>
   /** The local and remote repositories behind the repository that the client may read. */
   members: readonly RepositoryRecord[]
 }
@@ -42,13 +42,19 @@ export class RepositoryAudit {
     return this.#advisor.digest
   }
 
-  /** The advisories that affect a version, or may. Exceptions from blocks do not hide them. */
+  /** ISO 8601: when the newest list came. */
+  get changedAt(): string {
+    const times = this.#parts.metadata.accessAll('advisorySource').map(({ list }) => list?.at ?? '')
+    return times.sort().at(-1) ?? ''
+  }
+
+  /** The advisories that affect a version. Exceptions from blocks do not hide them. */
   async findings(name: string, version: string): Promise<AuditFinding[]> {
     const advisor = await this.#advisorOf(name)
     const subject = subjectOf(advisor.format, { package: name, version })
-    return advisor.findingsOn(name, subject).map(({ advisory, isCertain }) => ({
+    const certain = advisor.findingsOn(name, subject).filter(({ isCertain }) => isCertain)
+    return certain.map(({ advisory }) => ({
       advisory,
-      isCertain,
       entries: this.#entries(advisory, name),
       fixes: advisor.fixes(advisory, subject),
     }))
@@ -61,7 +67,7 @@ export class RepositoryAudit {
   }
 
   /** The names of all packages that may have advisories. */
-  names(): Promise<Set<string>> {
+  names(): Promise<ReadonlySet<string>> {
     return this.#parts.known.lists.names(this.#advisor.format.name)
   }
 

@@ -33,6 +33,7 @@ export class AdvisoryLists {
   readonly #parts: AdvisoryListsParts
   readonly #held = new Map<string, { list: ImportedList; table: AdvisoryTable }>()
   readonly #found = new LRUCache<string, Advisory[]>({ maxSize: REMEMBERED, sizeCalculation: (all) => 1 + all.length })
+  readonly #names = new Map<string, Promise<ReadonlySet<string>>>()
   readonly #turn = new SerialQueue()
   #retry: NodeJS.Timeout | undefined
 
@@ -113,8 +114,14 @@ export class AdvisoryLists {
     return this.#find(packageKey(format, name), names)
   }
 
-  /** The names of all packages of a format that advisories name, or did. This unpacks whole lists, with pauses for other work. */
-  async names(format: string): Promise<Set<string>> {
+  /** The names of all packages of a format that advisories name, or did. */
+  names(format: string): Promise<ReadonlySet<string>> {
+    const names = this.#names.get(format) ?? this.#unpackNames(format)
+    this.#names.set(format, names)
+    return names
+  }
+
+  async #unpackNames(format: string): Promise<Set<string>> {
     const prefix = packageKey(format, '')
     const names = new Set<string>()
     for (const { list, table } of [...this.#held.values()])
@@ -156,6 +163,7 @@ export class AdvisoryLists {
 
   #changed(): void {
     this.#found.clear()
+    this.#names.clear()
     this.revision++
   }
 }

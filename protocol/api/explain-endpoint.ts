@@ -30,7 +30,7 @@ async function settingsChange(
   principal: Principal,
   { rule, members }: Explanation,
 ): Promise<{ at: string; by: string | undefined } | undefined> {
-  if (rule === null || rule === 'access' || rule === 'withdrawn') return undefined
+  if (rule === null || ['access', 'withdrawn', 'malware', 'vulnerable'].includes(rule)) return undefined
   const member = members.find((one) => one.rule === rule)
   const record = (member && metadata.repository(member.key)) ?? repository
   const number = metadata.configuredBy(record.scope)

@@ -18,6 +18,7 @@ import type { Blobs, Metadata, Principal } from '../ports.js'
 import type { FileRecord, RepositoryRecord } from '../records.js'
 import type { Repository } from '../repository.js'
 import { accessEndpoints } from './access.js'
+import { advisoryReads } from './advisories.js'
 import { requireFile, visibleFiles } from './artifacts.js'
 import { compareEndpoint } from './compare.js'
 import { type ArchiveReader, contentsEndpoint } from './contents.js'
@@ -47,7 +48,6 @@ import {
   tokenJson,
   tokenShape,
 } from './shapes.js'
-import { versionAdvisoriesEndpoint } from './version-advisories.js'
 
 export interface ReadOptions extends ExplainContext {
   metadata: Metadata
@@ -91,7 +91,7 @@ export function readEndpoints(reads: ReadOptions): ApiEndpoint[] {
     ...accessEndpoints(reads.metadata, reads.gate),
     ...lockEndpoints(reads),
     ...packageEndpoints(reads),
-    versionAdvisoriesEndpoint(reads),
+    ...advisoryReads(reads),
     ...packageSearchEndpoints(reads),
   ]
 }

@@ -203,7 +203,8 @@ describe('access to the REST API', () => {
               const reply = await answer(visitor, 'GET', url, repository.key, headers)
               const leaked = leaksOf(garden, visitor, repository, url, reply)
               if (leaked.length > 0) leaks.push(`${place}, ${visitor.name}: ${url} leaks ${leaked}: ${reply.text}`)
-              if (visitor.name === 'administrator' && reply.status >= 400)
+              // No advisory is known here; test/advisories/ has who sees one.
+              if (visitor.name === 'administrator' && reply.status >= 400 && endpoint.name !== 'advisories.get')
                 leaks.push(`${place}: ${url} gives an administrator nothing: ${reply.text}`)
             }
           }

@@ -92,7 +92,7 @@ const PARAMETERS: Record<string, (flower: string) => Record<string, string>> = {
     key: `Packages(Id='${id}',Version='1.0.0')`,
   }),
   oci: (name) => ({ name, digest: digestOf(layerOf(name)), reference: 'latest', id: UPLOAD }),
-  pypi: (name) => ({ name, version: '1.0.0', file: `${name}-1.0.0-py3-none-any.whl` }),
+  pypi: (name) => ({ name, id: 'TEST-1', version: '1.0.0', file: `${name}-1.0.0-py3-none-any.whl` }),
   rpm: (name) => ({
     path: `Packages/${name}-1.0-1.noarch.rpm`,
     file: name === 'absent' ? 'comps.xml' : 'repomd.xml',
@@ -141,6 +141,8 @@ const NEEDS: Record<string, Need> = {
   'oci GET /v2/:name*/blobs/uploads/:id': 'write',
   'oci DELETE /v2/:name*/blobs/uploads/:id': 'write',
   'pypi GET /simple/': 'list',
+  'pypi POST /v1/query': 'read',
+  'pypi POST /v1/querybatch': 'read',
   'pypi DELETE /pypi/:name/:version/yank': 'write',
   'rubygems GET /': 'list',
   'rubygems POST /api/v1/api_key': 'account',
@@ -158,7 +160,8 @@ const EMPTY = new Set([
   'cargo GET /3/:first/:crate',
   'pypi GET /',
   'npm GET /-/npm/v1/attestations/:spec*',
-  // Only upstreams tell vulnerabilities.
+  // No upstream and no advisory tells vulnerabilities.
+  'pypi GET /v1/vulns/:id',
   'nuget GET /v3/vulnerabilities/index.json',
   'nuget GET /v3/vulnerabilities/all.json',
   // Refused to everybody.

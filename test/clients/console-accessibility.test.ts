@@ -3,6 +3,7 @@
  * side on a phone. Pages come from their registry. For a path with parameters, the test follows the first link that leads there, so such a
  * page must be linked from another one.
  */
+
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
@@ -12,6 +13,7 @@ import type { Browser, Page } from 'playwright-core'
 import { pages } from '../../admin/pages/index.js'
 import { packageRoot } from '../../deploy/root.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
+import { affected, osv } from '../advisories/osv.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { installing } from '../support/plugin.js'
@@ -59,6 +61,7 @@ describe('every page of the console', missing(CHROMIUM), () => {
     })
     for (const version of ['1.0.0', '1.1.0'])
       await api('PUT', '/repository/web/gate', publishDocument({ name: 'gate', version, license: 'MIT' }))
+    await api('POST', '/api/v1/advisory-sources/files/files', osv('TEST-1', affected('npm', 'gate', 'introduced:0')))
     await api('POST', '/api/v1/jobs', { kind: 'garbage' })
     await api('POST', '/api/v1/webhooks', { name: 'chat', url: receiver.url })
     await api('POST', '/api/v1/webhooks/chat/test')

@@ -75,6 +75,13 @@ const KINDS = new Map<string, KindWords>(
       title: 'Trial of a plugin',
       outcome: (n) => [`saw ${count(n('versions'), 'version')}`, `would let ${grouped(n('pass'))} pass`],
     },
+    advisories: {
+      title: 'Update of advisories',
+      outcome: (n) => [
+        `added ${count(n('added'), 'advisory', 'advisories')}`,
+        `blocked ${count(n('blocked'), 'version')}`,
+      ],
+    },
     upkeep: {
       title: 'Upkeep',
       outcome: (n) => [

@@ -1,16 +1,18 @@
 /** What a package is and how to install it: README, commands, facts and downloads. */
+
 import { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { copyable, copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { renderMarkdown } from '../../markdown.js'
 import { api } from '../../rest.js'
-import { ago, properties } from '../../table.js'
+import { properties } from '../../table.js'
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { clientTabs } from '../client-tabs.js'
 import type { PageContext } from '../page.js'
 import { downloadChart } from './downloads.js'
+import { glance } from './glance.js'
 import type { OpenPackage } from './head.js'
 import { recentHistory } from './history.js'
 import { imageSections } from './image.js'
@@ -30,9 +32,9 @@ const LINKS = {
 export async function overviewTab(context: PageContext, open: OpenPackage): Promise<Html> {
   const { version } = open
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
-  return html`${warning(version)}<div class="package">
+  return html`${warning(version)}${await glance(context, open)}<div class="package">
 <div>${installs(version)}${story}</div>
-<div>${about(context, open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}${await pluginFacts(context, version)}</div>
+<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}${await pluginFacts(context, version)}</div>
 </div>`
 }
 
@@ -70,7 +72,7 @@ function installs({ installs: commands, installs_from: source, repository }: Pac
 <p class="note">${source !== repository && html`From <a href="${address.repository(source)}">${source}</a>, which has this package and looks for its dependencies, too. `}<a href="${address.repository(source)}/connect">Connect a client, or get a token</a></p></section>`
 }
 
-function about({ nowMs }: PageContext, { version, part }: OpenPackage): Html {
+function about({ version, part }: OpenPackage): Html {
   const { published_by, published_from, bytes: size, platforms, properties: own } = version
   const { facts } = part ?? version
   const publisher = html`${published_by ?? 'not known'}${published_from !== null && ` at ${published_from}`}`
@@ -79,9 +81,7 @@ function about({ nowMs }: PageContext, { version, part }: OpenPackage): Html {
     return url === null ? [] : [html`<li><a href="${url}" rel="noopener noreferrer nofollow">${text}</a></li>`]
   })
   const known: [string, Content][] = [
-    ['Published', ago(version.published_at, nowMs)],
     ['Publisher', publisher],
-    ['Licence', clipped(version.facts.licence ?? facts.licence ?? 'not stated')],
     ['Size', size === null ? '—' : bytes(size)],
   ]
   if (platforms.length > 0) known.push(['Platforms', clipped(platforms.join(', '))])

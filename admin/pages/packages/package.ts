@@ -1,10 +1,12 @@
 /** The page of a package, with a tab for each part of its story. */
+
 import { RegistryError } from '../../../protocol/errors.js'
 import { type Html, html } from '../../html.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext, PageView } from '../page.js'
 import { dependenciesTab } from './dependencies.js'
 import { filesTab } from './files.js'
+import { advisoriesOf } from './glance.js'
 import { type OpenPackage, openPackage, packageView } from './head.js'
 import { historyOf } from './history.js'
 import { overviewTab } from './overview.js'
@@ -36,7 +38,10 @@ export const packagePages: readonly AdminPage[] = [
       if (!failed || tab === 'versions' || tab === 'history')
         return packageView(context, open, tab, await TABS[tab](context, open))
       return {
-        ...packageView(context, open, tab, refusal(context, failed.error, asked)),
+        ...packageView(context, open, tab, [
+          refusal(context, failed.error, asked),
+          await advisoriesOf(context, name, asked),
+        ]),
         status: statusOf(failed.error),
       }
     },

@@ -1,4 +1,5 @@
 /** Whether the reader gets a package, which rule or right decides that, until when, and who can change it. */
+
 import type { z } from 'zod'
 import { whoList } from '../../../protocol/api/shapes/access.js'
 import { explanationShape, type memberShape } from '../../../protocol/api/shapes/explanation.js'
@@ -7,7 +8,9 @@ import { api } from '../../rest.js'
 import { moment, properties, type Row, row, table } from '../../table.js'
 import { count, duration } from '../../units.js'
 import { address } from '../address.js'
+import { ADVISORY_SETTINGS } from '../advisories/words.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { advisoriesOf } from './glance.js'
 import { withinPackage } from './head.js'
 
 type Member = z.output<typeof memberShape>
@@ -21,6 +24,8 @@ const RULES: Record<string, string> = {
   withdrawn: 'the upstream',
   held: 'a review that is still open',
   rejected: 'a review',
+  malware: 'an advisory about malware',
+  vulnerable: 'an advisory about a vulnerability',
 }
 
 /** The tab of the repository where a decision can be changed. Default: that of the rules. */
@@ -52,7 +57,7 @@ export const whyPages: readonly AdminPage[] = [
         ],
         content: html`<p class="${said.allowed ? 'said' : 'problem'}"><strong>${reader} ${verdict}.</strong> ${said.reason}.</p>
 ${newest !== null && html`<p class="notice">The newest version, ${newest.version}, cannot be used: ${newest.reason}.</p>`}
-${properties(...decided(said))}
+${properties(...decided(said))}${said.found && (await advisoriesOf(context, name, version))}
 ${await whoCanChange(context, key, said)}
 ${said.members.some((one) => one.key !== key || one.repo_type !== 'local') && html`<section><h2>${said.members.length === 1 ? 'The repository' : 'Each repository behind it'}</h2>${table(['Repository', 'Answer', 'Until', 'Last checked', 'On this machine'], said.members.map(memberRow), '')}</section>`}`,
       }
@@ -90,11 +95,14 @@ function decided({
 
 /** Names are for those who may audit the repository. Others learn whose task it is. */
 async function whoCanChange(
-  { rest, visitor }: PageContext,
+  { rest, visitor, audits, hasAccounts }: PageContext,
   key: string,
   { allowed, rule }: Explanation,
 ): Promise<Html | undefined> {
   if (allowed) return undefined
+  if (rule === 'malware' || rule === 'vulnerable')
+    return html`<section><h2>Who can change that</h2>
+<p>The administrators of this registry, by an exception on the page of the advisory.${audits && hasAccounts && html` <a href="${ADVISORY_SETTINGS}">See the policy</a>`}</p></section>`
   const known =
     visitor.principal.user && (await rest.find(api`/repositories/${key}/access`, whoList, { action: 'admin' }))
   const names = known?.items.flatMap(({ username, partly }) => (partly ? [] : [username])).join(', ')

@@ -1,0 +1,179 @@
+/** The advisories that affect versions held here, and one advisory with these versions. Nodes know advisories, but not who holds what. */
+import type { z } from 'zod'
+import { advisoryShape, affectedVersionList, heldAdvisoryList } from '../../../protocol/api/shapes/advisories.js'
+import { filledValue } from '../../form.js'
+import { type Content, type Html, html } from '../../html.js'
+import { api } from '../../rest.js'
+import { ago, listing, moment, numbers, pager, properties, row, table } from '../../table.js'
+import { count, grouped } from '../../units.js'
+import { address } from '../address.js'
+import type { AdminPage, PageContext } from '../page.js'
+import { brief, inWords } from '../repositories/sections.js'
+import {
+  ADVISORIES,
+  ADVISORY_SETTINGS,
+  advisoryLink,
+  advisoryPath,
+  findingInWords,
+  severityTag,
+  UNDECIDED_HINT,
+} from './words.js'
+
+type ShownAdvisory = z.output<typeof advisoryShape>
+
+const PER_PAGE = '50'
+const MOST_LISTED = 30
+const FILTERS = [
+  ['', 'Any'],
+  ['moderate', 'Moderate or higher'],
+  ['high', 'High or higher'],
+  ['critical', 'Critical or malware'],
+  ['malware', 'Malware'],
+] as const
+
+const list: AdminPage = {
+  path: ADVISORIES,
+  isOpen: true,
+  link: { text: 'Advisories', for: 'user' },
+  show: async (context) => ({
+    title: 'Advisories',
+    content: context.hasAccounts
+      ? await heldAdvisories(context)
+      : html`<p class="empty">The primary lists the advisories that affect this registry. The page of each version shows its own here, too.</p>`,
+  }),
+}
+
+const one: AdminPage = {
+  path: `${ADVISORIES}/{id}`,
+  isOpen: true,
+  show: async (context) => {
+    const { rest, params, administers, hasAccounts } = context
+    const advisory = await rest.get(api`/advisories/${params.id ?? ''}`, advisoryShape)
+    const { id, summary, withdrawn_at } = advisory
+    const mayExcept = administers && withdrawn_at === null
+    return {
+      title: id,
+      ...(mayExcept && { create: { text: 'New exception', form: exceptionForm(context) } }),
+      content: html`${withdrawn_at !== null && html`<p class="notice">It was withdrawn on ${moment(withdrawn_at)}, and affects nothing.</p>`}
+${summary !== '' && html`<p class="lead">${summary}</p>`}${properties(...factsOf(advisory, context))}
+${hasAccounts && (await heldVersions(context, id))}${affectedPackages(advisory, context)}`,
+    }
+  },
+  handlers: {
+    create: async ({ rest, params, form }) => {
+      const advisory = params.id ?? ''
+      const fields = ['package', 'repository', 'owner', 'reason', 'until'].map((name) => [
+        name,
+        filledValue(form, name),
+      ])
+      await rest.send('POST', api`/advisory-exceptions`, { advisory, ...Object.fromEntries(fields) })
+      return {
+        redirect: advisoryPath(advisory),
+        notice: `Made an exception for ${advisory} until ${form.get('until')}.`,
+      }
+    },
+  },
+}
+
+export const advisoryPages: readonly AdminPage[] = [list, one]
+
+async function heldAdvisories({ rest, query, path, forms, audits, formats }: PageContext): Promise<Html> {
+  const [after, wanted] = [query.get('after'), filledValue(query, 'id')]
+  const filter = { severity: filledValue(query, 'severity'), repository: filledValue(query, 'repository') }
+  const page = await rest.get(api`/advisories`, heldAdvisoryList, {
+    ...filter,
+    limit: PER_PAGE,
+    after: after ?? undefined,
+  })
+  const settings = audits && html` <a href="${ADVISORY_SETTINGS}">Sources and policy</a>`
+  if (page.formats.length === 0)
+    return html`<p class="empty">Nothing is checked: this registry has no source of advisories.${settings}</p>`
+  const rows = page.items.map((held) =>
+    row(
+      html`${advisoryLink(held.id)}${brief(held.summary)}`,
+      severityTag(held.severity),
+      held.packages.join(', '),
+      html`${grouped(held.versions)}${held.undecided > 0 && html` <small>and maybe ${grouped(held.undecided)}</small>`}`,
+      grouped(held.blocked),
+    ),
+  )
+  const found = wanted && (await rest.find(api`/advisories/${wanted}`, advisoryShape))
+  const titles = formats.flatMap(({ name, title }) => (page.formats.includes(name) ? title : []))
+  return html`<p>Versions that were published or cached here are checked for ${inWords(titles)}.${settings}</p>
+${forms.searchForm('Show', query, (fields) => [
+  fields.select('severity', 'Severity', FILTERS),
+  fields.choose('repository', 'Repository', 'repository'),
+  fields.text('id', 'Look up an id or CVE'),
+])}${listing(
+  wanted &&
+    (found
+      ? html`<p class="said">${advisoryLink(found.id)} ${found.summary}</p>`
+      : html`<p class="notice">No source has ${wanted}.</p>`),
+  table(
+    ['Advisory', 'Severity', 'Packages', numbers('Versions here'), numbers('Blocked')],
+    rows,
+    'No such advisory affects a version that you may see.',
+  ),
+  pager(path, filter, page, after),
+)}`
+}
+
+function factsOf(
+  { severity, cvss, aliases, same_as, url, published_at, modified_at }: ShownAdvisory,
+  { nowMs }: PageContext,
+) {
+  const facts: [string, Content][] = [['Severity', severityTag(severity)]]
+  if (cvss) facts.push(['CVSS score', html`<span title="${cvss.vector}">${cvss.score}</span>`])
+  if (aliases.length > 0) facts.push(['Also known as', aliases.join(', ')])
+  if (same_as.length > 0) facts.push(['Described again in', same_as.map((id) => html`${advisoryLink(id)} `)])
+  facts.push(['Published', ago(published_at, nowMs)], ['Changed', ago(modified_at, nowMs)])
+  if (url !== null)
+    facts.push(['Details', html`<a href="${url}" rel="noopener noreferrer nofollow">${new URL(url).host}</a>`])
+  return facts
+}
+
+async function heldVersions({ rest, query, path }: PageContext, id: string): Promise<Html> {
+  const after = query.get('after')
+  const page = await rest.get(api`/advisories/${id}/versions`, affectedVersionList, {
+    limit: PER_PAGE,
+    after: after ?? undefined,
+  })
+  const rows = page.items.map((held) => {
+    const link = (held.state === 'blocked' ? address.why : address.package)(held.repository, held.package, held.version)
+    return row(
+      html`<a href="${link}">${held.package} ${held.version}</a>`,
+      html`<a href="${address.repository(held.repository)}">${held.repository}</a>`,
+      findingInWords(held),
+      held.fixed_in.join(', ') || '—',
+    )
+  })
+  const hint = page.items.some(({ state }) => state === 'undecided') && html`<p class="note">${UNDECIDED_HINT}</p>`
+  return html`<section><h2>Versions here</h2>${table(['Version', 'Repository', 'State', 'Fixed in'], rows, 'It affects no version that you may see here.')}${hint}${pager(path, {}, page, after)}</section>`
+}
+
+function affectedPackages({ affected }: ShownAdvisory, { formatOf }: PageContext): Html {
+  const rows = affected
+    .slice(0, MOST_LISTED)
+    .map(({ format, package: name, release, ranges, versions, is_partial }) => {
+      const named = [...ranges.map((range) => (range === '*' ? 'all' : range)), ...versions]
+      const rest = named.length > MOST_LISTED && ` and ${grouped(named.length - MOST_LISTED)} more`
+      const partial = is_partial && html` <small>A part of the advisory cannot be evaluated.</small>`
+      return row(name, release ?? formatOf(format), html`${named.slice(0, MOST_LISTED).join(', ')}${rest}${partial}`)
+    })
+  const more =
+    affected.length > MOST_LISTED && html`<p class="note">And ${count(affected.length - MOST_LISTED, 'other')}.</p>`
+  return html`<section><h2>What it says is affected</h2>${table(['Package', 'Ecosystem', 'Versions'], rows, 'It names no package.')}${more}</section>`
+}
+
+function exceptionForm({ forms, visitor }: PageContext): Html {
+  return forms.form('create', { button: 'Allow the versions' }, (fields) => [
+    fields.text('reason', 'Reason', {
+      required: true,
+      hint: 'Why the versions may be used. Audits still report the advisory',
+    }),
+    fields.text('until', 'Until', { type: 'date', required: true, hint: 'It blocks again when this day begins (UTC)' }),
+    fields.choose('owner', 'Owner', 'user', { value: visitor.principal.name, hint: 'Who answers for it' }),
+    fields.choose('repository', 'Only in the repository', 'repository', { hint: 'A local or remote one. Empty: all' }),
+    fields.text('package', 'Only for the package', { hint: 'Or a pattern, such as @acme/*. Empty: all' }),
+  ])
+}

@@ -1,0 +1,216 @@
+/** `cairn advisory …`: sources of advisories, what they affect, which of them block, and exceptions. */
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import type { Command } from 'commander'
+import { SEVERITIES } from '../../protocol/advisories/advisory.js'
+import { BLOCKING_SEVERITIES } from '../../protocol/advisories/records.js'
+import { type Client, printable, record, records } from '../client.js'
+import { usageError } from '../exit-code.js'
+import { type ClientFlags, connect, type Fields, print, type Terminal } from '../terminal.js'
+import { awaitJob } from './await-job.js'
+import { clientCommand, repeatable } from './options.js'
+import { commandGroup, rest } from './rest.js'
+
+const SOURCES = '/api/v1/advisory-sources'
+
+export function advisoryCommand(terminal: Terminal): Command {
+  return commandGroup('advisory', 'vulnerabilities and malware: their sources, and what they block', terminal, [
+    rest('list', 'GET /advisories?limit=1000', {
+      summary: 'list the advisories that affect versions held here',
+      options: {
+        '--repository <key>': 'only in this repository',
+        '--severity <lowest>': { about: 'only from this severity', choices: SEVERITIES },
+      },
+      columns: {
+        ID: 'id',
+        SEVERITY: 'severity',
+        VERSIONS: 'versions',
+        BLOCKED: 'blocked',
+        UNDECIDED: 'undecided',
+        PACKAGES: ({ packages }) => joined(packages),
+      },
+    }),
+    rest('show <id>', 'GET /advisories/{id}', {
+      summary: 'show an advisory, by its id or an alias such as a CVE',
+      says: described,
+    }),
+    rest('versions <id>', 'GET /advisories/{id}/versions?limit=1000', {
+      summary: 'list the versions held here that an advisory affects',
+      columns: {
+        REPOSITORY: 'repository',
+        PACKAGE: 'package',
+        VERSION: 'version',
+        STATE: 'state',
+        FIXED: ({ fixed_in }) => joined(fixed_in),
+      },
+    }),
+    rest('sources', 'GET /advisory-sources', {
+      summary: 'list the sources; PARTIAL counts advisories that cannot be evaluated fully',
+      columns: {
+        NAME: 'name',
+        FORMATS: ({ formats }) => joined(formats),
+        ADVISORIES: 'advisories',
+        MALWARE: 'malware',
+        PARTIAL: 'partial',
+        UPDATED: ({ checked_at, changed_at }) => String(checked_at ?? changed_at ?? ''),
+        PROBLEM: 'problem',
+      },
+    }),
+    addCommand(terminal),
+    importCommand(terminal),
+    clientCommand('update', 'update all sources that have a URL now').action(async (flags: ClientFlags) => {
+      const client = await connect(flags, terminal)
+      await tellUpdate(
+        client,
+        record(await client.json('POST', '/api/v1/jobs', { kind: 'advisories' })).id,
+        flags,
+        terminal,
+      )
+    }),
+    rest('remove <name>', 'DELETE /advisory-sources/{name}', { summary: 'remove a source with its advisories' }),
+    policyCommand(terminal),
+    rest('allow <advisory>', 'POST /advisory-exceptions', {
+      summary: 'make an exception: for some time, the advisory blocks nothing',
+      options: {
+        '--reason <text>': { about: 'why the versions may be used', required: true },
+        '--until <time>': { about: 'its end, within a year, such as 2027-01-31', required: true },
+        '--owner <user>': 'who answers for it (default: you)',
+        '--package <glob>': 'only for these packages',
+        '--repository <key>': 'only in this local or remote repository',
+      },
+      says: ({ id, advisory, until }) => `Exception ${id}: ${advisory} does not block until ${until}`,
+    }),
+    rest('exceptions', 'GET /advisory-exceptions?limit=1000', {
+      summary: 'list the exceptions',
+      columns: {
+        ID: 'id',
+        ADVISORY: 'advisory',
+        PACKAGE: 'package',
+        REPOSITORY: 'repository',
+        OWNER: 'owner',
+        UNTIL: 'until',
+        REASON: 'reason',
+      },
+    }),
+    rest('disallow <id>', 'DELETE /advisory-exceptions/{id}', { summary: 'remove an exception' }),
+  ])
+}
+
+function addCommand(terminal: Terminal): Command {
+  return clientCommand('add', 'follow an OSV archive or document at a URL; it is read now, and then every hour')
+    .argument('<name>', 'of the source')
+    .argument('<address>', "such as the URL of an ecosystem's all.zip at OSV or a mirror")
+    .action(async (name: string, url: string, flags: ClientFlags) => {
+      const client = await connect(flags, terminal)
+      const { job } = record(await client.json('PUT', `${SOURCES}/${encodeURIComponent(name)}`, { url }))
+      await tellUpdate(client, job, flags, terminal)
+    })
+}
+
+async function tellUpdate(client: Client, id: unknown, flags: ClientFlags, terminal: Terminal): Promise<void> {
+  const job = await awaitJob(client, String(id), terminal)
+  const lines = records(job.log).map(({ line }) => printable(String(line)))
+  print(terminal, flags, job.result, () => lines.join('\n') || 'No source has a URL')
+}
+
+function importCommand(terminal: Terminal): Command {
+  return clientCommand('import', 'add a file to a source, such as behind an air gap')
+    .argument('<file>', 'a zip archive of OSV documents, one document, or an array of them')
+    .option('--source <name>', 'created if need be', 'files')
+    .action(async (file: string, flags: ClientFlags & { source: string }) => {
+      const path = resolve(terminal.folder, file)
+      if (!(await stat(path).catch(() => undefined))?.isFile()) throw usageError(`${file} cannot be read`)
+      const client = await connect(flags, terminal)
+      const address = `${SOURCES}/${encodeURIComponent(flags.source)}/files`
+      const report = record(await (await client.raw('POST', address, { body: createReadStream(path) })).json())
+      print(terminal, flags, report, () => importLines(report).map(printable).join('\n'))
+    })
+}
+
+function importLines({
+  added,
+  changed,
+  affected,
+  blocked,
+  blocked_local,
+  other_ecosystems,
+  unreadable,
+  problems,
+}: Fields): string[] {
+  return [
+    `Advisories added: ${added}, changed: ${changed}. Versions here newly affected: ${affected}, blocked: ${blocked}`,
+    ...records(blocked_local).map((one) => `${one.package} is blocked in the local repository ${one.repository}`),
+    ...(other_ecosystems ? [`Advisories about other ecosystems, left out: ${other_ecosystems}`] : []),
+    ...(unreadable ? [`Documents that could not be read: ${unreadable}`, ...[problems].flat().map(String)] : []),
+  ]
+}
+
+type PolicyFlags = ClientFlags & { blockFrom?: string; ownName?: string[]; release?: string[] }
+
+function policyCommand(terminal: Terminal): Command {
+  return clientCommand(
+    'policy',
+    'show or change which advisories block; a list that is given replaces the saved one, and "" empties it',
+  )
+    .option('--block-from <severity>', `the lowest that blocks: ${BLOCKING_SEVERITIES.join(', ')}`)
+    .option(
+      '--own-name <glob>',
+      'your own packages: malware of the same name does not block them in local repositories; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--release <key=release>',
+      'the release that a repository holds, such as apt=Debian:12; can be repeated',
+      repeatable,
+    )
+    .action(async (flags: PolicyFlags) => {
+      const { blockFrom, ownName, release } = flags
+      const changes = {
+        block_from: blockFrom,
+        own_names: ownName?.filter(Boolean),
+        releases: release && releasesIn(release),
+      }
+      const client = await connect(flags, terminal)
+      const path = '/api/v1/advisory-policy'
+      const policy = record(
+        await ((blockFrom ?? ownName ?? release) ? client.json('PATCH', path, changes) : client.json('GET', path)),
+      )
+      const releases = Object.entries(record(policy.releases)).map(([key, globs]) => `${key} holds ${joined(globs)}`)
+      const lines = [
+        `Blocks from: ${policy.block_from}`,
+        `Own names: ${joined(policy.own_names) || 'none'}`,
+        ...releases,
+      ]
+      print(terminal, flags, policy, () => lines.map(printable).join('\n'))
+    })
+}
+
+function releasesIn(given: readonly string[]): Record<string, string[]> {
+  const releases = new Map<string, string[]>()
+  for (const text of given.filter(Boolean)) {
+    const [, key, release] = /^([^=]+)=(.+)$/.exec(text) ?? []
+    if (key === undefined || release === undefined) throw usageError(`--release takes KEY=RELEASE, not ${text}`)
+    releases.set(key, [...(releases.get(key) ?? []), release])
+  }
+  return Object.fromEntries(releases)
+}
+
+function described({ id, severity, summary, aliases, url, withdrawn_at, affected }: Fields): string {
+  const packages = records(affected).map(({ format, release, package: name, ranges, versions, is_partial }) => {
+    const named = joined([ranges, versions, is_partial ? 'a part that cannot be evaluated' : []].flat())
+    return `  ${name} (${release ?? format}): ${named}`
+  })
+  const lines = [
+    `${id} (${severity}): ${summary}`,
+    withdrawn_at && `Withdrawn at ${withdrawn_at}`,
+    joined(aliases),
+    url,
+    ...packages,
+  ]
+  return lines.flatMap((line) => (line ? printable(String(line)) : [])).join('\n')
+}
+
+function joined(list: unknown): string {
+  return Array.isArray(list) ? list.join(', ') : ''
+}

@@ -1,0 +1,130 @@
+/**
+ * The part of OSV's API that uv and pip-audit use, answered from the advisories that the registry knows. Without any for Python, the reply is
+ * an error, since clients would take an empty one for good news.
+ *
+ *     POST /v1/query        {package: {name, ecosystem} | {purl}, version}   → {vulns: [document, …]}
+ *     POST /v1/querybatch   {queries: [query, …]}                            → {results: [{vulns: [{id, modified}, …]}, …]}
+ *     GET  /v1/vulns/{id}                                                    → document
+ */
+import type { Advisory, VersionSpan } from '../../protocol/advisories/advisory.js'
+import type { RepositoryAudit } from '../../protocol/advisories/audit.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { RouteCall } from '../../protocol/format/route.js'
+import { json, type Reply } from '../../protocol/http/reply.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
+import { advisoryUrl } from '../text/audit.js'
+import { readJson } from '../text/body.js'
+import { isObject, type JsonObject } from '../text/json.js'
+import { quoted } from '../text/quoted.js'
+import { parseVersion } from './version.js'
+
+const ECOSYSTEM = 'PyPI'
+const BODY_LIMIT = 1024 * 1024
+/** The same as at OSV. */
+const MAX_QUERIES = 1000
+const NO_STORE = { 'cache-control': 'no-store' }
+
+export async function queryOsv(call: RouteCall<unknown>): Promise<Reply> {
+  const found = await answer(auditOf(call), await readJson(call.request, BODY_LIMIT))
+  return json(listOf(found.map((advisory) => documentOf(advisory, call.request))), 200, NO_STORE)
+}
+
+export async function queryOsvBatch(call: RouteCall<unknown>): Promise<Reply> {
+  const audit = auditOf(call)
+  const sent = await readJson(call.request, BODY_LIMIT)
+  const queries = isObject(sent) ? sent.queries : undefined
+  if (!Array.isArray(queries) || queries.length > MAX_QUERIES)
+    throw new RegistryError('invalid', `The body must have a list of at most ${MAX_QUERIES} queries`)
+  const results: JsonObject[] = []
+  for (const query of queries)
+    results.push(listOf((await answer(audit, query)).map(({ id, modified }) => ({ id, modified }))))
+  return json({ results }, 200, NO_STORE)
+}
+
+export async function readOsvDocument(call: RouteCall<{ id: string }>): Promise<Reply> {
+  const advisory = auditOf(call).withId(call.params.id)
+  if (!advisory)
+    throw new RegistryError('missing', `There is no advisory ${quoted(call.params.id)} about Python packages`)
+  return json(documentOf(advisory, call.request), 200, NO_STORE)
+}
+
+/** The field `vulnerabilities` of the JSON API. */
+export async function vulnerabilitiesOf(audit: RepositoryAudit, request: HttpRequest, name: string, version: string) {
+  return (await audit.findings(name, version)).map(({ advisory, fixes }) => ({
+    id: advisory.id,
+    aliases: advisory.aliases,
+    summary: advisory.summary || null,
+    details: advisory.summary,
+    fixed_in: fixes,
+    link: advisoryUrl(advisory, request),
+    source: 'osv',
+    withdrawn: null,
+  }))
+}
+
+function auditOf(call: RouteCall<unknown>): RepositoryAudit {
+  const audit = call.audit()
+  if (audit) return audit
+  throw new RegistryError('missing', 'This registry knows no advisories about Python packages: nothing was audited', {
+    code: 'audit_unavailable',
+  })
+}
+
+/** A query without a version asks about all of them. */
+async function answer(audit: RepositoryAudit, query: unknown): Promise<Advisory[]> {
+  const { name, version } = parseQuery(query)
+  const found = await (version === undefined ? audit.about(name) : audit.findings(name, version))
+  return found.map(({ advisory, entries }) => ({ ...advisory, affected: entries }))
+}
+
+/** Throws `invalid` for a query that cannot be answered here. */
+function parseQuery(query: unknown): { name: string; version: string | undefined } {
+  const asked = isObject(query) && isObject(query.package) ? query.package : {}
+  const [, named, at] = /^pkg:pypi\/([\w.-]+)(?:@([^?#]+))?$/.exec(String(asked.purl)) ?? []
+  const name = asked.ecosystem === ECOSYSTEM ? asked.name : named
+  const version = (isObject(query) && query.version) || at?.replace(/%2B/gi, '+').replaceAll('%21', '!')
+  if (typeof name !== 'string')
+    throw new RegistryError('invalid', `A query must name a package of the ecosystem ${ECOSYSTEM}`)
+  if (version === undefined || (typeof version === 'string' && parseVersion(version))) return { name, version }
+  throw new RegistryError('invalid', `${quoted(String(version))} is not the version of a Python package`)
+}
+
+/** OSV leaves an empty list out. */
+function listOf(vulns: readonly object[]): JsonObject {
+  return vulns.length === 0 ? {} : { vulns }
+}
+
+function documentOf(advisory: Advisory, request: HttpRequest): JsonObject {
+  const { id, aliases, summary, severity, cvss, modified, published, withdrawn } = advisory
+  const cvssVersion = /^CVSS:(\d)/.exec(cvss?.vector ?? '')?.[1] ?? 2
+  return {
+    schema_version: '1.6.0',
+    id,
+    modified,
+    published,
+    withdrawn,
+    aliases,
+    summary: summary || undefined,
+    severity: cvss && [{ type: `CVSS_V${cvssVersion}`, score: cvss.vector }],
+    affected: advisory.affected.map(({ name, spans, versions }) => ({
+      package: { ecosystem: ECOSYSTEM, name },
+      ranges: rangesOf(spans),
+      versions,
+    })),
+    references: [{ type: 'ADVISORY', url: advisoryUrl(advisory, request) }],
+    database_specific:
+      severity === 'unknown' || severity === 'malware' ? undefined : { severity: severity.toUpperCase() },
+  }
+}
+
+/** pip-audit finds fixes in the first range only. A limit ends a whole range, so each needs its own. */
+function rangesOf(spans: readonly VersionSpan[]): object[] {
+  const limited = spans.filter(({ limit }) => limit !== undefined)
+  const lists = [spans.filter((span) => !limited.includes(span)).flatMap(eventsOf), ...limited.map(eventsOf)]
+  return lists.flatMap((events) => (events.length === 0 ? [] : { type: 'ECOSYSTEM', events }))
+}
+
+function eventsOf({ from = '0', fixed, last, limit }: VersionSpan): object[] {
+  const ends = [fixed && { fixed }, last && { last_affected: last }, limit && { limit }]
+  return [{ introduced: from }, ...ends.filter((end) => typeof end === 'object')]
+}

@@ -1,0 +1,121 @@
+/**
+ * One advisory, and the advisories of one version. Nodes answer these too, also for versions that are blocked. A company's own advisories may
+ * name private packages, so an advisory is shown only with the packages that the principal could see in some repository.
+ */
+
+import { z } from 'zod'
+import { refuseStale } from '../access/refusal.js'
+import type { Advisory, AffectedPackage } from '../advisories/advisory.js'
+import { subjectOf } from '../advisories/affects.js'
+import { advisoryJson, findingJson, rangeText } from '../advisories/json.js'
+import type { KnownAdvisories } from '../advisories/known.js'
+import { answeringFor } from '../catalogue/refused.js'
+import { CatalogueView, ignoreRefusal, type ViewParts } from '../catalogue/view.js'
+import { RegistryError } from '../errors.js'
+import type { Metadata, Principal } from '../ports.js'
+import type { RepositoryRecord } from '../records.js'
+import { type ApiEndpoint, endpoint } from './endpoint.js'
+import { noPackage } from './packages.js'
+import { advisoryShape, versionAdvisoryList } from './shapes/advisories.js'
+
+export interface AdvisoryReadParts extends Pick<ViewParts, 'gate' | 'formats'> {
+  metadata: Pick<Metadata, 'repositories'>
+  knownAdvisories?: KnownAdvisories
+}
+
+export function advisoryReads(parts: AdvisoryReadParts & ViewParts): ApiEndpoint[] {
+  return [advisoryEndpoint(parts), versionAdvisoriesEndpoint(parts)]
+}
+
+/** The advisories with an id or alias. Throws `missing`. */
+export function visibleAdvisories(
+  parts: AdvisoryReadParts,
+  principal: Principal,
+  id: string,
+): [Advisory, ...Advisory[]] {
+  const { gate, metadata, knownAdvisories } = parts
+  const all = knownAdvisories?.lists.withId(id) ?? []
+  const repositories = metadata.repositories()
+  const sees = ({ format, name }: AffectedPackage) =>
+    repositories.some((record) => record.format === format && seesPackage(parts, principal, record, name) === true)
+  const seen = (advisory: Advisory) => {
+    const affected = advisory.affected.filter(sees)
+    return affected.length > 0 ? { ...advisory, affected } : []
+  }
+  const [first, ...others] = gate.mayAudit(principal) ? all : all.flatMap(seen)
+  if (!first) throw new RegistryError('missing', `There is no advisory ${id} that you may see`)
+  return [first, ...others]
+}
+
+/** undefined: that depends on the file. */
+export function seesPackage(
+  { gate, formats }: Pick<ViewParts, 'gate' | 'formats'>,
+  principal: Principal,
+  record: RepositoryRecord,
+  name: string,
+): boolean | undefined {
+  const { path } = formats.find((format) => format.name === record.format)?.grammar ?? {}
+  return gate.mayLookBelow(principal, record, (path ? path(name) : name) ?? '')
+}
+
+function advisoryEndpoint(parts: AdvisoryReadParts): ApiEndpoint {
+  return endpoint({
+    name: 'advisories.get',
+    method: 'GET',
+    path: '/api/v1/advisories/{id}',
+    summary: 'Returns an advisory by its id or an alias, such as a CVE',
+    access: 'anyone',
+    reply: advisoryShape,
+    handle: async ({ principal, params }) => {
+      const [advisory, ...others] = visibleAdvisories(parts, principal, params.id)
+      return {
+        ...advisoryJson(advisory),
+        withdrawn_at: advisory.withdrawn ?? null,
+        same_as: others.map(({ id }) => id),
+        affected: advisory.affected.map(({ format, name, release, spans, versions, isPartial }) => ({
+          format,
+          package: name,
+          release: release ?? null,
+          ranges: spans.map(rangeText),
+          versions,
+          is_partial: isPartial === true,
+        })),
+      }
+    },
+  })
+}
+
+function versionAdvisoriesEndpoint(parts: AdvisoryReadParts & ViewParts): ApiEndpoint {
+  return endpoint({
+    name: 'version_advisories.list',
+    method: 'GET',
+    path: '/api/v1/repositories/{key}/version/advisories',
+    summary: 'Lists the advisories that affect a version, the most severe one first',
+    access: { repository: 'see' },
+    query: z.strictObject({ package: z.string().min(1).max(1024), version: z.string().max(512).default('') }),
+    reply: versionAdvisoryList,
+    handle: async ({ repository, principal, query }) => {
+      const { gate, knownAdvisories: known } = parts
+      const general = known?.advisor(repository)
+      if (!known || !general) return { is_checked: false, items: [] }
+      refuseStale(gate, repository)
+      const view = CatalogueView.ofHeld(parts, repository, principal)
+      const { grammar } = view.format ?? {}
+      const name = grammar?.name?.(query.package) ?? query.package
+      const usable = await view.version(name, query.version).catch(ignoreRefusal)
+      const shown = usable ?? (await view.refusedVersion(name, query.version))
+      if (!shown) throw noPackage(repository, `${name}@${query.version}`)
+      const members = await answeringFor(view.repository, name)
+      const having = await Promise.all(members.map((member) => member.recorded(name, shown.record.version)))
+      const holder = members.find((_, i) => having[i]) ?? members[0]
+      const advisor = (holder && known.advisor(holder.record)) ?? general
+      const named = grammar?.release?.(name) ?? { package: name, version: shown.label }
+      const subject = subjectOf(advisor.format, { ...named, meta: shown.record.meta })
+      const items = advisor.findingsOn(named.package, subject).map((finding) => ({
+        ...advisoryJson(finding.advisory),
+        ...findingJson(finding, advisor.fixes(finding.advisory, subject)),
+      }))
+      return { is_checked: known.lists.coverage(repository.format) !== 'none', items }
+    },
+  })
+}
