@@ -81,7 +81,7 @@ export class Addresses {
     const names = this.#names()
     if (!names) return written
     const named = written && this.#byName(written, names)
-    if (path.startsWith('/repository/') && /^[a-z0-9]/i.test(written?.key ?? '')) return named ?? written
+    if (path.startsWith('/repository/') && isPossibleKey(written)) return named ?? written
     const root = this.#roots.get(firstSegment(path))
     const mirrored = written && root && this.#byRegistry(request, root, named, names)
     if (mirrored) return mirrored
@@ -89,7 +89,8 @@ export class Addresses {
     const owner = this.#owner(ownersOf(names, hostOf(request)), root)
     if (owner && (!route || route.spansRepositories)) return atRootOfHost(owner, path)
     if (route || named) return named
-    const isNamed = written && !written.isAtRoot && /^[a-z0-9]/i.test(written.key)
+    // A missing repository is refused like a hidden one, except below a format's root, where every first segment looks like a key.
+    const isNamed = isPossibleKey(written) && !written?.isAtRoot
     const fallback = isNamed ? undefined : this.#owner(names.hosts.get(EVERY_HOST), root)
     return fallback && (!root || this.#isBelow(fallback, root)) ? atRootOfHost(fallback, path) : written
   }
@@ -141,6 +142,11 @@ export class Addresses {
   #isBelow({ format }: RepositoryRecord, root: Format): boolean {
     return format === root.name || this.#formats.get(format)?.sharesRootOf === root.name
   }
+}
+
+/** `/npm/-/npm-1.0.0.tgz` has the form of an address, but is a file at the root of a host. */
+function isPossibleKey(address: RepositoryAddress | undefined): boolean {
+  return /^[a-z0-9]/i.test(address?.key ?? '')
 }
 
 function hostOf({ origin }: HttpRequest): string {

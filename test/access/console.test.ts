@@ -69,7 +69,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/new/identity-provider': { shows: 'auditor', does: { create: 'administrator' } },
   '/browse/{repository}/settings': {
     shows: 'sees a repository',
-    does: { ...all('administers a repository', 'edit system member raise leave'), remove: 'administrator' },
+    does: { ...all('administers a repository', 'edit system addresses member raise leave'), remove: 'administrator' },
   },
   '/admin/upstreams': { shows: 'auditor', does: { check: 'administrator' } },
   '/browse/{repository}/upstream': {

@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { after, before, describe, it } from 'node:test'
-import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { consoleSession } from '../support/console-session.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { gemOf } from '../support/gem.js'
 import type { SendOptions } from '../support/memory-fleet.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -119,6 +120,15 @@ describe('repositories with hosts of their own', () => {
     assert.equal(await patch({ description: 'Ours', hosts: ['gems.example'] }), 200)
     assert.equal(await patch({ hosts: ['other.example'] }), 403)
     assert.equal(await patch({ former_names: ['other'] }), 403)
+  })
+
+  it('the console changes the addresses, and shows them', async () => {
+    const admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const page = '/browse/gems/settings'
+    await admin.post(page, { do: 'addresses', former_names: 'Gems.Hosted\r\nRubies', hosts: '' })
+    assert.match((await admin.get(page)).text, /Former names: <code>Gems.Hosted, Rubies</)
+    assert.equal((await fetch(`${fleet.primaryUrl}/artifactory/api/gems/Rubies/info/fern`)).status, 200)
+    assert.equal((await ask(fleet.primaryUrl, 'gems.example', '/info/fern')).status, 404)
   })
 
   it('a host that was given up leads nowhere, also for remembered replies', async () => {

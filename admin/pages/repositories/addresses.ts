@@ -2,7 +2,6 @@
 import { linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { properties } from '../../table.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
 import type { RepositoryJson } from './kinds.js'
@@ -36,8 +35,8 @@ export const addressHandlers: NonNullable<AdminPage['handlers']> = {
 
 export function addressSection(known: RepositoryJson, { forms, administers }: PageContext): Content {
   const lists = LISTS.filter(({ field }) => field !== 'mirror_of' || known.format === 'oci')
-  const rows = lists.flatMap(({ field, label }): [string, Content][] =>
-    known[field] ? [[label, known[field].join(', ')]] : [],
+  const rows = lists.flatMap(({ field, label }) =>
+    known[field] ? [html`<p>${label}: <code>${known[field].join(', ')}</code></p>`] : [],
   )
   if (rows.length === 0 && !administers) return undefined
   const form = () =>
@@ -46,6 +45,6 @@ export function addressSection(known: RepositoryJson, { forms, administers }: Pa
         fields.area(field, label, { value: known[field]?.join('\n'), rows: 2, hint }),
       ),
     )
-  return html`<section id="addresses"><h2>Other addresses</h2>${rows.length > 0 ? properties(...rows) : html`<p>Clients find it only by its key, ${known.key}.</p>`}
+  return html`<section id="addresses"><h2>Other addresses</h2>${rows.length > 0 ? rows : html`<p>Clients find it only by its key, ${known.key}.</p>`}
 ${administers && closed('Change the addresses', form(), forms.wasRefused('addresses'))}</section>`
 }
