@@ -48,8 +48,11 @@ export async function examineRunning(client: Client, machine?: DoctorChecks): Pr
     const own = await examine({ process, ...(machine ? {} : fromOutside(client, site, skewMs)) })
     return { findings: gravestFirst([...own, ...findings]), client }
   } catch (error) {
-    const remedy = 'Log in as an administrator or auditor with `cairn login`, or set CAIRN_TOKEN'
-    const access = () => [warning(`Only some checks were made: ${reasonOf(error)}`, remedy)]
+    const isRefused = exitCodeOf(error) === EXIT.refused
+    const logIn = 'Log in as an administrator or auditor with `cairn login`, or set CAIRN_TOKEN'
+    const access = () => [
+      warning(`Only some checks were made: ${reasonOf(error)}`, isRefused ? logIn : 'Check again later'),
+    ]
     const findings = await examine({ process, access, ...machine, ...(await publicChecks(client, health)) })
     // On its own machine, a node has been checked nearly in full.
     return machine && health.part === 'node' ? { findings, client } : { findings, client, code: exitCodeOf(error) }

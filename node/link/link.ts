@@ -17,6 +17,8 @@ const IDLE_MS = 30_000
 const REFRESH_BEFORE_MS = 60_000
 /** The primary closes connections that were idle for 10 s, and a request that is sent at that moment is lost. */
 const KEPT_MS = 5_000
+const FLEET_PATHS = '/fleet/v1/'
+export const TIME_PATH = `${FLEET_PATHS}time`
 
 export interface LinkIdentity {
   key: KeyObject
@@ -169,12 +171,20 @@ export class PrimaryLink {
     })
     const time = Number(reply.headers['x-cairn-time'])
     if (Number.isFinite(time) && time > 0) this.#adjust(time)
+    else if (reply.statusCode === 401 && path.startsWith(FLEET_PATHS) && path !== TIME_PATH) void this.#askTime()
     return {
       status: reply.statusCode,
       reason: reply.statusText,
       headers: texts(reply.headers),
       body: reply.body as unknown as LinkReply['body'],
     }
+  }
+
+  /** The primary refuses requests that were signed with a wrong clock, and its refusal does not tell the time. */
+  async #askTime(): Promise<void> {
+    await this.#send('GET', TIME_PATH, {})
+      .then(({ body }) => body.dump())
+      .catch(() => undefined)
   }
 
   #adjust(primaryMs: number): void {

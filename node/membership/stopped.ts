@@ -8,7 +8,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { IDENTITY_FILE, type NodeSettings } from '../../protocol/settings.js'
-import { PrimaryLink } from '../link/link.js'
+import { PrimaryLink, TIME_PATH } from '../link/link.js'
 import { identitySchema } from './identity.js'
 
 interface PrimaryAddress {
@@ -45,7 +45,7 @@ async function primaryOf({ data, join: token, sharedJoin }: NodeSettings): Promi
 async function checkPrimary({ url, pin, hasJoined }: PrimaryAddress): Promise<Diagnosis[]> {
   const link = new PrimaryLink({ url, pin, identity: undefined, now: Date.now })
   try {
-    await link.request('GET', '/fleet/v1/time', { signal: deadline(ANSWER_MS) })
+    await link.request('GET', TIME_PATH, { signal: deadline(ANSWER_MS) })
     return [ok(`The primary answers at ${url}`), ...checkClock(link.skewMs, 'this machine and the primary')]
   } catch {
     const remedy = 'Check that the primary runs, that the port is open, and that no proxy ends TLS before it'

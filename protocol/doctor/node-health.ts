@@ -28,7 +28,8 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
       const remedy = 'Run `cairn doctor` at the primary, and check the way to its TLS port'
       return [warning(`The primary cannot be reached, so this node serves only what it knows${waiting}`, remedy)]
     },
-    clock: () => (isCutOff || skew === undefined ? [] : checkClock(skew * 1000, 'this node and the primary')),
+    clock: () =>
+      skew === undefined || (isCutOff && skew === 0) ? [] : checkClock(skew * 1000, 'this node and the primary'),
     nodes: () => [ok(`Connected peers: ${peers}`)],
     consistency: () => {
       const problems = [
