@@ -1,0 +1,198 @@
+/**
+ * The Compose files, unchanged, with npm and Docker as clients. The tests of each suite build on each other. CAIRN_TEST_OLD_RELEASE names a
+ * clone of an earlier release with its image in `cairn.tar`, tagged `cairn`: the suite of upgrades then starts from there.
+ */
+import assert from 'node:assert/strict'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
+import { newHome, program, run, succeeds } from '../clients/client.js'
+import { until } from '../support/fleet.js'
+import { packed } from '../support/npm-package.js'
+import { tgz } from '../support/tar-writer.js'
+import {
+  asAdmin,
+  awaitReady,
+  createRepositories,
+  docker,
+  engineMissing,
+  IMAGES,
+  inspect,
+  ofConda,
+  request,
+  scratch,
+  withEngine,
+} from './engine.js'
+import { buildPostgres, buildServices } from './stand-ins.js'
+
+const OLD = process.env.CAIRN_TEST_OLD_RELEASE
+const PASSWORD = 'a password for Compose, 2026'
+const URLS = { primary: 'http://localhost:8080', 'node-1': 'http://localhost:8081', 'node-2': 'http://localhost:8082' }
+const BASIC = join(packageRoot(), 'deploy', 'compose.yaml')
+const SERVICES = join(packageRoot(), 'deploy', 'compose.services.yaml')
+const AUTHORITY = join(scratch, 'root.crt')
+
+describe('Compose', engineMissing, () => {
+  before(async () => {
+    await docker('load', '--input', join(IMAGES, 'cairn.tar'))
+    await docker('tag', 'cairn:test', 'cairn')
+    await buildPostgres()
+  })
+
+  describe('with a primary and two nodes', () => {
+    const compose = composeOf([BASIC], 'p@ss/w#rd: 100%')
+    before(() => up(compose))
+    after(() => down(compose))
+
+    it('serves at one node the package that npm has published at the other', async () => {
+      await publish('first', URLS['node-1'])
+      await install('first', URLS['node-2'])
+    })
+
+    it('serves at a node the image that Docker has pushed to the primary', async () => {
+      await writeFile(join(scratch, 'layer.tgz'), tgz([{ name: 'hello', content: 'hello' }]))
+      const [pushed, pulled] = ['localhost:8080/oci-local/hello:1', 'localhost:8082/oci-local/hello:1']
+      const id = await docker('import', 'layer.tgz', pushed)
+      await docker('login', 'localhost:8080', '-u', 'admin', '-p', PASSWORD)
+      await docker('push', pushed)
+      await docker('rmi', pushed)
+      await until(async () => (await docker('pull', pulled)) !== '')
+      assert.equal(await inspect(pulled, '.Id'), id)
+    })
+
+    for (const service of ['postgres', 'primary', 'node-1'])
+      it(`serves while ${service} is killed, restarts it, and accepts packages again`, async () => {
+        const container = `deploy-${service}-1`
+        const restarts = await inspect(container, '.RestartCount')
+        const pid = Number(await inspect(container, '.State.Pid'))
+        assert.ok(pid > 1, `${service} does not run`)
+        // `docker kill` would count as a stop by the operator, after which nothing restarts.
+        process.kill(pid, 'SIGKILL')
+        await install('first', URLS['node-2'])
+        await until(async () => (await inspect(container, '.RestartCount')) !== restarts)
+        await awaitWrites(URLS['node-1'])
+        await publish(`after-${service}`, URLS['node-1'])
+        await install(`after-${service}`, URLS['node-2'])
+      })
+
+    it('keeps packages and nodes when all containers are replaced', async () => {
+      await compose('down')
+      await up(compose)
+      await install('first', URLS['node-1'])
+      assert.deepEqual(await nodeNames(), ['node-1', 'node-2'])
+    })
+  })
+
+  describe('with S3, Prometheus and a proxy', () => {
+    const compose = composeOf([BASIC, SERVICES])
+    before(async () => {
+      await buildServices()
+      await up(compose)
+      await until(
+        async () => (await compose('cp', 'proxy:/data/caddy/pki/authorities/local/root.crt', AUTHORITY)) !== undefined,
+      )
+    })
+    after(() => down(compose))
+
+    it('serves npm over TLS, and keeps the files in the bucket', async () => {
+      const curl = () => run(program('curl'), ['-f', '--cacert', AUTHORITY, 'https://localhost/ready'], withEngine())
+      await until(async () => (await curl()).code === 0)
+      await publish('secure', 'https://localhost')
+      assert.match(await install('secure', 'https://localhost'), /^https:\/\/localhost\/repository\//)
+      const size = `${packed({ name: 'secure', version: '1.0.0' }).length}c`
+      assert.notEqual(
+        await compose('exec', '-T', 's3', 'find', '/buckets/cairn/files', '-type', 'f', '-size', size),
+        '',
+      )
+    })
+
+    it('lets Prometheus scrape all parts and evaluate the alert rules', async () => {
+      const ask = async (path: string) =>
+        JSON.parse(await (await request(`http://127.0.0.1:9090/api/v1/${path}`)).text()).data
+      await until(async () => (await ask('query?query=up==1')).result.length === 3)
+      assert.match(JSON.stringify(await ask('rules')), /"name":"CairnDown"/)
+    })
+  })
+
+  it('upgrades from an earlier release with its volumes', {
+    skip: !OLD && 'CAIRN_TEST_OLD_RELEASE is not set',
+  }, async () => {
+    await docker('load', '--input', join(OLD ?? '', 'cairn.tar'))
+    await up(composeOf([join(OLD ?? '', 'deploy', 'compose.yaml')]))
+    await publish('old', URLS['node-1'])
+    await install('old', URLS['node-2'])
+    await docker('tag', 'cairn:test', 'cairn')
+    await up(composeOf([BASIC]))
+    for (const service of Object.keys(URLS))
+      assert.equal(await inspect(`deploy-${service}-1`, '.Image'), await inspect('cairn:test', '.Id'))
+    for (const url of Object.values(URLS)) await install('old', url)
+    await publish('new', URLS['node-2'])
+    await install('new', URLS['node-1'])
+    assert.deepEqual(await nodeNames(), ['node-1', 'node-2'])
+  })
+})
+
+type Compose = (...args: string[]) => Promise<string>
+
+function composeOf(files: string[], databasePassword = 'plain'): Compose {
+  const secrets = {
+    CAIRN_ADMIN_PASSWORD: PASSWORD,
+    CAIRN_DATABASE_PASSWORD: databasePassword,
+    S3_PASSWORD: 'of the bucket',
+  }
+  return (...args) =>
+    succeeds(ofConda('docker-compose'), [...files.flatMap((file) => ['-f', file]), ...args], withEngine(secrets))
+}
+
+async function up(compose: Compose): Promise<void> {
+  await compose('up', '--no-build', '--wait').catch(async (cause) => {
+    throw new Error(await compose('logs', '--tail', '20'), { cause })
+  })
+  for (const [service, url] of Object.entries(URLS)) await awaitReady(`deploy-${service}-1`, url)
+  await createRepositories(URLS.primary, PASSWORD, ['generic', 'npm', 'oci'])
+  for (const url of Object.values(URLS)) await awaitWrites(url)
+}
+
+function down(compose: Compose): Promise<unknown> {
+  return compose('down', '--volumes', '--timeout', '0').catch(() => undefined)
+}
+
+/** A node is ready before it has reached the primary. */
+function awaitWrites(url: string): Promise<void> {
+  const put = { method: 'PUT', body: 'probe', headers: asAdmin(PASSWORD) }
+  return until(async () => (await request(`${url}/repository/generic-local/${crypto.randomUUID()}`, put)).ok)
+}
+
+async function nodeNames(): Promise<string[]> {
+  const script = 'CAIRN_TOKEN=$(cat /data/part/local-admin-token) cairn node list'
+  return (await docker('exec', 'deploy-primary-1', 'sh', '-c', script)).match(/\bnode-\d\b/g)?.sort() ?? []
+}
+
+async function npm(url: string, args: string[]): Promise<string> {
+  const home = await newHome(scratch)
+  const registry = `${url}/repository/npm-local/`
+  const secret = asAdmin(PASSWORD).authorization.replace('Basic ', '')
+  const credentials = args[0] === 'publish' ? `${registry.replace(/^\w+:/, '')}:_auth=${secret}\n` : ''
+  await writeFile(join(home, '.npmrc'), `registry=${registry}\naudit=false\n${credentials}`)
+  const cwd = join(home, 'project')
+  await mkdir(cwd)
+  await writeFile(join(cwd, 'package.json'), '{}')
+  await succeeds(program('npm'), args, { cwd, home, variables: { NODE_EXTRA_CA_CERTS: AUTHORITY } })
+  return cwd
+}
+
+async function publish(name: string, url: string): Promise<void> {
+  const file = join(scratch, `${name}.tgz`)
+  await writeFile(file, packed({ name, version: '1.0.0' }))
+  await npm(url, ['publish', file])
+}
+
+/** Waits until the part knows the package. Returns the URL from which npm has fetched it. */
+async function install(name: string, url: string): Promise<string> {
+  if (url.startsWith('http:')) await until(async () => (await request(`${url}/repository/npm-local/${name}`)).ok)
+  const project = await npm(url, ['install', name])
+  assert.equal(await readFile(join(project, 'node_modules', name, 'README.md'), 'utf8'), `# ${name}\n`)
+  return JSON.parse(await readFile(join(project, 'package-lock.json'), 'utf8')).packages[`node_modules/${name}`]
+    .resolved
+}
