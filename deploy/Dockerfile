@@ -35,7 +35,7 @@ USER 1000:1000
 VOLUME /data
 # HTTP; TLS for nodes (primary); mesh (node).
 EXPOSE 8080 9080 7000
-HEALTHCHECK --interval=5s --timeout=5s --start-period=60s CMD ["node", "/opt/image/health.mjs"]
+HEALTHCHECK --interval=5s --timeout=5s --start-period=5m CMD ["node", "/opt/image/health.mjs"]
 ENTRYPOINT ["cairn"]
 CMD ["primary"]
 
