@@ -32,6 +32,7 @@ import { retentionCommand } from './commands/retention.js'
 import { accessCommand, grantCommand, groupCommand, roleCommand } from './commands/rights.js'
 import { primaryCommand, upCommand } from './commands/run.js'
 import { runCommand } from './commands/run-client.js'
+import { safeguardsCommand } from './commands/safeguards.js'
 import { statusCommand } from './commands/status.js'
 import { storageCommand } from './commands/storage.js'
 import { tokenCommand } from './commands/token.js'
@@ -42,6 +43,7 @@ import { userCommand } from './commands/user.js'
 import { verifyCommand } from './commands/verify.js'
 import { versionCommand } from './commands/version.js'
 import { webhookCommand } from './commands/webhook.js'
+import { lockFileCommand, whoUsesCommand } from './commands/who-uses.js'
 import { EXIT, EXIT_HELP, exitCodeOf } from './exit-code.js'
 import type { Terminal } from './terminal.js'
 import { programVersion } from './version.js'
@@ -72,6 +74,9 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     importCommand(terminal),
     repoCommand(terminal),
     heldCommand(terminal),
+    whoUsesCommand(terminal),
+    lockFileCommand(terminal),
+    safeguardsCommand(terminal),
     advisoryCommand(terminal),
     upstreamCommand(terminal),
     tokenCommand(terminal),

@@ -22,7 +22,7 @@ import { readConfig, readIndex } from './cargo/sparse.js'
 import { readCrate } from './cargo/summary.js'
 import { upstream } from './cargo/upstream.js'
 import { unyank, yank } from './cargo/yank.js'
-import { compareSemver } from './text/semver.js'
+import { admitsSemver, compareSemver } from './text/semver.js'
 
 /** Access is checked for the crate's name in its canonical form, which its records and files use as well. */
 const OF_CRATE = { subject: ({ crate = '' }: Record<string, string>) => idOf(crate) }
@@ -72,7 +72,12 @@ export const cargo: Format = {
       kind === 'unauthenticated' ? { 'www-authenticate': `Cargo login_url="${pageOf(request)}", ${CHALLENGE}` } : {},
     ),
 
-  grammar: { name: idOf, compare: compareSemver },
+  grammar: {
+    name: idOf,
+    compare: compareSemver,
+    // A version alone stands for all that are compatible with it.
+    admits: (range, version) => admitsSemver(range.replace(/(^|,\s*)(\d[^*,]*)(?=,|$)/g, '$1^$2'), version),
+  },
   facts,
   advisories: { ecosystems: ['crates'] },
   lock,

@@ -11,6 +11,7 @@ import { clients } from './debian/clients.js'
 import { facts } from './debian/facts.js'
 import { receive } from './debian/incoming.js'
 import { indexSets } from './debian/index-sets.js'
+import { installed } from './debian/installed.js'
 import { canonicalName, filePath, packageIn, packagePath } from './debian/name.js'
 import { SUITE } from './debian/place.js'
 import { readIndex } from './debian/read.js'
@@ -55,6 +56,7 @@ export const debian: Format = {
   indexSets,
   grammar: { name: canonicalName, path: packagePath, compare: compareVersions },
   facts,
+  installed,
   advisories,
   purl: { type: 'deb' },
   upstream,

@@ -29,6 +29,7 @@ import { removedWith } from './oci/remove-manifest.js'
 import { parts, retainable } from './oci/retainable.js'
 import { SETTINGS, upkeep } from './oci/upkeep.js'
 import { oci } from './oci.js'
+import { admitsSemver } from './text/semver.js'
 
 const OF_CHART = { subject: ({ name = '' }: Record<string, string>) => name } satisfies RouteOptions
 const OF_FILE = {
@@ -95,6 +96,7 @@ export const helm: Format = {
   lock,
   grammar: {
     compare: compareVersions,
+    admits: admitsSemver,
     version: (meta) => chartIn(meta)?.version,
     licence: (meta) => chartIn(meta)?.annotations?.['artifacthub.io/license'],
   },

@@ -23,6 +23,7 @@ import { bareFiles } from './npm/bare-file.js'
 import { clients } from './npm/clients.js'
 import { facts } from './npm/facts.js'
 import { grammar } from './npm/grammar.js'
+import { installed } from './npm/installed.js'
 import { lock } from './npm/lock.js'
 import { readLocked } from './npm/locked.js'
 import { NAME } from './npm/name.js'
@@ -113,6 +114,7 @@ export const npm: Format = {
   upstream,
   grammar,
   facts,
+  installed,
   advisories: { ecosystems: ['npm'] },
   provenance,
   lock,

@@ -12,6 +12,7 @@ import { provenance } from './pypi/attested.js'
 import { bareFiles } from './pypi/bare-file.js'
 import { clients } from './pypi/clients.js'
 import { facts } from './pypi/facts.js'
+import { installed } from './pypi/installed.js'
 import { readProjectJson, readVersionJson } from './pypi/json-api.js'
 import { lock } from './pypi/lock.js'
 import { normalName } from './pypi/name.js'
@@ -73,6 +74,7 @@ export const pypi: Format = {
 
   grammar: { name: normalName, compare: compareTexts },
   facts,
+  installed,
   advisories: { ecosystems: ['PyPI'] },
   provenance,
   lock,

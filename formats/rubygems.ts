@@ -12,6 +12,7 @@ import { clients } from './rubygems/clients.js'
 import { readEntry } from './rubygems/entry.js'
 import { facts } from './rubygems/facts.js'
 import { readGem, readInfo, readSpecFile } from './rubygems/info.js'
+import { installed } from './rubygems/installed.js'
 import { indexSets } from './rubygems/lists.js'
 import { lock } from './rubygems/lock.js'
 import { nameInFile } from './rubygems/name.js'
@@ -80,6 +81,7 @@ export const rubygems: Format = {
     licence: (meta) => readEntry(meta).licenses?.join(' OR '),
   },
   facts,
+  installed,
   advisories: { ecosystems: ['RubyGems'] },
   purl: { type: 'gem' },
 

@@ -264,8 +264,8 @@ async function compose(
       forward: async (request, about) => (about && (await publishes.pass(request, about))) ?? forwarding(request),
       ...publishes.own,
     },
-    count: ({ scope, format }, path, times) => {
-      downloads.add(scope, path, times)
+    count: ({ scope, format }, path, times, by) => {
+      downloads.add(scope, path, times, by)
       if (indexed.has(format)) prefetch.noteIndexRead(scope, path)
     },
     holders: async (digest) => [...pending.holders(digest), ...(await replica.holders(digest))],

@@ -38,6 +38,7 @@ import { packagesOf } from './storage/usage/known-packages.js'
 import { packageUses } from './storage/usage/package-uses.js'
 import { UsageReports } from './storage/usage/usage-reports.js'
 import type { Webhooks } from './webhooks/webhooks.js'
+import type { WhoUses } from './who-uses/open.js'
 
 export interface Interfaces {
   /** Below `/api/v1/`. */
@@ -61,6 +62,7 @@ export interface InterfacesParts {
   repositoryRestores: RepositoryRestores
   retentions: Retentions
   advisories: Advisories
+  whoUses: WhoUses
   webhooks: Webhooks
   plugins: OpenPlugins
   subscriptions: LoadSubscriptions
@@ -121,7 +123,7 @@ export async function openInterfaces(settings: PrimarySettings, parts: Interface
     members: (record) => registry.members(record),
     merges: (record, name) => registry.merges(record, name),
     contents: archiveReader(),
-    file: (repository, file, request) => registry.file(repository, file, request),
+    file: (...asked) => registry.file(...asked),
     formatRoute: (request) => registry.handle(request),
     handleFor: (principal, request) => registry.handleFor(principal, request),
   })

@@ -44,6 +44,7 @@ import { type ActiveRole, standBy } from './standby/standby.js'
 import { moveJob } from './storage/content/move-job.js'
 import { openStorage, type PrimaryStorage } from './storage/open.js'
 import { openWebhooks } from './webhooks/open.js'
+import { openWhoUses } from './who-uses/open.js'
 
 const SNAPSHOT_MS = 10_000
 const ESCROW_MS = 10_000
@@ -170,6 +171,7 @@ async function compose(
   // The fleet, and what nodes can give back after a loss.
   const fleet = await openFleet(settings, { storage, access, upstreams, repositories, snapshots, webhooks, log, life })
   const retentions = openRetentions(settings, { storage, repositories, fleet, jobs })
+  const whoUses = openWhoUses(settings, { storage, gate: access.gate, repositories, advisories, fleet, outside, life })
   const escrow = new Escrow({ pool, ledger, metadata: state, keys: keysDir, nowMs: Date.now })
   life.regularly(() => escrow.refresh(), ESCROW_MS, 'what changed was not sealed to the recovery key')
   const missing = { pool, blobs, pieceRequests, metadata: state }
@@ -193,6 +195,7 @@ async function compose(
   })
   const interfaces = await openInterfaces(settings, {
     doctor,
+    whoUses,
     storage,
     access,
     upstreams,

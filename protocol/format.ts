@@ -13,6 +13,7 @@ import type { VersionFacts } from './format/facts.js'
 import type { Grammar } from './format/grammar.js'
 import type { ImportSupport } from './format/imported-file.js'
 import type { IndexSetSupport } from './format/index-set.js'
+import type { InstalledFile } from './format/installed.js'
 import type { Inventory } from './format/inventory.js'
 import type { ExportLayout } from './format/layout.js'
 import type { ProvenanceSupport } from './format/provenance.js'
@@ -98,6 +99,8 @@ export interface Format {
    * throws, whatever the entry contains. Default: nothing is known.
    */
   facts?(version: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts
+  /** The files by which installed packages are found in images. Default: they are not found. */
+  readonly installed?: readonly InstalledFile[]
   /** How packages are written in package URLs. Default: like everywhere, with the name of the format. */
   readonly purl?: PackageUrlRules
   /** How OSV's advisories name its packages. Default: it has none. */

@@ -448,6 +448,19 @@ export interface EscrowRecord {
   at: string
 }
 
+/** Rules of the whole registry (rules/safeguards.ts). */
+export interface SafeguardsRecord {
+  /** Always 'registry'. */
+  id: 'registry'
+  minimumAgeDays: number
+  /** Entries are `name` or `name@versions`, without comparisons. */
+  exceptions: string[]
+  /** ISO 8601. Versions that upstreams published later are refused. */
+  frozenAt?: string
+  /** For how long it is recorded who downloads. 0: it is not. */
+  downloaderDays: number
+}
+
 export interface AccessRecords extends AdvisoryRecords {
   user: UserRecord
   token: TokenRecord
@@ -460,6 +473,7 @@ export interface AccessRecords extends AdvisoryRecords {
   recovery: RecoveryRecord
   succession: SuccessionRecord
   escrow: EscrowRecord
+  safeguards: SafeguardsRecord
 }
 export type AccessKind = keyof AccessRecords
 

@@ -71,6 +71,8 @@ export interface PrimarySettings extends PartSettings {
   breakGlass: string | undefined
   /** Number of days in which a removed version can be restored. */
   restoreDays: number
+  /** Whether the layers of images are read for the packages in them. Default: yes. */
+  readImages?: boolean
   /** How long verified bytes are assumed to be unchanged, in seconds; 0: they are hashed on every read. */
   reverifySeconds: number
   /** Rate at which the disk is read again to find damaged blobs, in bytes per second; 0: never. */

@@ -18,7 +18,19 @@ const MAY_IMPORT: Record<string, string[]> = {
 
 /** The folders of primary/, the upper floors first. What puts the program together stands above them all. */
 const FLOORS = [
-  ...['api', 'import', 'backups', 'messages', 'plugins', 'webhooks', 'advisories', 'fleet', 'people', 'packages'],
+  ...[
+    'api',
+    'import',
+    'backups',
+    'who-uses',
+    'messages',
+    'plugins',
+    'webhooks',
+    'advisories',
+    'fleet',
+    'people',
+    'packages',
+  ],
   ...['storage', 'events', 'jobs', 'database', 'network'],
 ]
 

@@ -699,7 +699,7 @@ describe('rules of a repository', () => {
         merges: () => false,
         blobs,
         catalogue: fleet.catalogue,
-        file: (opened, file, request) => primary.file(opened, file, request),
+        file: (...asked) => primary.file(...asked),
         holders: (digest) => fleet.holders(digest),
       }),
       { metadata: state, gate },

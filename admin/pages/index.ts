@@ -21,6 +21,7 @@ import { copiesPages } from './packages/copies.js'
 import { homePages } from './packages/home.js'
 import { packagePages } from './packages/package.js'
 import { searchPages } from './packages/search.js'
+import { whoUsesPages } from './packages/who-uses.js'
 import { whyPages } from './packages/why.js'
 import type { AdminPage } from './page.js'
 import { grantPages } from './people/grants.js'
@@ -48,6 +49,7 @@ import { upstreamPages } from './repositories/upstreams.js'
 import { newProviderPages } from './settings/new-provider.js'
 import { pluginPages } from './settings/plugins.js'
 import { providerPages } from './settings/providers.js'
+import { safeguardPages } from './settings/safeguards.js'
 import { trustPages } from './settings/trust.js'
 import { webhookPages } from './settings/webhooks.js'
 
@@ -69,6 +71,7 @@ export const areas: readonly Area[] = [
       ...whyPages,
       ...advisoryPages,
       ...copiesPages,
+      ...whoUsesPages,
     ],
   },
   {
@@ -108,6 +111,7 @@ export const areas: readonly Area[] = [
   {
     title: 'Settings',
     pages: [
+      ...safeguardPages,
       ...providerPages,
       ...newProviderPages,
       ...trustPages,

@@ -55,6 +55,7 @@ const FIELDS = {
   isPlain: z.literal(true).optional(),
   grammar: having({ name: callable, path: callable, compare: callable, licence: callable }).partial().optional(),
   facts: callable.optional(),
+  installed: listOf(having({ read: callable })).optional(),
   purl: having({ type: text, name: callable }).partial().optional(),
   provenance: having({ subjectOf: callable, read: callable }).optional(),
   isVersion: callable.optional(),

@@ -4,13 +4,14 @@
  */
 import type { Grammar } from '../../protocol/format/grammar.js'
 import { isObject, type JsonObject } from '../text/json.js'
-import { compareSemver } from '../text/semver.js'
+import { admitsSemver, compareSemver } from '../text/semver.js'
 import { readEntry } from './entry.js'
 import { highest } from './name.js'
 import { text } from './notes.js'
 
 export const grammar: Grammar = {
   compare: compareSemver,
+  admits: admitsSemver,
   newest: { tag: 'latest', of: highest },
   licence: (meta) => licenceIn(meta === '' ? {} : readEntry(meta)),
 }

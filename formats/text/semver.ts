@@ -7,6 +7,12 @@ export function compareSemver(a: string, b: string): number | undefined {
   return one && other ? semver.compare(one, other) : undefined
 }
 
+/** Ranges as npm and Helm write them. undefined: it is none, such as a tag or a URL. */
+export function admitsSemver(range: string, version: string): boolean | undefined {
+  const spaced = range.replaceAll(',', ' ')
+  return semver.validRange(spaced) !== null && semver.valid(version) ? semver.satisfies(version, spaced) : undefined
+}
+
 function completeVersion(text: string): semver.SemVer | null {
   return semver.parse(/^\d+(?:\.\d+)?$/.test(text) ? `${text}${text.includes('.') ? '' : '.0'}.0` : text)
 }

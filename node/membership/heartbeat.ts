@@ -144,7 +144,7 @@ export class HeartbeatSender {
       }
       return replySchema.parse(await link.json('POST', '/fleet/v1/heartbeat', message, deadline(DEADLINE_MS)))
     } catch (error) {
-      for (const { scope, path, count } of counts) downloads.add(scope, path, count)
+      for (const { scope, path, count, by } of counts) downloads.add(scope, path, count, by)
       uses.restore(tokenUses)
       for (const one of sent) served.add(one)
       throw error

@@ -45,7 +45,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     open: (record, principal) => registry.repository(record, principal),
     members: (record) => registry.members(record),
     merges: (record, name) => registry.merges(record, name),
-    file: (repository, file, request) => registry.file(repository, file, request),
+    file: (...asked) => registry.file(...asked),
     blobs,
     contents: archiveReader(),
     holders: (digest) => replica.holders(digest),

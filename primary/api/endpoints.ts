@@ -44,6 +44,7 @@ import { recoveryEndpoints } from './recovery.js'
 import { removedEndpoint } from './removed.js'
 import { repositoryEndpoints } from './repositories.js'
 import { retentionEndpoints } from './retention.js'
+import { safeguardEndpoints } from './safeguards.js'
 import { logKeyEndpoints, signingKeyEndpoints } from './signing-keys.js'
 import { subscriptionEndpoints } from './subscriptions.js'
 import { tokenEndpoints } from './tokens.js'
@@ -53,6 +54,7 @@ import { upstreamEndpoints } from './upstreams.js'
 import { usageEndpoints } from './usage.js'
 import { userEndpoints } from './users.js'
 import { webhookEndpoints } from './webhooks.js'
+import { whoUsesEndpoints } from './who-uses.js'
 import { withheldEndpoint } from './withheld.js'
 
 /** Endpoints that only the primary has. Each function takes the parts that it needs by their names. */
@@ -98,6 +100,8 @@ const PRIMARY_ENDPOINTS = [
   retentionEndpoints,
   upstreamEndpoints,
   withheldEndpoint,
+  whoUsesEndpoints,
+  safeguardEndpoints,
   heldEndpoints,
   advisoryEndpoints,
   advisorySourceEndpoints,

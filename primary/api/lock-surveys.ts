@@ -5,27 +5,15 @@ import { accessRefused } from '../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API } from '../../protocol/api/reads.js'
 import { surveyList, surveyShape } from '../../protocol/api/shapes/lock-surveys.js'
-import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Format } from '../../protocol/format.js'
-import {
-  distinct,
-  type LockContent,
-  parsePlatform,
-  readersFor,
-  uncheckedInclude,
-  withoutRepeats,
-} from '../../protocol/lock-files/lock-file.js'
 import { type LockSurveyParts, surveyLocks } from '../../protocol/lock-files/survey.js'
 import type { Principal } from '../../protocol/ports.js'
-import { collect } from '../../protocol/runtime/chunks.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
-import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { MAX_NAMED } from '../../protocol/wire/lock-survey.js'
 import type { LockSurvey, LockSurveys, SurveyedPlace } from '../fleet/lock-surveys.js'
 import type { Nodes } from '../fleet/nodes.js'
+import { lockFileQuery, readLockFile } from './lock-file-body.js'
 
-const MAX_LOCK_FILE = 32 * 1024 * 1024
 /** Nodes read a question of at most 4 MiB. */
 const MAX_QUESTION = 3_500_000
 const PRIMARY = 'primary'
@@ -57,9 +45,7 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
       path: `${API}/repositories/{key}/lock-surveys`,
       summary: 'Asks the primary and nodes how much of a lock file they hold. The body is the lock file itself',
       access: { repository: 'read' },
-      query: z.strictObject({
-        file: z.string().max(256).optional().meta({ description: 'Name of the file, if its content does not tell' }),
-        platform: z.string().max(64).optional().meta({ description: 'Such as linux/amd64' }),
+      query: lockFileQuery.extend({
         place: z.string().max(256).optional().meta({ description: 'A site, a node, or `primary`; default: all' }),
       }),
       body: 'stream',
@@ -67,10 +53,7 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
       status: 201,
       handle: async ({ repository, principal, request, query }) => {
         requireAuditor(principal)
-        const bytes = await collect(bounded(request.body, MAX_LOCK_FILE, request.signal))
-        const text = decodeSavedText(bytes, query.file ?? 'The lock file')
-        const format = formats.find(({ name }) => name === repository.format)
-        const { locked, elsewhere, unchecked } = readLock(format, text, query)
+        const { locked, elsewhere, unchecked } = await readLockFile(formats, repository, request, query)
         const question = {
           ...{ repository: repository.key, user: principal.name, locked, isFetching: false },
           ...(query.platform === undefined ? {} : { platform: query.platform }),
@@ -119,29 +102,6 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
       },
     }),
   ]
-}
-
-function readLock(
-  format: Format | undefined,
-  text: string,
-  { file, platform }: { file?: string | undefined; platform?: string | undefined },
-): Omit<Required<LockContent>, 'includes'> {
-  const lock = format?.lock
-  if (!lock) throw new RegistryError('invalid', `There are no lock files of the format ${format?.name}`)
-  const parsed = platform === undefined ? undefined : parsePlatform(platform)
-  if (platform !== undefined && !parsed) throw new RegistryError('invalid', 'The platform must be like linux/amd64')
-  for (const reader of file === undefined ? lock.files : readersFor(lock, file)) {
-    try {
-      const { locked, elsewhere, unchecked: entries = [], includes = [] } = reader.read(text, parsed)
-      const unchecked = distinct([...entries, ...includes.map(uncheckedInclude)])
-      if (locked.length + unchecked.length > 0) return { locked: withoutRepeats(locked), elsewhere, unchecked }
-    } catch (error) {
-      // Without a name, each kind of lock file is tried.
-      if (!(error instanceof RegistryError) || file !== undefined) throw error
-    }
-  }
-  const sentence = `No version of a package was found. The lock files of ${format.name} are ${lock.names}`
-  throw new RegistryError('invalid', sentence, { code: 'no_versions' })
 }
 
 /** Online nodes that may hold the repository, and the primary. */

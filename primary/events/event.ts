@@ -11,7 +11,8 @@ export const EVENT_TYPES = {
   'version.removed': 'A version was removed, by a person or a retention rule',
   'version.restored': 'A removed version was restored',
   'version.blocked': 'A rule that blocks versions was added',
-  'version.affected': 'An advisory affects a version that is held here',
+  'version.affected':
+    'An advisory affects a version that is held here, or blocks one that it needs or contains (`through`)',
   'version.held': 'A version is held until somebody releases it',
   'version.released': 'A held version was released, and can be downloaded',
   'version.rejected': 'A held version was rejected, or a validator refused a version of an upstream',

@@ -14,7 +14,7 @@ const SENTENCES: Readonly<Record<EventType | 'test', (data: EventData, text: (va
     return `${data.by} blocked ${text(what)} in ${data.repository}: ${text(data.reason)}`
   },
   'version.affected': (data, text) =>
-    `${versionOf(data, text)} in ${data.repository} is ${data.blocked ? 'blocked' : 'affected'} by ${text(data.advisory)} (${data.severity})`,
+    `${versionOf(data, text)} in ${data.repository} is ${data.blocked ? 'blocked' : 'affected'} by ${text(data.advisory)} (${data.severity})${data.through ? ` through ${text(data.through)}` : ''}`,
   'version.held': (data, text) => `${versionOf(data, text)} is held in ${data.repository}: ${text(data.reason)}`,
   'version.released': (data, text) => `${data.by} released ${versionOf(data, text)} in ${data.repository}`,
   'version.rejected': (data, text) =>

@@ -121,8 +121,8 @@ function tagsAfter({ at, scope, manifest }: Change & { kind: 'publish' }, later:
 }
 
 /** `advisory` and `severity`: those of the most severe one. */
-function findingOf({ advisories, isBlocked }: AffectedNote): object {
-  return { advisory: advisories[0]?.id, severity: advisories[0]?.severity, blocked: isBlocked, advisories }
+function findingOf({ advisories, isBlocked, through }: AffectedNote): object {
+  return { advisory: advisories[0]?.id, severity: advisories[0]?.severity, blocked: isBlocked, advisories, through }
 }
 
 function reviewOf({ reason, tags, files }: ReviewNote): object {

@@ -16,6 +16,8 @@ export interface FleetMembers {
   syncRequestedAt(id: string): Promise<string | undefined>
 }
 
+const downloader = z.object({ user: z.string().max(256), address: z.string().max(64) })
+
 export const heartbeatSchema = z.object({
   position: z.object({ epoch: z.number().int().nonnegative(), number: z.number().int().nonnegative() }),
   /** Multiaddrs without the peer id. */
@@ -48,7 +50,11 @@ export const heartbeatSchema = z.object({
   /** The node's signature on the checkpoint that the last reply proposed (witnesses.ts). */
   cosignature: z.string().max(1024).optional(),
   /** Downloads since the last heartbeat. */
-  downloads: z.array(z.object({ scope: z.string(), path: z.string(), count: z.number().int().positive() })).max(1000),
+  downloads: z
+    .array(
+      z.object({ scope: z.string(), path: z.string(), count: z.number().int().positive(), by: downloader.optional() }),
+    )
+    .max(1000),
   /** Files that clients did not download again because their copy is the current one. Older nodes send none. */
   confirmed: z
     .array(z.object({ scope: z.string(), path: z.string() }))

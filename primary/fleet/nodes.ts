@@ -145,10 +145,14 @@ export class Nodes implements FleetMembers {
     this.#options.lastUses?.merge(tokenUses, this.#nowMs())
     this.#watch(node, alarmOf(status, this.#options.metadata.head) ?? this.#doubled(node, status, remote))
     if (!node.ephemeral) await this.#keep(node.id, kept, remote)
-    for (const { scope, path, count } of [...downloads, ...confirmed.map((one) => ({ ...one, count: 0 }))]) {
+    for (const { scope, path, count, by } of [
+      ...downloads,
+      ...confirmed.map((one) => ({ ...one, count: 0, by: undefined })),
+    ]) {
       const repository = this.#options.metadata.scope(scope)
       // Counts for repositories that the node may not hold are ignored.
-      if (repository && matchesAny(node.repositories, repository.key)) this.#options.downloads.count(scope, path, count)
+      if (repository && matchesAny(node.repositories, repository.key))
+        this.#options.downloads.count(scope, path, count, by)
     }
   }
 

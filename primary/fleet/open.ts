@@ -38,6 +38,7 @@ export interface OpenFleet {
   /** Lists the files that only one place has. */
   onlyAt: (place: string, page: { after?: string | undefined; limit: number }) => ReturnType<typeof onlyAt>
   lockSurveys: LockSurveys
+  holdings: HoldingsSurvey
   witnesses: Witnesses
   /** Answers below `/fleet/v1/`. */
   endpoints: Fleet
@@ -147,6 +148,7 @@ export async function openFleet(
     whereabouts: () => whereabouts(copies),
     copiesOf: (digest) => copiesOf(copies, digest),
     onlyAt: (place, page) => onlyAt(copies, place, page),
+    holdings,
     lockSurveys,
     witnesses,
     endpoints,

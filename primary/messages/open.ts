@@ -10,6 +10,7 @@ import { Egress } from '../network/egress.js'
 import type { UpstreamClientOptions } from '../packages/upstream/client.js'
 import type { AccessControl } from '../people/open.js'
 import type { PrimaryStorage } from '../storage/open.js'
+import type { MailServer } from './mail.js'
 import type { Subscriptions } from './subscriptions.js'
 
 export interface OpenMessagesParts {
@@ -44,9 +45,7 @@ export async function openMessages(settings: PrimarySettings, parts: OpenMessage
 async function start(settings: PrimarySettings, { storage, access, outside, log, life }: OpenMessagesParts) {
   const { assembleMessages } = await import('./assemble.js')
   const { pool, state, signer, sealingKey } = storage
-  const { smtpUrl, mailFrom } = settings
   const site = siteOf(settings)
-  const from = mailFrom ?? `cairn@${/^https?:\/\/([a-z][^:/]*)/.exec(site)?.[1] ?? hostname()}`
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
   const { messages, subscriptions } = assembleMessages({
     pool,
@@ -56,7 +55,7 @@ async function start(settings: PrimarySettings, { storage, access, outside, log,
     formats,
     events: new EventLog({ pool, metadata: state, formats }),
     egress,
-    mail: smtpUrl === undefined ? undefined : { url: smtpUrl, from, ca: outside.ca },
+    mail: mailServerOf(settings, outside),
     site,
     ending: life.ending,
     onFailing: (recipient, reason) =>
@@ -76,8 +75,14 @@ async function start(settings: PrimarySettings, { storage, access, outside, log,
   return { subscriptions, close }
 }
 
+export function mailServerOf(settings: PrimarySettings, { ca }: UpstreamClientOptions): MailServer | undefined {
+  const { smtpUrl, mailFrom } = settings
+  const from = mailFrom ?? `cairn@${/^https?:\/\/([a-z][^:/]*)/.exec(siteOf(settings))?.[1] ?? hostname()}`
+  return smtpUrl === undefined ? undefined : { url: smtpUrl, from, ca }
+}
+
 /** Links never come from the Host header of a request, with which one person could choose where others are sent. */
-function siteOf({ publicUrls: [known], tls, host, port }: PrimarySettings): string {
+export function siteOf({ publicUrls: [known], tls, host, port }: PrimarySettings): string {
   if (known !== undefined) return known.replace(/\/$/, '')
   const name = host === '0.0.0.0' || host === '::' ? hostname() : host
   return `${tls ? 'https' : 'http'}://${isIPv6(name) ? `[${name}]` : name}:${port}`

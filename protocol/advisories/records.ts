@@ -99,4 +99,6 @@ export interface AffectedNote {
   /** The most severe one first. */
   advisories: { id: string; severity: Severity; summary: string }[]
   isBlocked: boolean
+  /** The affected package that the version needs or contains. Absent: the version itself is affected. */
+  through?: string
 }

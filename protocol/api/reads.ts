@@ -56,7 +56,7 @@ export interface ReadOptions extends ExplainContext {
   /** Opens a repository as the principal sees it. A virtual one includes only members that the principal may read. */
   open: (record: RepositoryRecord, principal: Principal) => Repository
   /** Creates the reply for a recorded file, the same as on the format's own route. */
-  file: (repository: Repository, file: FileRecord, request: HttpRequest) => Promise<Reply>
+  file: (repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal) => Promise<Reply>
   /** Blobs on this machine. */
   blobs: Pick<Blobs, 'has' | 'settled'>
   /** Reads what is in archives. Default: archives are not opened. */
@@ -207,7 +207,7 @@ function artifactReads({ gate, open, file: fileReply, downloads }: ReadOptions):
       reply: 'raw',
       handle: async ({ repository, principal, params, request }) => {
         const opened = open(repository, principal)
-        return fileReply(opened, await requireFile(opened, params.path), request)
+        return fileReply(opened, await requireFile(opened, params.path), request, principal)
       },
     }),
   ]

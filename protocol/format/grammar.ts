@@ -14,6 +14,8 @@ export interface Grammar {
    * order.
    */
   compare?(a: string, b: string): number | undefined
+  /** Whether a dependency's requirement lets a version in; undefined: it cannot be told. Default: as in rules/requirement.ts. */
+  admits?(requirement: string, version: string): boolean | undefined
   /** The tag that clients take for the newest version, and how to pick the newest of several versions. */
   readonly newest?: { readonly tag: string; of(versions: Iterable<string>): string | undefined }
   /**

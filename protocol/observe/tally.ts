@@ -4,6 +4,14 @@ export interface DownloadCount {
   path: string
   /** 0: clients only made sure that their copy is the current one. */
   count: number
+  /** Only while that is recorded. */
+  by?: Downloader | undefined
+}
+
+export interface Downloader {
+  /** '' without a log-in. */
+  user: string
+  address: string
 }
 
 export class DownloadTally {
@@ -20,7 +28,9 @@ export class DownloadTally {
   }
 
   /** Paths beyond the maximum are not counted. */
-  add(scope: string, path: string, count = 1): void {
+  add(scope: string, file: string, count = 1, by?: Downloader): void {
+    // No path contains NUL.
+    const path = by ? `${file}\0${by.user}\0${by.address}` : file
     let paths = this.#scopes.get(scope)
     const known = paths?.get(path)
     if (known === undefined) {
@@ -35,7 +45,7 @@ export class DownloadTally {
   }
 
   *all(): Iterable<DownloadCount> {
-    for (const [scope, paths] of this.#scopes) for (const [path, count] of paths) yield { scope, path, count }
+    for (const [scope, paths] of this.#scopes) for (const [path, count] of paths) yield countOf(scope, path, count)
   }
 
   /** Removes and returns at most `most` of the counts. */
@@ -44,7 +54,7 @@ export class DownloadTally {
     for (const [scope, paths] of this.#scopes) {
       for (const [path, count] of paths) {
         if (taken.length === most) return taken
-        taken.push({ scope, path, count })
+        taken.push(countOf(scope, path, count))
         paths.delete(path)
         this.#paths--
       }
@@ -52,4 +62,9 @@ export class DownloadTally {
     }
     return taken
   }
+}
+
+function countOf(scope: string, key: string, count: number): DownloadCount {
+  const [path = '', user, address = ''] = key.split('\0')
+  return user === undefined ? { scope, path, count } : { scope, path, count, by: { user, address } }
 }

@@ -1,5 +1,8 @@
 /** The time that versions of upstreams must wait, since malicious ones are usually found within days. */
-import type { VersionRange } from './range.js'
+import { RegistryError } from '../errors.js'
+import type { Grammar } from '../format/grammar.js'
+import { matches } from '../runtime/glob.js'
+import { parseRange, type VersionRange } from './range.js'
 import { labelOf, UNDECIDED, type VersionJudge } from './reason.js'
 
 export const DAY_MS = 86_400_000
@@ -17,6 +20,39 @@ export function cooldownJudge(key: string, days: number, exceptions: readonly Ve
     const reason = `${labelOf(judged)} is of ${from} and may be used from ${until} on: ${key} waits ${wait}`
     return { rule: 'cooldown', reason, untilMs }
   }
+}
+
+/** Refuses what was published after a moment, until somebody ends that. `at`: ISO 8601. */
+export function freezeJudge(at: string, exceptions: readonly VersionRange[]): VersionJudge {
+  const atMs = Date.parse(at)
+  return (judged) => {
+    if (exceptions.some((includes) => includes(judged.version))) return undefined
+    if (judged.publishedAt === '') return UNDECIDED
+    const publishedMs = Date.parse(judged.publishedAt)
+    if (publishedMs <= atMs) return undefined
+    const reason = `${labelOf(judged)} is of ${minute(publishedMs)}, and the registry takes nothing newer than ${minute(atMs)}`
+    return { rule: 'cooldown', reason }
+  }
+}
+
+/** Parses entries of the form `name` or `name@versions`, and returns the excepted versions of each name. Throws `invalid`. */
+export function exceptionsIn(entries: readonly string[], grammar: Grammar): (name: string) => VersionRange[] {
+  const parsed = entries.map((text) => {
+    // An '@' at the beginning belongs to an npm scope.
+    const at = text.indexOf('@', 1)
+    const name = at < 0 ? text : text.slice(0, at)
+    if (name.trim() !== name || name === '')
+      throw new RegistryError('invalid', `${JSON.stringify(text)} is no name, or name@versions`, {
+        code: 'rule_invalid',
+      })
+    return { name, includes: at < 0 ? () => true : parseRange(text.slice(at + 1), grammar) }
+  })
+  return (name) => parsed.flatMap((one) => (namesPackage(one.name, name, grammar) ? [one.includes] : []))
+}
+
+/** Ignores case, because upstreams treat it differently and a name must not evade a rule. */
+export function namesPackage(glob: string, name: string, { name: spelled = (text) => text }: Grammar): boolean {
+  return matches(spelled(glob).toLowerCase(), spelled(name).toLowerCase())
 }
 
 function minute(ms: number): string {

@@ -1,13 +1,11 @@
 /** The rules in a repository's record: which versions may not be used yet or at all, and how names are looked up. */
 import { createHash } from 'node:crypto'
-import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { RepositoryRules } from '../records.js'
-import { matches } from '../runtime/glob.js'
 import { lru } from '../runtime/lru.js'
 import { blockJudge } from './block.js'
-import { cooldownJudge, DAY_MS } from './cooldown.js'
-import { parseRange, type VersionRange } from './range.js'
+import { cooldownJudge, DAY_MS, exceptionsIn, namesPackage } from './cooldown.js'
+import type { VersionRange } from './range.js'
 import { firstOf, type ReasonSource, type VersionJudge } from './reason.js'
 import { ownBlocks } from './review.js'
 
@@ -29,7 +27,7 @@ export class RuleSet implements ReasonSource {
   readonly #rules: RepositoryRules
   readonly #grammar: Grammar
   readonly #blocks: { name: string | undefined; judge: VersionJudge }[]
-  readonly #exceptions: { name: string; includes: VersionRange }[]
+  readonly #exceptions: (name: string) => VersionRange[]
   readonly #about = lru<NameRules>(REMEMBERED)
 
   /** Throws `invalid` for a malformed rule. */
@@ -42,7 +40,7 @@ export class RuleSet implements ReasonSource {
       .digest('base64url')
       .slice(0, 8)
     this.#blocks = ownBlocks(rules).map((block) => ({ name: block.name, judge: blockJudge(key, block, grammar) }))
-    this.#exceptions = rules.cooldownExceptions.map((text) => parseException(text, grammar))
+    this.#exceptions = exceptionsIn(rules.cooldownExceptions, grammar)
   }
 
   reserves(name: string): boolean {
@@ -63,9 +61,9 @@ export class RuleSet implements ReasonSource {
     const known = this.#about.get(name)
     if (known) return known
     const { cooldownDays, reservedNames, mergedNames } = this.#rules
-    const is = (glob: string | undefined) => glob === undefined || this.#names(glob, name)
+    const is = (glob: string | undefined) => glob === undefined || namesPackage(glob, name, this.#grammar)
     const blocks = this.#blocks.flatMap((block) => (is(block.name) ? [block.judge] : []))
-    const exceptions = this.#exceptions.flatMap((exception) => (is(exception.name) ? [exception.includes] : []))
+    const exceptions = this.#exceptions(name)
     const about = {
       reserved: reservedNames.some(is),
       merged: mergedNames.some(is),
@@ -75,19 +73,4 @@ export class RuleSet implements ReasonSource {
     this.#about.set(name, about)
     return about
   }
-
-  /** Ignores case, because upstreams treat it differently and a name must not evade a rule. */
-  #names(glob: string, name: string): boolean {
-    const { name: spelled = (text: string) => text } = this.#grammar
-    return matches(spelled(glob).toLowerCase(), spelled(name).toLowerCase())
-  }
-}
-
-/** Parses `name` or `name@versions`. An '@' at the beginning belongs to an npm scope. */
-function parseException(text: string, grammar: Grammar): { name: string; includes: VersionRange } {
-  const at = text.indexOf('@', 1)
-  const name = at < 0 ? text : text.slice(0, at)
-  if (name.trim() !== name || name === '')
-    throw new RegistryError('invalid', `${JSON.stringify(text)} is no name, or name@versions`, { code: 'rule_invalid' })
-  return { name, includes: at < 0 ? () => true : parseRange(text.slice(at + 1), grammar) }
 }

@@ -194,7 +194,7 @@ export class RepositoryCall implements RouteCall {
       const reply = countedReply(this.request, kept, this.repository, count)
       this.made = {
         reply,
-        repeatable: new RepeatableIndex({ repository: this.#plain, name, reference, stamp, indexes, key, count }),
+        repeatable: new RepeatableIndex({ repository: this.#plain, name, reference, stamp, indexes, key }),
       }
       return reply
     }
@@ -293,7 +293,7 @@ export class RepositoryCall implements RouteCall {
   #remember(reply: Reply, file: FileRecord, number: number): void {
     const { request } = this
     const repository = this.#plain
-    const { count, metadata } = this.#parts
+    const { metadata } = this.#parts
     const stamp = repository.fileStamp?.(file)
     // A pending file can change without a change in the log.
     if (stamp === undefined || isPending(stamp) || (file.number ?? 0) >= PENDING) return
@@ -301,7 +301,7 @@ export class RepositoryCall implements RouteCall {
     const { headers } = reply
     // If the bytes came from a peer, the headers name it, which would be wrong in the next reply: that one is served from this node.
     if (repository.ready?.(file)?.source !== headers['x-cairn-source']) return
-    this.made = { reply, repeatable: new RepeatableFile({ repository, file, stamp, headers, count }) }
+    this.made = { reply, repeatable: new RepeatableFile({ repository, file, stamp, headers }) }
   }
 }
 

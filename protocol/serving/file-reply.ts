@@ -5,6 +5,7 @@ import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { PENDING, PENDING_HEADER } from '../leases/lease.js'
+import type { Downloader } from '../observe/tally.js'
 import type { Bytes } from '../ports.js'
 import type { FileRecord, RepositoryRecord } from '../records.js'
 import type { Repository } from '../repository.js'
@@ -13,7 +14,7 @@ import type { Repository } from '../repository.js'
  * Called for each file that a client downloads. `times: 0`: the client uses the copy that it has, since it only asked whether that is still
  * the current one.
  */
-export type CountDownload = (record: RepositoryRecord, path: string, times?: 0 | 1) => void
+export type CountDownload = (record: RepositoryRecord, path: string, times?: 0 | 1, by?: Downloader) => void
 
 /** The client may need no bytes, or only with the headers of this reply. */
 const CONDITIONS = ['if-match', 'if-none-match', 'if-modified-since', 'if-unmodified-since', 'if-range']

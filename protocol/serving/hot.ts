@@ -10,6 +10,7 @@ import type { HttpRequest } from '../http/request.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
 import { lru } from '../runtime/lru.js'
+import type { CountFor } from './counting.js'
 import type { Repeatable } from './repeatable.js'
 
 interface Found {
@@ -38,10 +39,12 @@ export class HotReplies {
   readonly #hot = lru<Hot[]>(REMEMBERED)
   readonly #metadata: Pick<Metadata, 'configured'>
   readonly #gate: Gate
+  readonly #countFor: CountFor
 
-  constructor(metadata: Pick<Metadata, 'configured'>, gate: Gate) {
+  constructor(metadata: Pick<Metadata, 'configured'>, gate: Gate, countFor: CountFor) {
     this.#metadata = metadata
     this.#gate = gate
+    this.#countFor = countFor
   }
 
   /** undefined: the request must be handled in full, which also explains refusals. */
@@ -51,7 +54,7 @@ export class HotReplies {
     if (!hot || hot.configured !== this.#metadata.configured) return undefined
     const principal = this.#principal(request, hot.format)
     if (!principal || !this.#gate.decide(principal, 'read', hot.record, hot.subject).allowed) return undefined
-    return hot.repeatable.again(request)
+    return hot.repeatable.again(request, this.#countFor(principal, request))
   }
 
   /** `configured`: the configuration's version before the reply was made. */

@@ -25,6 +25,7 @@ import { isReviewRefusal } from '../rules/review.js'
 import { Addresses } from './addresses.js'
 import { Callers } from './callers.js'
 import { type FindForClient, RepositoryCall } from './calling.js'
+import { type CountFor, counting } from './counting.js'
 import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
 import { asksForOwnPart, forPublishers, withHeldNotice } from './held-notice.js'
@@ -75,6 +76,7 @@ export class Registry {
   readonly #roots: RootRoutes
   readonly #indexes: IndexCache
   readonly #hot: HotReplies
+  readonly #countFor: CountFor
   /** Set when the catalogue is open, which needs this registry. */
   search: FindForClient | undefined
 
@@ -98,7 +100,8 @@ export class Registry {
     const forward = primary && ((request: HttpRequest) => primary.forward(request))
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
     this.#indexes = new IndexCache({ maxBytes: options.cacheBytes })
-    this.#hot = new HotReplies(metadata, access)
+    this.#countFor = counting(metadata, options.count)
+    this.#hot = new HotReplies(metadata, access, this.#countFor)
     this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request))
   }
 
@@ -181,10 +184,10 @@ export class Registry {
   }
 
   /** The reply for a recorded file, as the format's own route gives it. */
-  file(repository: Repository, file: FileRecord, request: HttpRequest): Promise<Reply> {
+  file(repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal): Promise<Reply> {
     const format = this.#resolver.format(repository.record.format)
     if (!format) throw formatMissingError(repository.record)
-    return fileReply({ format, repository, request, count: this.#options.count }, file)
+    return fileReply({ format, repository, request, count: this.#countFor(principal, request) }, file)
   }
 
   /** A caller who may not see the repository gets the same reply as if it did not exist. */
@@ -259,7 +262,7 @@ export class Registry {
     principal: Principal,
     isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader,
   ): RepositoryCall {
-    const { access, accounts, count, metadata, holders, gateway, indexed } = this.#options
+    const { access, accounts, metadata, holders, gateway, indexed } = this.#options
     const repository = isWriter ? this.writable(record, principal) : this.repository(record, principal)
     return new RepositoryCall(
       { params, request, repository, principal, format },
@@ -267,7 +270,7 @@ export class Registry {
         access,
         accounts: () => accounts(request.remote),
         indexes: this.#indexes,
-        count,
+        count: this.#countFor(principal, request),
         repository: (other) => this.repository(other, principal),
         address,
         metadata,

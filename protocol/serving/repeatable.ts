@@ -12,7 +12,7 @@ import type { CountDownload } from './file-reply.js'
 
 export interface Repeatable {
   /** Does not wait. undefined: a new reply must be made. */
-  again(request: HttpRequest): Reply | undefined
+  again(request: HttpRequest, count: CountDownload | undefined): Reply | undefined
 }
 
 export interface IndexParts {
@@ -23,7 +23,6 @@ export interface IndexParts {
   indexes: IndexCache
   /** Key in `indexes`, which alone decides how long the reply stays in memory. */
   key: string
-  count: CountDownload | undefined
 }
 
 export class RepeatableIndex implements Repeatable {
@@ -33,8 +32,8 @@ export class RepeatableIndex implements Repeatable {
     this.#parts = parts
   }
 
-  again(request: HttpRequest): Reply | undefined {
-    const { name, reference, stamp, indexes, key, count } = this.#parts
+  again(request: HttpRequest, count: CountDownload | undefined): Reply | undefined {
+    const { name, reference, stamp, indexes, key } = this.#parts
     const repository = honourCacheControl(request, this.#parts.repository)
     if (repository.stamp(name, reference) !== stamp || repository.freshness?.(name, reference)?.stale) return undefined
     const kept = indexes.get(key)
@@ -59,7 +58,6 @@ export interface FileParts {
   /** The repository's `fileStamp` for the file when the reply was made. */
   stamp: string
   headers: Reply['headers']
-  count: CountDownload | undefined
 }
 
 /** The bytes stay in the content store, so a file that was deleted there is not served from here. */
@@ -71,8 +69,8 @@ export class RepeatableFile implements Repeatable {
     this.#parts = { ...parts, headers: Object.freeze({ ...parts.headers, 'accept-ranges': 'bytes' }) }
   }
 
-  again(request: HttpRequest): Reply | undefined {
-    const { repository, file, stamp, headers, count } = this.#parts
+  again(request: HttpRequest, count: CountDownload | undefined): Reply | undefined {
+    const { repository, file, stamp, headers } = this.#parts
     if (repository.fileStamp?.(file) !== stamp || repository.freshness?.(file.path)?.stale) return undefined
     const bytes = repository.ready?.(file)
     if (!bytes) return undefined

@@ -12,11 +12,12 @@ import { OutdatedRepository } from '../kinds/outdated.js'
 import { ScreenedRepository } from '../kinds/screened.js'
 import { VirtualRepository } from '../kinds/virtual.js'
 import type { Metadata, Principal } from '../ports.js'
-import type { Digest, RepositoryRecord, RepositoryRules } from '../records.js'
+import type { Digest, RepositoryRecord, RepositoryRules, SafeguardsRecord } from '../records.js'
 import type { Repository, SingleRepository } from '../repository.js'
 import { joinReasons, type ReasonSource } from '../rules/reason.js'
 import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
+import { safeguardReasons } from '../rules/safeguards.js'
 
 export interface RepositoryMember {
   record: RepositoryRecord
@@ -24,7 +25,7 @@ export interface RepositoryMember {
 }
 
 export interface ViewOptions {
-  metadata: Pick<Metadata, 'repository' | 'scope' | 'file'>
+  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'access'>
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
   /** Whether the format comes from a module that is not loaded. Default: all formats are known. */
@@ -66,6 +67,7 @@ export class RepositoryViews {
   readonly #options: ViewOptions
   readonly #opened = new Map<string, Opened>()
   readonly #ruleSets = new WeakMap<RepositoryRules, RuleSet>()
+  readonly #safeguarded = new WeakMap<RepositoryRecord, { safeguards: SafeguardsRecord; sources: ReasonSource[] }>()
 
   constructor(options: ViewOptions) {
     this.#options = options
@@ -167,7 +169,7 @@ export class RepositoryViews {
   #screened(record: RepositoryRecord, above: readonly RuleSet[] = [], { withReviews } = ALL_REASONS): SingleRepository {
     const { grammar, nowMs, reasons } = this.#options
     const { repository, screened } = this.#open(record)
-    const sources = [...above, ...this.#rulesOf(record), ...(reasons?.(record) ?? [])]
+    const sources = [...above, ...this.#rulesOf(record), ...(reasons?.(record) ?? []), ...this.#safeguardsOf(record)]
     const advisor = this.#options.advisories?.advisor(record)
     // Malware is the first thing to say about a version.
     if (advisor) sources.unshift(advisor)
@@ -191,6 +193,17 @@ export class RepositoryViews {
     }
     this.#opened.set(record.scope, opened)
     return opened
+  }
+
+  #safeguardsOf(record: RepositoryRecord): ReasonSource[] {
+    const { metadata, grammar, lacksFormat } = this.#options
+    const safeguards = record.type === 'remote' ? metadata.access('safeguards', 'registry') : undefined
+    if (!safeguards || lacksFormat?.(record)) return []
+    const known = this.#safeguarded.get(record)
+    if (known?.safeguards === safeguards) return known.sources
+    const source = safeguardReasons(safeguards, record, grammar(record))
+    this.#safeguarded.set(record, { safeguards, sources: source ? [source] : [] })
+    return source ? [source] : []
   }
 
   #rulesOf(record: RepositoryRecord): RuleSet[] {

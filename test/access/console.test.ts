@@ -108,6 +108,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/nodes/{name}': { shows: 'auditor', does: all('administrator', 'edit create drop sync remove') },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
   '/admin/doctor': { shows: 'auditor', does: { run: 'administrator' } },
+  '/admin/safeguards': { shows: 'authenticated', does: all('administrator', 'freeze thaw age downloaders') },
+  '/admin/who-uses': { shows: 'authenticated', does: all('administrator', 'block unblock') },
   '/admin/expiring': { shows: 'auditor', does: {} },
   '/admin/usage': { shows: 'auditor', does: {} },
   '/browse/{repository}/space': { shows: 'audits a repository', does: {} },

@@ -21,6 +21,7 @@ import type { OpenPlugins } from '../../primary/plugins/open.js'
 import { FleetTraffic } from '../../primary/storage/usage/traffic.js'
 import type { UsageReports } from '../../primary/storage/usage/usage-reports.js'
 import type { Webhooks } from '../../primary/webhooks/webhooks.js'
+import type { WhoUses } from '../../primary/who-uses/open.js'
 import { Gate } from '../../protocol/access/gate.js'
 import { openApi } from '../../protocol/api/openapi.js'
 import type { Catalogue } from '../../protocol/catalogue/catalogue.js'
@@ -740,6 +741,7 @@ async function build({ pool }: TestDatabase) {
     trustRules: identity.trustRules,
     escrow: { refresh: async () => 0 },
     advisories: over({}) as Advisories,
+    whoUses: over({}) as WhoUses,
     retentions: over({}) as Retentions,
     webhooks: over({}) as Webhooks,
     plugins: over({}) as OpenPlugins,

@@ -34,7 +34,7 @@ export function apisOver(
       open: (record, principal) => registry.repository(record, principal),
       members: (record) => registry.members(record),
       merges: (record, name) => registry.merges(record, name),
-      file: (repository, file, request) => registry.file(repository, file, request),
+      file: (...asked) => registry.file(...asked),
       blobs: fleet.blobs,
       catalogue: fleet.catalogue,
       contents: archiveReader(),

@@ -29,6 +29,9 @@ const asking: AdminPage = {
       }),
       fields.area('lock', 'Lock file', { rows: 10, required: true, hint: 'Paste its content' }),
       fields.select('place', 'Where', where, query.get('place') ?? ''),
+      fields.text('name', 'Save as', {
+        hint: 'Such as shop/web. “Who uses it?” finds saved lock files. Empty: not saved',
+      }),
       fields.more('More: platform, kind of file', [
         fields.text('platform', 'Platform', { hint: 'Such as linux/amd64. Empty: all' }),
         fields.text('file', 'File name', { hint: 'Only if the kind of file is not recognised' }),
@@ -50,10 +53,13 @@ ${table(['Lock file', 'Ready', 'Checked'], rows, 'No lock file has been checked 
   },
   handlers: {
     create: async ({ rest, form }) => {
-      const path = api`/repositories/${filledValue(form, 'repository') ?? ''}/lock-surveys`
+      const key = filledValue(form, 'repository') ?? ''
       const names = ['place', 'platform', 'file']
       const query = Object.fromEntries(names.map((name) => [name, filledValue(form, name)] as const))
-      const { id } = surveyShape.parse(await rest.send('POST', path, form.get('lock') ?? '', query))
+      const [lock, name] = [form.get('lock') ?? '', filledValue(form, 'name')]
+      const { id } = surveyShape.parse(await rest.send('POST', api`/repositories/${key}/lock-surveys`, lock, query))
+      if (name !== undefined)
+        await rest.send('POST', api`/repositories/${key}/lock-files`, lock, { name, file: query.file })
       return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'Asked what is held of this lock file.' }
     },
   },

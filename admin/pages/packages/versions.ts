@@ -123,11 +123,12 @@ function actionsOf(
   const rules = `${address.repository(repository)}/rules`
   // Rules name an image by its digest, since its tags move.
   const block = `${rules}?${queryOf({ new: 'yes', name, versions: isImage(shown) ? one.id : one.version })}`
+  const users = `/admin/who-uses?${queryOf({ q: `${name}@${isImage(shown) ? one.id : one.version}`, format: shown.format })}`
   const remove = `${path}?${queryOf({ ...here, remove: 'yes' })}&${new URLSearchParams({ pick: one.id })}`
   const link = (text: string, to: string) =>
     html`<a href="${to}" aria-label="${text} ${nameOf(one) || name}">${text}</a>`
   const rule = one.refusal?.rule === 'blocked' ? link('Unblock', rules) : link('Block', block)
-  return html`<span class="row-actions">${configures(repository) && rule} ${removes(repository) && one.path !== null && link('Remove', remove)}</span>`
+  return html`<span class="row-actions">${link('Who uses it?', users)} ${configures(repository) && rule} ${removes(repository) && one.path !== null && link('Remove', remove)}</span>`
 }
 
 function kindsOfImages({ repository, package: name }: PackageVersion, isUntagged: boolean): Html {

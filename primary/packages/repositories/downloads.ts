@@ -3,7 +3,8 @@
  * batches. A download never waits for them, and a crash may lose the last few seconds. They are statistics, not changes in the log.
  */
 import type pg from 'pg'
-import { type DownloadCount, DownloadTally } from '../../../protocol/observe/tally.js'
+import { type DownloadCount, type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
+import type { Downloaders } from './downloaders.js'
 
 export interface Statistics {
   total: number
@@ -30,18 +31,27 @@ export class Downloads {
   readonly #pool: Pick<pg.Pool, 'query'>
   readonly #nowMs: () => number
   readonly #sums: DownloadSums | undefined
+  readonly #downloaders: Downloaders | undefined
   readonly #listeners: ((counts: readonly DownloadCount[]) => void)[] = []
   /** Bounded: beyond the limit, further files are not counted until the next flush. */
   readonly #pending = new DownloadTally(MAX_PENDING)
 
-  constructor(pool: Pick<pg.Pool, 'query'>, nowMs: () => number = Date.now, sums?: DownloadSums) {
+  constructor(
+    pool: Pick<pg.Pool, 'query'>,
+    nowMs: () => number = Date.now,
+    sums?: DownloadSums,
+    downloaders?: Downloaders,
+  ) {
+    this.#downloaders = downloaders
     this.#pool = pool
     this.#nowMs = nowMs
     this.#sums = sums
   }
 
-  count(scope: string, path: string, count = 1): void {
-    if (path.length <= MAX_PATH_CHARACTERS) this.#pending.add(scope, path, count)
+  count(scope: string, path: string, count = 1, by?: Downloader): void {
+    if (path.length > MAX_PATH_CHARACTERS) return
+    this.#pending.add(scope, path, count)
+    if (by) this.#downloaders?.count(scope, path, count, by)
   }
 
   /** Calls the listener with each batch of counts that was written. */
@@ -66,6 +76,7 @@ export class Downloads {
       for (const listener of this.#listeners) listener(batch)
     }
     if (pending.length > 0) await this.#sums?.noteUses(pending)
+    await this.#downloaders?.flush()
   }
 
   /** Number of downloads of one file. */

@@ -25,7 +25,8 @@ import type { Indexer } from '../index-sets/indexer.js'
 import { openIndexer } from '../index-sets/open.js'
 import { PostgresSigningKeys } from '../index-sets/signing-keys.js'
 import type { PrimaryUpstreams } from '../upstream/open.js'
-import { Downloads } from './downloads.js'
+import { Downloaders } from './downloaders.js'
+import { type DownloadSums, Downloads } from './downloads.js'
 import { Repositories } from './repositories.js'
 import { restorableMs } from './store-maintenance.js'
 import { upkeepJob } from './upkeep.js'
@@ -69,11 +70,12 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
   const { pool, state, ledger } = storage
   const { accounts, gate } = access
 
-  const downloads = new Downloads(pool, Date.now, {
+  const sums: DownloadSums = {
     catchUp: () => storage.usage.catchUp(),
     noteUses: (files) =>
       storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope })))),
-  })
+  }
+  const downloads = new Downloads(pool, Date.now, sums, new Downloaders({ pool, metadata: state, nowMs: Date.now }))
   life.regularly(() => downloads.flush(), DOWNLOADS_FLUSH_MS, 'download counts were not written')
   const traffic = new FleetTraffic(pool)
   life.regularly(() => traffic.flush(), DOWNLOADS_FLUSH_MS, 'traffic was not recorded')
@@ -108,7 +110,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     accounts: (remote) => accounts.at(remote),
     formats,
     open,
-    count: (record, path, times) => downloads.count(record.scope, path, times),
+    count: (record, path, times, by) => downloads.count(record.scope, path, times, by),
     holders: holdersIn(pool),
     gateway: upstreams.gateway,
     advisories: parts.knownAdvisories,

@@ -75,7 +75,7 @@ describe('a source of reasons that no other code knows', () => {
       ...parts,
       open: (record, asker) => primary.repository(record, asker),
       merges: () => false,
-      file: (opened, file, request) => primary.file(opened, file, request),
+      file: (...asked) => primary.file(...asked),
       holders: (digest) => fleet.holders(digest),
     })
     const api = serveApi([...endpoints, withheldEndpoint(parts)], parts)

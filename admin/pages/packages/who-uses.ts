@@ -1,0 +1,176 @@
+/** Who uses a version or is affected by an advisory, with one button to block it everywhere and one to undo that. */
+import type { z } from 'zod'
+import { blockedShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import { filledValue } from '../../form.js'
+import { type Content, html } from '../../html.js'
+import { api, queryOf } from '../../rest.js'
+import { ago, listing, numbers, row, table } from '../../table.js'
+import { count, grouped } from '../../units.js'
+import { address } from '../address.js'
+import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
+import { inWords } from '../repositories/sections.js'
+
+type Uses = z.output<typeof whoUsesShape>
+type Version = Pick<Uses['held'][number], 'repository' | 'package' | 'version' | 'is_certain'>
+
+const PATH = '/admin/who-uses'
+/** Five lists of this length stay below the size that a page may have. */
+const SHOWN = 75
+
+const whoUses: AdminPage = {
+  path: PATH,
+  link: { text: 'Who uses it?', for: 'user' },
+  show: async (context) => {
+    const { rest, query, forms, formats } = context
+    const [q, format] = [filledValue(query, 'q'), filledValue(query, 'format')]
+    const form = forms.filterForm('Find', query, (fields) => [
+      fields.text('q', 'Package or advisory', { required: true, hint: 'Such as left-pad@1.3.0, or MAL-2026-1234' }),
+      fields.select('format', 'Format', [['', 'any'], ...formats.map(({ name, title }) => [name, title] as const)]),
+    ])
+    if (q === undefined) return { title: 'Who uses it?', content: html`${form}${listing()}` }
+    const uses = await rest.get(api`/who-uses`, whoUsesShape, { q, format, limit: String(SHOWN) })
+    return { title: 'Who uses it?', content: html`${form}${listing(answer(q, uses, context))}` }
+  },
+  handlers: {
+    block: (sent) => change(sent, 'block', 'Blocked', { reason: sent.form.get('reason') ?? '' }),
+    unblock: (sent) => change(sent, 'unblock', 'Unblocked', {}),
+  },
+}
+
+export const whoUsesPages: readonly AdminPage[] = [whoUses]
+
+async function change(
+  { rest, form, of }: FormSubmission,
+  verb: string,
+  done: string,
+  more: object,
+): Promise<FormResult> {
+  const asked = { q: form.get('q') ?? '', format: of || undefined }
+  const { repositories } = blockedShape.parse(await rest.send('POST', api`/who-uses/${verb}`, { ...asked, ...more }))
+  const where =
+    repositories.length > 3 ? count(repositories.length, 'repository', 'repositories') : inWords(repositories)
+  return { redirect: `${PATH}?${queryOf(asked)}`, notice: `${done} ${asked.q} in ${where || 'no repository'}.` }
+}
+
+function answer(q: string, uses: Uses, context: PageContext): Content {
+  const { advisories, images, dependents, lock_files: lockFiles, projects } = uses
+  const section = (title: string, content: Content) => html`<section><h2>${title}</h2>${content}</section>`
+  return [
+    advisories.map((one) => html`<p><strong>${one.id}</strong> (${one.severity}): ${one.summary}</p>`),
+    html`<p class="said">${summary(uses)}</p>`,
+    caveats(uses),
+    context.administers && blocking(q, uses, context),
+    projects.length > 0 &&
+      html`<p>Projects: ${projects.map((key, i) => html`${i > 0 && ', '}<a href="${adminPath`/projects/${key}`}">${key}</a>`)}</p>`,
+    section('Held here', heldTable(uses, context)),
+    images.length > 0 && section('Images that contain it', imageTable(uses)),
+    dependents.length > 0 && section('Packages that need it', dependentTable(uses)),
+    lockFiles.length > 0 && section('Lock files that name it', lockFileTable(uses, context)),
+    context.audits && section('Who downloaded it', downloaderTable(uses, context)),
+  ]
+}
+
+function summary({ held, images, dependents, lock_files: lockFiles, has_more: hasMore }: Uses): string {
+  const lists = [
+    [held, 'version held here', 'versions held here'],
+    [images, 'image', 'images'],
+    [dependents, 'version that needs it', 'versions that need it'],
+    [lockFiles, 'lock file', 'lock files'],
+  ] as const
+  const found = lists.flatMap(([{ length }, one, many]) =>
+    length === 0 ? [] : `${hasMore && length === SHOWN ? 'at least ' : ''}${count(length, one, many)}`,
+  )
+  return found.length === 0 ? 'Nothing that you may see holds, needs or contains it.' : `Found ${inWords(found)}.`
+}
+
+function caveats({ is_complete, has_more, unread_images, silent_nodes }: Uses): Content {
+  const sentences = [
+    !is_complete && 'The newest versions are still being read; ask again soon.',
+    has_more && 'Long lists are cut; the command cairn who-uses shows more.',
+    unread_images > 0 && `The contents of ${count(unread_images, 'image')} are not known.`,
+    silent_nodes > 0 && `${count(silent_nodes, 'node')} did not answer.`,
+  ].filter(Boolean)
+  return sentences.length > 0 && html`<p class="notice">${sentences.join(' ')}</p>`
+}
+
+/** A package of the same name in another ecosystem is another package, so each format has its own button. */
+function blocking(q: string, { advisories, formats, blocked_in: blocked }: Uses, context: PageContext): Content {
+  const { forms, query, path } = context
+  if (advisories.length === 0 && formats.length !== 1) {
+    const links = formats.map(
+      (format) => html` <a href="${path}?${queryOf({ q, format })}">${context.formatOf(format)}</a>`,
+    )
+    return html`<p class="note">To block it, choose its format.${links}</p>`
+  }
+  const of = advisories.length > 0 ? (query.get('format') ?? '') : (formats[0] ?? '')
+  const options = { of, hidden: { q }, query: Object.fromEntries(query) }
+  if (blocked.length > 0)
+    return html`<p>It is blocked in ${inWords(blocked)}.</p>${forms.form('unblock', { ...options, button: 'Unblock everywhere' })}`
+  return forms.form('block', { ...options, button: 'Block everywhere', isMain: true }, (fields) =>
+    fields.text('reason', 'Reason that clients are told', {
+      required: true,
+      value: advisories[0]?.summary || 'Malicious',
+    }),
+  )
+}
+
+function versionLink({ repository, package: name, version, is_certain }: Version, text = version): Content {
+  return html`<a href="${address.package(repository, name, version)}">${name}</a> ${text}${!is_certain && html` <small>perhaps</small>`}`
+}
+
+function heldTable({ held }: Uses, { nowMs }: PageContext): Content {
+  const rows = held.map((one) =>
+    row(
+      versionLink(one),
+      one.repository,
+      one.refusal
+        ? html`<a href="${address.why(one.repository, one.package, one.version)}">refused</a>`
+        : html`<strong>served</strong>`,
+      grouped(one.downloads),
+      one.downloaded_since ?? '—',
+      ago(one.downloaded_at, nowMs),
+      one.nodes === null ? 'not asked' : one.nodes.join(', ') || '—',
+    ),
+  )
+  const columns = ['Version', 'Repository', 'Now', numbers('Downloads'), 'Since', 'Last', 'Cached at']
+  return table(columns, rows, 'No repository that you may see has downloaded or published it.')
+}
+
+function imageTable({ images }: Uses): Content {
+  const rows = images.map((one) =>
+    row(
+      versionLink(one, one.tags.join(', ') || one.version.slice(0, 19)),
+      one.repository,
+      `${one.contains.package} ${one.contains.version}`,
+      html`<code>${one.path}</code>`,
+    ),
+  )
+  return table(['Image', 'Repository', 'Contains', 'Found in'], rows, '')
+}
+
+function dependentTable({ dependents }: Uses): Content {
+  const rows = dependents.map((one) => row(versionLink(one), one.repository, `${one.needs} ${one.range}`, one.kind))
+  return table(['Version', 'Repository', 'Needs', 'Kind'], rows, '')
+}
+
+function lockFileTable({ lock_files: files }: Uses, { nowMs }: PageContext): Content {
+  const rows = files.map((one) =>
+    row(one.name, `${one.names.package} ${one.names.version}`, one.owner, one.project ?? '—', ago(one.saved_at, nowMs)),
+  )
+  return table(['Lock file', 'Names', 'Owner', 'Project', 'Saved'], rows, '')
+}
+
+function downloaderTable({ downloaders }: Uses, { nowMs }: PageContext): Content {
+  if (downloaders === null)
+    return html`<p class="empty">That is not recorded. <a href="/admin/safeguards">Safeguards</a> can switch it on.</p>`
+  const rows = downloaders.map((one) =>
+    row(
+      one.user ?? 'no log-in',
+      one.address,
+      `${one.package} ${one.version}`,
+      grouped(one.count),
+      ago(one.downloaded_at, nowMs),
+    ),
+  )
+  return table(['User', 'Address', 'Version', numbers('Downloads'), 'Last'], rows, 'Nobody, since that is recorded.')
+}

@@ -1,0 +1,141 @@
+/** `cairn who-uses`, and `cairn lock-file …` for the lock files that its answer includes. */
+import { basename } from 'node:path'
+import { type Command, Option } from 'commander'
+import type { z } from 'zod'
+import type { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { readText, record } from '../client.js'
+import { usageError } from '../exit-code.js'
+import { type ClientFlags, connect, print, type Terminal, table } from '../terminal.js'
+import { readTextFile } from './input-file.js'
+import { clientCommand, wholeNumber } from './options.js'
+import { commandGroup, rest } from './rest.js'
+
+type Uses = z.output<typeof whoUsesShape>
+
+interface WhoUsesFlags extends ClientFlags {
+  format?: string
+  limit: number
+  block?: string
+  unblock?: boolean
+}
+
+interface SaveFlags extends ClientFlags {
+  repository: string
+  name: string
+  project?: string
+  as?: string
+}
+
+export function whoUsesCommand(terminal: Terminal): Command {
+  return clientCommand('who-uses', 'show where a version is held, what needs or contains it, and who downloaded it')
+    .argument('<what>', 'NAME, NAME@VERSIONS, or the id of an advisory')
+    .option('--format <format>', 'only packages of this format')
+    .option('--limit <count>', 'longest list', wholeNumber(1, 10_000), 1000)
+    .addOption(new Option('--block <reason>', 'block it in every repository of its format').conflicts('unblock'))
+    .option('--unblock', 'remove such a block')
+    .action(async (q: string, flags: WhoUsesFlags) => {
+      // Loaded only here, so that other commands start quickly.
+      const { whoUsesShape: shape } = await import('../../protocol/api/shapes/who-uses.js')
+      const client = await connect(flags, terminal)
+      const query = new URLSearchParams({
+        q,
+        limit: String(flags.limit),
+        ...(flags.format && { format: flags.format }),
+      })
+      const uses = shape.parse(await client.json('GET', `/api/v1/who-uses?${query}`))
+      if (flags.block === undefined && !flags.unblock) return print(terminal, flags, uses, () => usesText(uses))
+      const format = uses.advisories.length > 0 ? flags.format : onlyFormat(uses)
+      const [verb, done] = flags.unblock ? ['unblock', 'Unblocked'] : ['block', 'Blocked']
+      const reply = record(await client.json('POST', `/api/v1/who-uses/${verb}`, { q, format, reason: flags.block }))
+      print(
+        terminal,
+        flags,
+        reply,
+        () => `${done} ${q} in ${[reply.repositories].flat().join(', ') || 'no repository'}`,
+      )
+    })
+}
+
+function onlyFormat({ formats }: Uses): string | undefined {
+  if (formats.length === 1) return formats[0]
+  throw usageError(`Name its format with --format${formats.length > 0 ? `: ${formats.join(' or ')}` : ''}`)
+}
+
+function usesText(uses: Uses): string {
+  const label = (one: { package: string; version: string; is_certain?: boolean }) =>
+    `${one.package}@${one.version}${one.is_certain === false ? ' (perhaps)' : ''}`
+  const list = <T>(head: string[], items: readonly T[], cells: (item: T) => unknown[]) =>
+    items.length > 0 ? table(head, items.map(cells)) : []
+  const lists = [
+    list(['HELD', 'REPOSITORY', 'NOW', 'DOWNLOADS', 'SINCE', 'CACHED AT'], uses.held, (one) => [
+      ...[label(one), one.repository, one.refusal?.rule ?? 'served', one.downloads, one.downloaded_since ?? ''],
+      one.nodes?.join(' ') ?? 'not asked',
+    ]),
+    list(['IMAGE', 'REPOSITORY', 'CONTAINS', 'FOUND IN'], uses.images, (one) => [
+      one.tags.length > 0 ? `${one.package}:${one.tags.join(',')}` : `${one.package}@${one.version}`,
+      ...[one.repository, label({ ...one.contains, is_certain: one.is_certain }), one.path],
+    ]),
+    list(['DEPENDENT', 'REPOSITORY', 'NEEDS'], uses.dependents, (one) => [
+      label(one),
+      one.repository,
+      `${one.needs} ${one.range}`,
+    ]),
+    list(['LOCK FILE', 'NAMES', 'OWNER', 'PROJECT'], uses.lock_files, (one) => [
+      one.name,
+      label(one.names),
+      one.owner,
+      one.project ?? '',
+    ]),
+    list(['DOWNLOADED BY', 'ADDRESS', 'VERSION', 'TIMES', 'LAST'], uses.downloaders ?? [], (one) => [
+      ...[one.user ?? 'no log-in', one.address, label(one)],
+      ...[one.count, one.downloaded_at],
+    ]),
+  ].flat()
+  const notes = [
+    ...uses.advisories.map(({ id, severity, summary }) => `${id} (${severity}): ${summary}`),
+    lists.length === 0 && 'Nothing that you may see holds, needs or contains it.',
+    uses.projects.length > 0 && `Projects: ${uses.projects.join(', ')}.`,
+    uses.blocked_in.length > 0 && `Blocked in ${uses.blocked_in.join(', ')}.`,
+    uses.unread_images > 0 && `Images whose contents are not known: ${uses.unread_images}.`,
+    uses.silent_nodes > 0 && `Nodes that did not answer: ${uses.silent_nodes}.`,
+    uses.has_more && 'A list was cut; see --limit.',
+    !uses.is_complete && 'The newest versions are still being read; ask again soon.',
+  ].filter(Boolean)
+  return [...lists, ...(notes.length > 0 ? [notes.join('\n')] : [])].join('\n\n')
+}
+
+export function lockFileCommand(terminal: Terminal): Command {
+  return commandGroup('lock-file', 'save lock files, so that `cairn who-uses` finds them', terminal, [
+    clientCommand('save', 'save the versions that a lock file names, in place of your file of that name')
+      .argument('<file>')
+      .requiredOption('--repository <key>', 'repository that the lock file is installed from')
+      .requiredOption('--name <name>', 'what people call it, such as shop/web')
+      .option('--project <key>', 'its members see the file, and are warned of bad versions in it')
+      .option('--as <name>', 'kind of lock file, if its own name does not tell')
+      .action((file: string, flags: SaveFlags) => save(file, flags, terminal)),
+    rest('list', 'GET /lock-files', {
+      summary: 'list your lock files and those of your projects',
+      columns: {
+        ID: 'id',
+        NAME: 'name',
+        REPOSITORY: 'repository',
+        OWNER: 'owner',
+        PROJECT: 'project',
+        SAVED: 'saved_at',
+      },
+    }),
+    rest('remove <id>', 'DELETE /lock-files/{id}', { summary: 'remove a saved lock file' }),
+  ])
+}
+
+async function save(file: string, flags: SaveFlags, terminal: Terminal): Promise<void> {
+  const { repository, name, project, as = basename(file) } = flags
+  const client = await connect(flags, terminal)
+  const query = new URLSearchParams({ name, file: as, ...(project && { project }) })
+  const path = `/api/v1/repositories/${encodeURIComponent(repository)}/lock-files?${query}`
+  const reply = await client.raw('POST', path, { body: await readTextFile(file, terminal) })
+  const saved = record(JSON.parse(await readText(reply, 64 * 1024)))
+  const left =
+    saved.unchecked === 0 ? '' : ` Entries without a version, and included files, were left out: ${saved.unchecked}.`
+  print(terminal, flags, saved, () => `Saved ${name} with ${saved.versions} versions.${left}`)
+}

@@ -1,0 +1,58 @@
+/** Who downloaded which file, by day. Nothing is kept for longer than the registry's safeguards say, and by default nothing at all. */
+import type pg from 'pg'
+import { type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
+import type { Metadata } from '../../../protocol/ports.js'
+
+export interface DownloadersParts {
+  pool: Pick<pg.Pool, 'query'>
+  metadata: Pick<Metadata, 'access'>
+  nowMs: () => number
+}
+
+const MAX_PENDING = 100_000
+const DAY_MS = 86_400_000
+
+export class Downloaders {
+  readonly #parts: DownloadersParts
+  readonly #pending = new DownloadTally(MAX_PENDING)
+  /** The first day that was kept when old rows were last deleted. */
+  #keptFrom: string | undefined
+
+  constructor(parts: DownloadersParts) {
+    this.#parts = parts
+  }
+
+  get days(): number {
+    return this.#parts.metadata.access('safeguards', 'registry')?.downloaderDays ?? 0
+  }
+
+  count(scope: string, path: string, count: number, by: Downloader): void {
+    if (count > 0 && this.days > 0) this.#pending.add(scope, path, count, by)
+  }
+
+  /** Writes what was counted, and deletes what is too old. */
+  async flush(): Promise<void> {
+    const { pool, metadata, nowMs } = this.#parts
+    if (!metadata.access('safeguards', 'registry')) return
+    const counts = this.#pending.take(MAX_PENDING)
+    if (counts.length > 0 && this.days > 0)
+      await pool.query(
+        `insert into downloader as now (scope, path, day, user_name, address, count, last_at)
+         select s, p, ($6::timestamptz at time zone 'UTC')::date, u, a, c, $6
+         from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[]) as t(s, p, u, a, c)
+         on conflict (scope, path, day, user_name, address) do update set count = now.count + excluded.count, last_at = excluded.last_at`,
+        [
+          counts.map(({ scope }) => scope),
+          counts.map(({ path }) => path),
+          counts.map(({ by }) => by?.user),
+          counts.map(({ by }) => by?.address),
+          counts.map(({ count }) => count),
+          new Date(nowMs()).toISOString(),
+        ],
+      )
+    const from = this.days === 0 ? 'infinity' : new Date(nowMs() - this.days * DAY_MS).toISOString().slice(0, 10)
+    if (from === this.#keptFrom) return
+    await pool.query('delete from downloader where day < $1', [from])
+    this.#keptFrom = from
+  }
+}

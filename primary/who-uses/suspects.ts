@@ -1,0 +1,89 @@
+/** What somebody asks about: an advisory, or a package with some or all of its versions. */
+import { type Advisory, packageKey } from '../../protocol/advisories/advisory.js'
+import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../protocol/advisories/affects.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { Format } from '../../protocol/format.js'
+import { parseRange } from '../../protocol/rules/range.js'
+
+/** The versions of one package that are asked about. */
+export interface Suspect {
+  format: Format
+  /** In its canonical spelling. */
+  name: string
+  /** `packageKey`. */
+  key: string
+  /** Versions that the question names one by one. */
+  named: string[]
+  /** `all`: every version is meant. `named`: no others than these are. */
+  extent: 'all' | 'named' | 'range'
+  /** `releases`: as in `AdvisorySubject`. */
+  verdict(version: string, releases?: readonly string[]): AdvisoryVerdict
+}
+
+export interface UseQuestion {
+  suspects: Suspect[]
+  /** Empty: the question is about a package. */
+  advisories: Advisory[]
+  /** The range that was asked for, as rules write it; undefined: none. */
+  versions: string | undefined
+}
+
+const ADVISORY_ID = /^(?:CVE|GHSA|MAL|PYSEC|RUSTSEC|GO|OSV|DSA|DLA|USN|RHSA)-\w{4,5}-[\w-]+$/
+
+/**
+ * `text`: the id of an advisory, `name`, `name@versions`, `name==version` or `name versions`. Throws `invalid`, and `missing` for an
+ * advisory that is not known, since an empty answer would be an all-clear.
+ */
+export function parseQuestion(
+  text: string,
+  formats: readonly Format[],
+  withId: (id: string) => Advisory[],
+): UseQuestion {
+  const advisories = withId(text)
+  if (advisories.length > 0) return { suspects: suspectsOf(advisories, formats), advisories, versions: undefined }
+  if (ADVISORY_ID.test(text)) throw new RegistryError('missing', `No source of advisories here has ${text}`)
+  const [, name, versions] = /^(@?[^@\s=<>*\0]+)(?:(?:@|==|\s+|(?=[<>]))([^\0]+))?$/.exec(text) ?? []
+  if (name === undefined)
+    throw new RegistryError('invalid', 'Name an advisory, or one package as NAME or NAME@VERSIONS', { code: 'usage' })
+  const failures: unknown[] = []
+  const suspects = formats.flatMap((format) => {
+    try {
+      return packageSuspect(format, canonicalName(format, name), versions)
+    } catch (error) {
+      failures.push(error)
+      return []
+    }
+  })
+  if (suspects.length === 0 && failures.length > 0) throw failures[0]
+  return { suspects, advisories, versions }
+}
+
+function packageSuspect(format: Format, name: string, versions: string | undefined): Suspect {
+  const includes = versions === undefined ? () => true : parseRange(versions, format.grammar ?? {})
+  const isRange = /[<>*]/.test(versions ?? '')
+  return {
+    ...{ format, name, key: packageKey(format.name, name) },
+    named: isRange ? [] : (versions?.split(/[\s,=]+/).filter(Boolean) ?? []),
+    extent: versions === undefined ? 'all' : isRange ? 'range' : 'named',
+    verdict: (version) => (includes(version) ? 'affected' : 'clear'),
+  }
+}
+
+export function suspectsOf(advisories: readonly Advisory[], formats: readonly Format[]): Suspect[] {
+  const entries = advisories.flatMap(({ affected, withdrawn }) => (withdrawn === undefined ? affected : []))
+  const names = new Map(entries.map((entry) => [packageKey(entry.format, entry.name), entry]))
+  return [...names].flatMap(([key, { format: formatName, name }]): Suspect[] => {
+    const format = formats.find((one) => one.name === formatName)
+    if (!format) return []
+    const own = entries.filter((entry) => entry.format === formatName && entry.name === name)
+    const spans = own.flatMap((entry) => entry.spans)
+    const isAll = spans.some((span) => Object.keys(span).length === 0)
+    const verdict = (version: string, releases?: readonly string[]) => {
+      const all = advisories.map((one) => verdictOn(one, format, { knownAs: [{ package: name, version }], releases }))
+      return all.includes('affected') ? 'affected' : all.includes('undecided') ? 'undecided' : 'clear'
+    }
+    const named = [...own.flatMap((entry) => entry.versions), ...spans.flatMap(({ from, last }) => from ?? last ?? [])]
+    const isNamed = spans.length === 0 && !own.some(({ isPartial }) => isPartial)
+    return [{ format, name, key, named, extent: isAll ? 'all' : isNamed ? 'named' : 'range', verdict }]
+  })
+}

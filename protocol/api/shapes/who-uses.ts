@@ -1,0 +1,72 @@
+/** Who uses a version, and saved lock files, in REST. */
+import { z } from 'zod'
+import { pageOf } from '../page.js'
+import { time } from '../shapes.js'
+import { refusalShape } from './explanation.js'
+
+const version = z.object({ repository: z.string(), format: z.string(), package: z.string(), version: z.string() })
+const certain = z.boolean().meta({ description: 'False: the advisory or the requirement does not tell for sure' })
+const uses = z.object({ format: z.string(), package: z.string(), version: z.string() })
+
+export const lockFileShape = z
+  .object({
+    id: z.string(),
+    name: z.string(),
+    repository: z.string(),
+    owner: z.string(),
+    project: z.string().nullable(),
+    saved_at: time,
+  })
+  .meta({ id: 'LockFile' })
+
+export const savedLockFileShape = lockFileShape.extend({
+  versions: z.int(),
+  unchecked: z.int().meta({ description: 'Entries without a version, and included files. They are left out' }),
+})
+
+export const lockFileList = pageOf(lockFileShape)
+
+export const whoUsesShape = z
+  .object({
+    advisories: z.array(z.object({ id: z.string(), summary: z.string(), severity: z.string() })),
+    formats: z.array(z.string()).meta({ description: 'The formats in which something was found, or that were named' }),
+    held: z.array(
+      version.extend({
+        is_certain: certain,
+        refusal: refusalShape.nullable(),
+        downloads: z.number(),
+        downloaded_since: z.string().nullable(),
+        downloaded_at: time.nullable(),
+        nodes: z.array(z.string()).nullable().meta({ description: 'Nodes that have it. null: they were not asked' }),
+      }),
+    ),
+    silent_nodes: z.int().meta({ description: 'Nodes that are away, or did not answer within two seconds' }),
+    images: z.array(
+      version.extend({ tags: z.array(z.string()), contains: uses, path: z.string(), is_certain: certain }),
+    ),
+    unread_images: z.int().meta({ description: 'Images whose layers are not here, not read yet, or cannot be read' }),
+    dependents: z.array(
+      version.extend({ needs: z.string(), range: z.string(), kind: z.string(), is_certain: certain }),
+    ),
+    lock_files: z.array(lockFileShape.extend({ names: uses, is_certain: certain })),
+    projects: z.array(z.string()),
+    downloaders: z
+      .array(
+        z.object({
+          user: z.string().nullable(),
+          address: z.string(),
+          package: z.string(),
+          version: z.string(),
+          count: z.number(),
+          downloaded_at: time,
+        }),
+      )
+      .nullable()
+      .meta({ description: 'null: that is not recorded, or only administrators and auditors may see it' }),
+    blocked_in: z.array(z.string()).meta({ description: 'Repositories with a block for exactly this question' }),
+    has_more: z.boolean().meta({ description: 'A list is longer than `limit`' }),
+    is_complete: z.boolean().meta({ description: 'False while the newest changes are still being read' }),
+  })
+  .meta({ id: 'WhoUses' })
+
+export const blockedShape = z.object({ repositories: z.array(z.string()) })

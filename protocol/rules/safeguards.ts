@@ -1,0 +1,37 @@
+/** Rules of the whole registry: how old versions of upstreams must be, and whether it is recorded who downloads. */
+import type { Grammar } from '../format/grammar.js'
+import type { RepositoryRecord, SafeguardsRecord } from '../records.js'
+import { sha256 } from '../runtime/sha256.js'
+import { cooldownJudge, DAY_MS, exceptionsIn, freezeJudge } from './cooldown.js'
+import { firstOf, type ReasonSource } from './reason.js'
+
+export const NO_SAFEGUARDS: SafeguardsRecord = { id: 'registry', minimumAgeDays: 0, exceptions: [], downloaderDays: 0 }
+
+/**
+ * The reasons for a remote repository; undefined: there are none. The repository's own cooldown replaces the minimum age, and its
+ * exceptions lift it, too. Only the registry's exceptions lift a freeze.
+ */
+export function safeguardReasons(
+  { minimumAgeDays, exceptions, frozenAt }: SafeguardsRecord,
+  { rules }: RepositoryRecord,
+  grammar: Grammar = {},
+): ReasonSource | undefined {
+  const days = rules?.cooldownDays ? 0 : minimumAgeDays
+  if (days === 0 && frozenAt === undefined) return undefined
+  const own = rules?.cooldownExceptions ?? []
+  // The registry's exceptions are for all formats, so their versions need not be any of this one.
+  const [excepted, ownExcepted] = [
+    exceptionsIn(exceptions, grammar.name ? { name: grammar.name } : {}),
+    exceptionsIn(own, grammar),
+  ]
+  return {
+    digest: sha256(JSON.stringify([days, exceptions, own, frozenAt])).slice(0, 8),
+    about: (name, ageMs = 0) =>
+      firstOf([
+        ...(frozenAt === undefined ? [] : [freezeJudge(frozenAt, excepted(name))]),
+        ...(ageMs < days * DAY_MS
+          ? [cooldownJudge('the registry', days, [...excepted(name), ...ownExcepted(name)])]
+          : []),
+      ]),
+  }
+}
