@@ -5,6 +5,7 @@ import { backups } from './rows/backup.js'
 import { catchUp } from './rows/catch-up.js'
 import { engines } from './rows/engine.js'
 import { fanout } from './rows/fanout.js'
+import { imports } from './rows/import.js'
 import { indexes } from './rows/index.js'
 import { indexSets } from './rows/index-set.js'
 import { installs } from './rows/install.js'
@@ -35,6 +36,7 @@ export const benches: readonly Bench[] = [
   installs,
   indexSets,
   backups,
+  imports,
   meshSwarm,
   offline,
   catchUp,

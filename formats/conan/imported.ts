@@ -29,9 +29,10 @@ const RECIPE_SEGMENTS = 8
 
 async function* sendRevision(file: ImportedFile): AsyncGenerator<ClientRequest, void, undefined> {
   const { path } = file.item
-  if ((await file.repository.file(path))?.digest === file.sha256) return
-  for (const part of await file.partsBelow(split(path).folder))
-    yield put(part, { ...file, bytes: await file.part(part) })
+  const parts = await file.partsBelow(split(path).folder)
+  const [manifest, ...others] = await Promise.all([path, ...parts].map((one) => file.repository.file(one)))
+  if (manifest?.digest === file.sha256 && others.every(Boolean)) return
+  for (const part of parts) yield put(part, { ...file, bytes: await file.part(part) })
   yield put(path, file)
 }
 

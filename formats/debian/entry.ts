@@ -4,6 +4,7 @@
  *     {"artifacts":{"hello_2.10-3_amd64.deb":{"text":"Package: hello\n…","places":["stable/main"]}}}
  */
 import type { HeldFile, VersionRecord } from '../../protocol/records.js'
+import { fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import type { Place } from './place.js'
 
@@ -27,8 +28,9 @@ export function readEntry(meta: string): DebianEntry {
   return entry
 }
 
-export function writeEntry(artifacts: DebianEntry): string {
-  return JSON.stringify({ artifacts })
+/** `before`: an existing record, whose other fields are kept, such as properties. */
+export function writeEntry(artifacts: DebianEntry, before = ''): string {
+  return JSON.stringify({ ...fieldsIn(before), artifacts })
 }
 
 /** The artifacts of a version whose files are here. */

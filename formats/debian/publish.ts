@@ -41,11 +41,11 @@ function stepsFor(publication: Publication, known: VersionRecord | undefined, ta
   if (taken && !target.record.redeploy) throw otherBytes(taken.path)
   const before = readEntry(known?.meta ?? '')
   const after = withArtifact(before, publication)
-  const meta = writeEntry(after)
+  const meta = writeEntry(after, known?.meta)
   if (!known) return [{ kind: 'publish', manifest: { package: name, version, files, meta, publishedAt: target.now() } }]
   return [
     ...(added.length > 0 ? [{ kind: 'add' as const, package: name, version, files: added }] : []),
-    ...(meta === writeEntry(before) ? [] : [{ kind: 'amend' as const, package: name, version, meta }]),
+    ...(meta === writeEntry(before, known.meta) ? [] : [{ kind: 'amend' as const, package: name, version, meta }]),
   ]
 }
 

@@ -68,8 +68,8 @@ function removal(known: VersionRecord, file: string, others: DebianEntry): Step[
   return [...gone.map(({ path }): Step => ({ kind: 'withdraw', package: name, version, path })), amend(known, others)]
 }
 
-function amend({ package: name, version }: VersionRecord, entry: DebianEntry): Step {
-  return { kind: 'amend', package: name, version, meta: writeEntry(entry) }
+function amend({ package: name, version, meta }: VersionRecord, entry: DebianEntry): Step {
+  return { kind: 'amend', package: name, version, meta: writeEntry(entry, meta) }
 }
 
 function missing(file: string, where: string): RegistryError {

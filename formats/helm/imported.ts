@@ -1,8 +1,15 @@
 /** Imports charts, and then their provenance files. The index is made here. */
-import type { ImportSupport } from '../../protocol/format/imported-file.js'
+import { type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
+import { encodePath } from '../generic/record.js'
 import { PROVENANCE_SUFFIX } from './name.js'
 
 export const imports: ImportSupport = {
   place: ({ path }) =>
     /(?:^|\/)index(?:-cache)?\.yaml$/.test(path) ? undefined : { stage: path.endsWith(PROVENANCE_SUFFIX) ? 1 : 0 },
+  // A chart has a further manifest once it has got its provenance file. This route removes all of them.
+  remove({ package: name, path }, _, isLast) {
+    if (path.endsWith(PROVENANCE_SUFFIX) && !isLast) return undefined
+    const version = path.slice(`${name}/${name}-`.length, path.lastIndexOf('.tgz'))
+    return sendText('DELETE', `/api/charts/${encodePath(`${name}/${version}`)}`)
+  },
 }

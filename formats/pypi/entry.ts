@@ -27,6 +27,8 @@ export interface PythonEntry {
   yanked?: string
   /** Facts from the core metadata (facts.ts). Records from older versions of Cairn lack it. */
   about?: VersionFacts
+  /** The version's properties (protocol/api/properties.ts). */
+  _cairn?: unknown
 }
 
 /** A distribution as the index lists it. */
@@ -54,6 +56,7 @@ export function readEntry(meta: string): PythonEntry {
     files,
     ...(typeof entry.yanked === 'string' ? { yanked: entry.yanked } : {}),
     ...(isObject(entry.about) ? { about: entry.about as VersionFacts } : {}),
+    ...(entry._cairn === undefined ? {} : { _cairn: entry._cairn }),
   }
 }
 

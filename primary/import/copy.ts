@@ -156,29 +156,33 @@ export class Copy {
   async #publish(row: JournalItem, stored: StoredBlob | undefined): Promise<ItemOutcome[]> {
     const { destination, journal, isQuick, progress } = this.#parts
     const { id, group, item, copied, recorded = '' } = row
-    const used: JournalItem[] = []
+    const used = new Map<string, SourceItem>()
     const { file, notes } = stored
       ? await publishItem(destination, item, stored, this.#partsOf(group, used))
       : { file: await destination.repository.file(recorded), notes: [] }
-    const onUntagged = isQuick ? (paths: string[]) => journal.outdate(group, paths) : undefined
-    if (file) notes.push(...(await followState(destination, { file, before: copied, now: item, onUntagged })))
-    for (const part of used) progress.ended(part.item)
+    if (isQuick && item.tags?.length) await journal.outdateTagged(row)
+    if (file) notes.push(...(await followState(destination, { file, before: copied, now: item })))
+    for (const part of used.values()) progress.ended(part)
     const reason = [...new Set(notes)].join('; ') || undefined
-    const parts = used.map((part): ItemOutcome => ({ id: part.id, state: 'done' }))
+    const parts = [...used.keys()].map((part): ItemOutcome => ({ id: part, state: 'done' }))
     return [...parts, { id, state: 'done', recorded: file?.path, reason }]
   }
 
-  #partsOf(group: string, used: JournalItem[]): Pick<ImportedFile, 'part' | 'partsBelow'> {
+  #partsOf(group: string, used: Map<string, SourceItem>): Pick<ImportedFile, 'part' | 'partsBelow'> {
     const { destination, journal } = this.#parts
     return {
-      partsBelow: async (prefix) => [...new Set((await journal.parts(group, prefix)).map(({ item }) => item.path))],
+      partsBelow: async (prefix) => {
+        const rows = await journal.parts(group, prefix)
+        for (const row of rows) used.set(row.id, row.item)
+        return [...new Set(rows.map(({ item }) => item.path))]
+      },
       part: async (path) => {
         // A part may be listed several times, with other fields.
         const rows = (await journal.parts(group, path)).filter(({ item }) => item.path === path)
         const [first] = rows
         if (!first) throw new RegistryError('upstream', `It needs ${path}, which the source does not list`)
         const stored = await this.#fetch(first.item)
-        used.push(...rows)
+        for (const row of rows) used.set(row.id, row.item)
         return fetchedBytes(destination, stored)
       },
     }

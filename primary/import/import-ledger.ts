@@ -2,7 +2,7 @@
  * The ledger that one imported file is published through, whatever its format. It keeps three promises: what was published here is never
  * replaced or removed, a file that is recorded already is not recorded again, and a version gets its marks in the same commit as its file.
  */
-import { type Properties, readProperties } from '../../protocol/api/properties.js'
+import type { Properties } from '../../protocol/api/properties.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Ledger, Proposal } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
@@ -75,8 +75,6 @@ export class ImportLedger implements Ledger {
         return [step]
       case 'tag':
         return (await this.#mayMove(step.package, step.tag, step.version)) ? [step] : []
-      case 'amend':
-        return [step.version === null ? step : await this.#keepingProperties(step, step.version)]
       default:
         return [step]
     }
@@ -113,13 +111,6 @@ export class ImportLedger implements Ledger {
     if (present === null || (await records.hasTag(name, tag))) return true
     this.notes.add(`The tag ${tag} was set here, and stays on ${present}`)
     return false
-  }
-
-  /** Some formats write an entry anew when a version gets another file. */
-  async #keepingProperties(step: Step & { kind: 'amend' }, version: string): Promise<Step> {
-    if (!this.#file) return step
-    const before = await this.#parts.metadata.version(this.#parts.scope, step.package, version)
-    return { ...step, meta: withProperties(step.meta, readProperties(before?.meta ?? '')) }
   }
 
   async #marked(steps: Step[]): Promise<Step[]> {

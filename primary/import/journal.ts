@@ -11,7 +11,7 @@ import type { SourceItem } from './source.js'
 /**
  * - `pending`: new or changed. `early`: it needs another file that may still come in this round
  * - `failed`: the next round tries again. `refused`: only a change or a retry does
- * - `gone`: the source has deleted it. `kept`: it stays here nevertheless
+ * - `gone`: the source has deleted it. `kept`: the plan or a guard leaves it here nevertheless
  */
 export type ItemState = 'pending' | 'early' | 'done' | 'failed' | 'refused' | 'gone' | 'kept'
 
@@ -179,22 +179,26 @@ export class Journal {
     return rows.map(itemOf)
   }
 
-  /** Whether the source still has a file that is recorded under one of the paths. */
-  async lists(group: string, recorded: readonly string[]): Promise<boolean> {
+  /** Whether the source still has a file that is recorded under one of the paths. `fields`: only one with these. */
+  async lists(group: string, recorded: readonly string[], fields?: SourceItem['fields']): Promise<boolean> {
     const rows = await this.#query(
-      `select from import_item where repository = $1 and item_group = $2 and recorded = any($3) and state not in ('gone', 'kept') limit 1`,
+      `select from import_item where repository = $1 and item_group = $2 and recorded = any($3) and state not in ('gone', 'kept')
+         and position($4 in item) > 0 limit 1`,
       group,
       recorded,
+      fields ? JSON.stringify(fields) : '',
     )
     return rows.length > 0
   }
 
-  /** The next listing of these files counts as a change. */
-  async outdate(group: string, recorded: readonly string[]): Promise<void> {
+  /** Other files of the group may have lost one of the tags to this one. Their next listing counts as a change. */
+  async outdateTagged({ id, group, item }: JournalItem): Promise<void> {
     await this.#query(
-      `update import_item set item = item || ' ' where repository = $1 and item_group = $2 and recorded = any($3)`,
+      `update import_item set item = item || ' ' where repository = $1 and item_group = $2 and id <> $3 and state = 'done'
+         and exists (select from unnest($4::text[]) as tag where position(tag in item) > 0)`,
       group,
-      recorded,
+      id,
+      item.tags?.map((tag) => JSON.stringify(tag)),
     )
   }
 

@@ -27,13 +27,13 @@ export async function reportOf(
   const { rows } = await pool.query<Record<'repository' | 'turn' | 'path' | 'reason', string> & { state: ItemState }>(
     `select repository, turn, path, state, reason from import_item
      where repository = any($1) and (repository, turn) > ($2, $3) and ${IS_OPEN} and reason is not null
-       and state in ('done', 'failed', 'refused', 'kept') order by repository, turn limit $4`,
+       and state in ('done', 'failed', 'refused', 'gone', 'kept') order by repository, turn limit $4`,
     [[...sources.keys()], ...(after === undefined ? ['', ''] : placeOf(after, place)), limit + 1],
   )
   const last = rows.length > limit ? rows[limit - 1] : undefined
   const items = rows.slice(0, limit).map(({ repository: id, path, state, reason }) => {
     const repository = sources.get(id) ?? ''
-    const outcome = state === 'done' ? 'marked' : state === 'kept' ? 'kept' : 'failed'
+    const outcome = state === 'done' ? 'marked' : state === 'gone' || state === 'kept' ? 'kept' : 'failed'
     const retry = command`cairn import retry -- ${name} ${repository} ${path}`
     return { repository, path, outcome, reason, retry: outcome === 'failed' ? retry : null } as const
   })

@@ -3,6 +3,7 @@
  * its state, so an interrupted round continues with the repository that was being listed, or with the files that had not come.
  */
 
+import { setTimeout as delay } from 'node:timers/promises'
 import type { ImportRound } from '../../protocol/api/shapes/imports.js'
 import { errorFields } from '../../protocol/observe/log.js'
 import type { RunningJob } from '../jobs/job.js'
@@ -66,14 +67,17 @@ export async function runRound(
     }).run()
     removed += await removeGone(destination, journal)
     await advanceSeries(parts.pool, journal, repository)
-    await parts.repositories.indexer.built(destination.record.scope)
     job.log(`${repository.name} was copied to ${destination.record.key}`)
   }
+  // Clients find what has come once the round has ended.
+  await Promise.race([parts.repositories.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
   const failed = (await sumOf(transfers, FAILED)).files
   const files = Math.max(0, progress.done.files - (failed - failedBefore))
   return { files, bytes: progress.done.bytes, removed, failed }
 }
 
+/** Indexes may never come to rest in a registry that is in use. */
+const INDEXES_MS = 30_000
 const FAILED: readonly ItemState[] = ['failed', 'refused']
 
 /** The journals of the plan's local repositories, in its order. */

@@ -5,6 +5,7 @@
  *
  * A request keeps its turn until its body is read. With a limit of one, a source that awaits another request inside `bytes` waits forever.
  */
+import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../protocol/errors.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
@@ -79,6 +80,8 @@ export class SourceHttp {
     this.#client = new UpstreamClient({ ...outside, budget })
     this.#tokens = new UpstreamTokens(this.#client, outside.guard, Date.now)
     this.#turns = new Slots(limits.requests, Number.POSITIVE_INFINITY)
+    // Each request that waits for its turn listens.
+    setMaxListeners(0, signal)
     signal.addEventListener('abort', this.#stop, { once: true })
   }
 

@@ -11,8 +11,6 @@ export interface StateChange {
   /** The item as it was last copied. */
   before: SourceItem | undefined
   now: SourceItem
-  /** Called with the files of a version that loses a tag to this one. */
-  onUntagged?: ((paths: string[]) => Promise<void>) | undefined
 }
 
 /** Returns what the report should say. */
@@ -47,7 +45,7 @@ async function followProperties(
 async function followTags(
   { repository, support }: Destination,
   { commit, ledger }: ImportSession,
-  { file: { package: name, version }, before, now, onUntagged }: StateChange,
+  { file: { package: name, version }, before, now }: StateChange,
 ): Promise<void> {
   if (now.tags === undefined) return
   const steps: Step[] = []
@@ -62,11 +60,7 @@ async function followTags(
       ledger.notes.add(error.message)
       continue
     }
-    const present = await repository.tag(name, tag)
-    if (present === version) continue
-    steps.push({ kind: 'tag', package: name, tag, version })
-    if (present === undefined || !onUntagged) continue
-    await onUntagged((await repository.version(name, present))?.files.map(({ path }) => path) ?? [])
+    if ((await repository.tag(name, tag)) !== version) steps.push({ kind: 'tag', package: name, tag, version })
   }
   if (steps.length > 0) await commit(steps)
 }

@@ -23,7 +23,7 @@ export interface ImportedFile extends BareFile {
   readonly item: ImportedItem
   /** Marks the version with something that a publish by a client would have been refused for. */
   waive(reason: string): void
-  /** The paths of the parts (`ImportPlace.isPart`) that begin with the prefix. */
+  /** The paths of the parts (`ImportPlace.isPart`) that begin with the prefix. They count as copied together with this file. */
   partsBelow(prefix: string): Promise<string[]>
   /** Fetches a part from the source. */
   part(path: string): Promise<Bytes>
@@ -52,8 +52,8 @@ export interface ImportSupport {
   deprecate?(file: FileRecord, message: string | undefined): ClientRequest
   /** Yanks a version, or takes that back after its file was published again. Absent: it becomes a property. */
   yank?(file: FileRecord, reason: string | undefined): ClientRequest | undefined
-  /** Removes a file that the source has deleted. Default: the version goes with its last imported file. */
-  remove?(file: FileRecord, item: ImportedItem): ClientRequest
+  /** Removes a file that the source has deleted. `isLast`: the source has no other file of its version. Default: the version goes then. */
+  remove?(file: FileRecord, item: ImportedItem, isLast: boolean): ClientRequest | undefined
 }
 
 /**

@@ -1,0 +1,330 @@
+/** Imports files of every format, reads them where clients look for them, and follows their changes and deletions. */
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { after, before, describe, it } from 'node:test'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { formats } from '../../formats/index.js'
+import { chart, provenance } from '../support/chart.js'
+import { type ConanRevision, conanBinary, conanRecipe } from '../support/conan-package.js'
+import { crateOf } from '../support/crate.js'
+import { debOf, uploadOf } from '../support/debian-package.js'
+import type { TestFleet } from '../support/fleet.js'
+import { gemOf } from '../support/gem.js'
+import { moduleZip } from '../support/go-module.js'
+import { importingFleet, TestImport } from '../support/importing.js'
+import { packed } from '../support/npm-package.js'
+import { packageOf } from '../support/nuget-package.js'
+import { metadataOf, sdist, wheel } from '../support/python-package.js'
+import { rpmPackage } from '../support/rpm-package.js'
+import { type ScriptedFile, ScriptedSource } from '../support/scripted-source.js'
+
+const DATE = '2019-03-04T05:06:07.000Z'
+const sha256 = (bytes: string | Uint8Array) => createHash('sha256').update(bytes).digest('hex')
+const pom = (version: string) =>
+  `<project><groupId>com.example</groupId><artifactId>lib</artifactId><version>${version}</version></project>`
+const npm = (name: string, version: string, more: Partial<ScriptedFile> = {}): ScriptedFile => ({
+  path: `${name}/-/${name}-${version}.tgz`,
+  bytes: packed({ name, version }),
+  ...more,
+})
+
+const described = (mediaType: string, bytes: string) => ({
+  mediaType,
+  digest: `sha256:${sha256(bytes)}`,
+  size: bytes.length,
+})
+const [IMAGE, INDEX] = ['manifest', 'index'].map((kind) => `application/vnd.oci.image.${kind}.v1+json`) as [
+  string,
+  string,
+]
+const manifestOf = (more: object) => JSON.stringify({ schemaVersion: 2, ...more })
+const config = described('application/vnd.oci.image.config.v1+json', '{}')
+const image = manifestOf({ mediaType: IMAGE, config, layers: [described('text/plain', 'layer')] })
+const signature = manifestOf({ mediaType: IMAGE, config, layers: [], subject: described(IMAGE, image) })
+const inner = manifestOf({ mediaType: INDEX, manifests: [described(IMAGE, image)] })
+const outer = manifestOf({ mediaType: INDEX, manifests: [described(INDEX, inner)] })
+const oci = (kind: string, bytes: string, more: Partial<ScriptedFile> = {}): ScriptedFile => ({
+  path: `team/boat/${kind}/sha256:${sha256(bytes)}`,
+  bytes,
+  ...more,
+})
+
+const recipe = conanRecipe('moss/1.0/_/_', '', [{ name: 'conandata.yml', content: 'a: 1' }])
+const binary = conanBinary(recipe, { os: 'Linux' })
+const torn = conanRecipe('torn/1.0/_/_', '', [{ name: 'conandata.yml', content: 'a: 1' }])
+const conan = ({ path, files }: ConanRevision): ScriptedFile[] =>
+  files.map(({ name, bytes }) => ({ path: `${path.slice('/v2/conans/'.length)}/files/${name}`, bytes }))
+
+const sail = { name: 'sail', version: '1.0.0' }
+const python = { name: 'left', version: '1.0' }
+const oddWheel = wheel({ name: 'odd', version: '1.0' }, { metadata: metadataOf({ name: 'other', version: '1.0' }) })
+const vendored = moduleZip({ module: 'example.com/old', version: 'v1.0.0', files: { 'vendor/a/b/c.go': 'package b' } })
+const line = { name: 'leaf', vers: '1.0.0', features: {}, features2: { fast: ['dep:alias'] } }
+const dependency = { name: 'alias', package: 'real', req: '^2', optional: true, registry: 'https://index.example/' }
+
+const FILES: Record<string, ScriptedFile[]> = {
+  generic: [{ path: 'docs/a b.txt', bytes: 'text', properties: { 'build name': 'nightly' }, deprecated: 'Old' }],
+  npm: [
+    npm('left', '2.0.0', { tags: ['next'], deprecated: 'Too early' }),
+    npm('left', '1.0.0', {
+      tags: ['latest'],
+      entry: JSON.stringify({ name: 'left', version: '1.0.0', gitHead: 'abc' }),
+    }),
+    ...['1.10.0', '1.9.0'].map((version) => npm('untagged', version)),
+    npm('http', '0.0.1'),
+    { path: 'left', bytes: '{}' },
+  ],
+  maven: [
+    { path: 'com/example/lib/1.0/lib-1.0.jar', bytes: 'jar', properties: { team: 'a' } },
+    { path: 'com/example/lib/1.0/lib-1.0.jar.asc', bytes: 'signature' },
+    { path: 'com/example/lib/1.0/lib-1.0.jar.sha1', bytes: 'wrong' },
+    { path: 'com/example/lib/1.0/lib-1.0.pom', bytes: pom('1.0') },
+    { path: 'com/example/lib/1.1/lib-1.1.pom', bytes: pom('0.9') },
+    { path: 'com/example/lib/1.2/lib-1.2.jar', bytes: 'without a POM' },
+    { path: 'com/example/lib/2-SNAPSHOT/lib-2-20190304.050607-3.pom', bytes: pom('2-SNAPSHOT') },
+    { path: 'com/example/lib/maven-metadata.xml', bytes: '<metadata/>' },
+  ],
+  pypi: [
+    { path: `packages/${wheel(python).file}`, bytes: wheel(python).bytes, yanked: 'Broken', properties: { a: 'b' } },
+    { path: sdist(python).file, bytes: sdist(python).bytes, yanked: 'Broken' },
+    { path: oddWheel.file, bytes: oddWheel.bytes },
+  ],
+  cargo: [
+    {
+      path: 'leaf-1.0.0.crate',
+      bytes: crateOf({ name: 'leaf', vers: '1.0.0' }),
+      entry: JSON.stringify({ ...line, deps: [dependency] }),
+      yanked: '',
+    },
+  ],
+  nuget: [{ path: 'Left.1.0.0.nupkg', bytes: packageOf({ id: 'Left', version: '1.0.0' }), yanked: '' }],
+  rubygems: [
+    { path: 'gems/leaf-1.0.gem', bytes: gemOf({ name: 'leaf', version: '1.0' }) },
+    { path: 'gems/leaf-1.1.gem', bytes: gemOf({ name: 'leaf', version: '1.1' }), yanked: '' },
+    { path: 'specs.4.8.gz', bytes: 'index' },
+  ],
+  debian: [
+    ...['old', 'new'].map((suite) => ({
+      path: 'pool/l/leaf_1.0_amd64.deb',
+      bytes: debOf({ package: 'leaf' }),
+      fields: { suite, component: 'extra' },
+    })),
+    ...[...uploadOf('root')].map(([name, bytes]) => ({ path: `pool/r/${name}`, bytes, fields: { suite: 'old' } })),
+    { path: 'flat_1.0_amd64.deb', bytes: debOf({ package: 'flat' }), fields: { suite: '' } },
+  ],
+  rpm: [
+    { path: 'el9/leaf-1.0-1.noarch.rpm', bytes: rpmPackage({ name: 'leaf' }) },
+    { path: 'repodata/0a1b-comps.xml.gz', bytes: gzipSync('<comps></comps>') },
+    { path: 'repodata/repomd.xml', bytes: 'index' },
+  ],
+  helm: [
+    { path: 'sail-1.0.0.tgz.prov', bytes: provenance(sail, chart(sail)) },
+    { path: 'sail-1.0.0.tgz', bytes: chart(sail) },
+  ],
+  go: [
+    { path: 'example.com/!leaf/@v/v1.0.0.zip', bytes: moduleZip({ module: 'example.com/Leaf', version: 'v1.0.0' }) },
+    { path: 'example.com/!leaf/@v/v1.0.0.mod', bytes: 'module example.com/Leaf' },
+    { path: 'example.com/old/@v/v1.0.0.zip', bytes: vendored },
+  ],
+  conan: [
+    ...conan(binary),
+    ...conan(recipe),
+    ...conan(torn).map((file) => (file.path.endsWith('.tgz') ? { ...file, bytes: undefined } : file)),
+  ],
+  oci: [
+    oci('manifests', outer, { tags: ['1.0', 'latest'], publishedAt: '2018-01-01' }),
+    ...[inner, image, signature].map((manifest) => oci('manifests', manifest, { tags: [] })),
+    ...['{}', 'layer'].map((blob) => oci('blobs', blob)),
+  ],
+}
+
+describe('importing every format', () => {
+  let fleet: TestFleet
+  let source: ScriptedSource
+  let moving: TestImport
+  const ask = (format: string, path: string, headers = {}) =>
+    fetch(`${fleet.primaryUrl}/repository/old-${format}/${path}`, {
+      headers: { authorization: fleet.admin, ...headers },
+    })
+  const read = async (format: string, path: string, headers = {}) => {
+    const reply = await ask(format, path, headers)
+    assert.equal(reply.status, 200, path)
+    const bytes = Buffer.from(await reply.arrayBuffer())
+    return (path.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString()
+  }
+  const artifact = async (format: string, path: string) =>
+    (await fleet.api('GET', `/api/v1/repositories/old-${format}/artifacts/${path}`)) as { properties: object }
+  const logLength = async () =>
+    ((await (await fetch(`${fleet.primaryUrl}/health`)).json()) as { number: number }).number
+  const offer = (files: (format: string, file: ScriptedFile) => ScriptedFile[]) => {
+    source.repositories = Object.entries(FILES).map(([format, all]) => ({
+      name: `old-${format}`,
+      format,
+      files: all.flatMap((file) => files(format, { publishedAt: DATE, ...file })),
+    }))
+  }
+
+  before(async () => {
+    fleet = await importingFleet()
+    source = await ScriptedSource.open()
+    moving = new TestImport(fleet, 'old')
+    offer((_, file) => [file])
+    await moving.run({ address: source.address })
+  })
+  after(async () => {
+    source?.close()
+    await fleet?.close()
+  })
+
+  it('has files of every format', () => {
+    assert.deepEqual(Object.keys(FILES).sort(), formats.map(({ name }) => name).sort())
+  })
+
+  it('marks what a client could not publish today, and reports a Conan revision that lacks a file', async () => {
+    const report = await moving.report()
+    assert.deepEqual(
+      report.map(({ outcome, path }) => `${outcome} ${path.replace(/revisions.*\//, '')}`).sort(),
+      [
+        'failed torn/1.0/_/_/conan_export.tgz',
+        'failed torn/1.0/_/_/conanfile.py',
+        'failed torn/1.0/_/_/conanmanifest.txt',
+        'marked com/example/lib/1.1/lib-1.1.pom',
+        'marked example.com/old/@v/v1.0.0.zip',
+        'marked http/-/http-0.0.1.tgz',
+        `marked ${oddWheel.file}`,
+      ],
+      JSON.stringify(report),
+    )
+    const { properties } = await artifact('npm', 'http/-/http-0.0.1.tgz')
+    assert.deepEqual(properties, { 'import.waived': 'http-0.0.1.tgz: http is a module of Node.js' })
+    assert.equal((await ask('conan', 'v2/conans/torn/1.0/_/_/latest')).status, 404)
+  })
+
+  it('still refuses the same package from a client', async () => {
+    const reply = await fetch(`${fleet.primaryUrl}/api/v1/repositories/old-npm/upload/fs.tgz`, {
+      method: 'PUT',
+      headers: { authorization: fleet.admin },
+      body: packed({ name: 'fs', version: '1.0.0' }),
+    })
+    assert.match(await reply.text(), /fs is a module of Node/)
+  })
+
+  it('keeps dates, tags, deprecations and entries of npm', async () => {
+    const left = JSON.parse(await read('npm', 'left'))
+    assert.deepEqual(left['dist-tags'], { latest: '1.0.0', next: '2.0.0' })
+    assert.deepEqual([left.time.created, left.time['1.0.0']], [DATE, DATE])
+    assert.deepEqual([left.versions['2.0.0'].deprecated, left.versions['1.0.0'].gitHead], ['Too early', 'abc'])
+    assert.deepEqual(JSON.parse(await read('npm', 'untagged'))['dist-tags'], { latest: '1.10.0' })
+  })
+
+  it('lists all Maven versions, also without a POM, and keeps the builds of snapshots', async () => {
+    const versions = (await read('maven', 'com/example/lib/maven-metadata.xml')).match(/(?<=<version>)[^<]+/g)
+    assert.deepEqual(versions, ['1.0', '1.1', '1.2', '2-SNAPSHOT'])
+    assert.match(await read('maven', 'com/example/lib/2-SNAPSHOT/maven-metadata.xml'), /2-20190304\.050607-3/)
+    assert.equal(await read('maven', 'com/example/lib/1.0/lib-1.0.jar.asc'), 'signature')
+    assert.ok(!source.requested.some((path) => /\.sha1$|metadata\.xml$/.test(path)))
+  })
+
+  it('keeps properties, and makes one of a deprecation that the format lacks', async () => {
+    assert.deepEqual((await artifact('generic', 'docs/a%20b.txt')).properties, {
+      deprecated: 'Old',
+      build_name: 'nightly',
+    })
+    assert.deepEqual((await artifact('maven', 'com/example/lib/1.0/lib-1.0.jar')).properties, { team: 'a' })
+    assert.deepEqual((await artifact('pypi', `left/1.0/${wheel(python).file}`)).properties, { a: 'b' })
+  })
+
+  it('keeps yanks, and the line of a Cargo index', async () => {
+    const { files } = JSON.parse(await read('pypi', 'simple/left/', { accept: 'application/vnd.pypi.simple.v1+json' }))
+    assert.deepEqual(
+      [files.length, files[0].yanked, Date.parse(files[0]['upload-time'])],
+      [2, 'Broken', Date.parse(DATE)],
+    )
+    const { deps, features2, yanked, pubtime } = JSON.parse(await read('cargo', 'le/af/leaf'))
+    assert.deepEqual([features2, yanked, pubtime], [line.features2, true, '2019-03-04T05:06:07Z'])
+    assert.deepEqual({ ...deps[0], ...dependency }, deps[0])
+    assert.match(await read('nuget', 'v3/registration/left/index.json'), /"listed":false/)
+    assert.match(await read('rubygems', 'info/leaf'), /^---\n1\.0 [^\n]*\n$/)
+  })
+
+  it('puts Debian packages and sources into their suites', async () => {
+    for (const suite of ['old', 'new'])
+      assert.match(await read('debian', `dists/${suite}/extra/binary-amd64/Packages.gz`), /Package: leaf/)
+    assert.match(await read('debian', 'dists/old/main/source/Sources.gz'), /Package: root[\s\S]*orig\.tar/)
+    assert.match(await read('debian', 'Packages.gz'), /Package: flat/)
+  })
+
+  it('keeps the paths of RPM packages, their groups, and the signatures of charts', async () => {
+    await read('rpm', 'el9/leaf-1.0-1.noarch.rpm')
+    assert.equal(await read('rpm', 'repodata/comps.xml'), '<comps></comps>')
+    assert.equal(await read('helm', 'sail-1.0.0.tgz.prov'), provenance(sail, chart(sail)))
+  })
+
+  it('serves a Go module with files that would be left out today byte for byte', async () => {
+    assert.deepEqual(Buffer.from(await (await ask('go', 'example.com/old/@v/v1.0.0.zip')).arrayBuffer()), vendored)
+    assert.equal(Date.parse(JSON.parse(await read('go', 'example.com/!leaf/@v/v1.0.0.info')).Time), Date.parse(DATE))
+  })
+
+  it('keeps Conan revisions, nested indexes of images and their referrers', async () => {
+    assert.match(await read('conan', `${binary.path.slice(1)}/files`), /conan_package\.tgz/)
+    assert.equal(await read('oci', 'v2/team/boat/manifests/latest'), outer)
+    assert.match(await read('oci', `v2/team/boat/referrers/sha256:${sha256(image)}`), new RegExp(sha256(signature)))
+  })
+
+  it('neither reads nor writes anything in a round without changes', async () => {
+    offer((_, file) => (file.path.startsWith('torn/') ? [] : [file]))
+    const before = await logLength()
+    source.requested.length = 0
+    await moving.round()
+    assert.deepEqual([source.requested, await logLength()], [[], before])
+  })
+
+  it('writes nothing when the journal is lost and everything is copied again', async () => {
+    offer((_, file) => (file.path.startsWith('torn/') || file.path.endsWith('1.1.gem') ? [] : [file]))
+    const { plan } = await moving.ended()
+    const marked = (await moving.report()).map(({ path }) => path).sort()
+    const before = await logLength()
+    await fleet.api('DELETE', moving.path)
+    await moving.apply({ plan: plan ?? '' })
+    assert.equal(await logLength(), before)
+    assert.deepEqual((await moving.report()).map(({ path }) => path).sort(), marked)
+  })
+
+  it('takes back yanks and deprecations', async () => {
+    offer((_, { yanked: __, deprecated: ___, ...file }) => (file.path.startsWith('torn/') ? [] : [file]))
+    await moving.round()
+    assert.doesNotMatch(await read('pypi', 'simple/left/'), /yanked/)
+    assert.match(await read('cargo', 'le/af/leaf'), /"yanked":false/)
+    assert.match(await read('nuget', 'v3/registration/left/index.json'), /"listed":true/)
+    assert.match(await read('rubygems', 'info/leaf'), /\n1\.1 /)
+    assert.doesNotMatch(await read('npm', 'left'), /Too early/)
+    assert.deepEqual((await artifact('generic', 'docs/a%20b.txt')).properties, { build_name: 'nightly' })
+  })
+
+  it('removes one file of a version, and a package from one suite', async () => {
+    const isGone = ({ path, fields }: ScriptedFile) =>
+      /^torn|\.asc$|left-1\.0\.tar\.gz$/.test(path) || fields?.suite === 'new'
+    offer((_, file) => (isGone(file) ? [] : [file]))
+    assert.equal((await moving.round()).rounds[0]?.removed, 3)
+    assert.equal((await ask('maven', 'com/example/lib/1.0/lib-1.0.jar.asc')).status, 404)
+    assert.equal(await read('maven', 'com/example/lib/1.0/lib-1.0.jar'), 'jar')
+    assert.doesNotMatch(await read('pypi', 'simple/left/'), /tar\.gz/)
+    assert.match(await read('debian', 'dists/old/extra/binary-amd64/Packages.gz'), /Package: leaf/)
+    assert.doesNotMatch(await read('debian', 'dists/new/extra/binary-amd64/Packages.gz'), /Package: leaf/)
+  })
+
+  it('removes everything that the source has deleted', async () => {
+    offer(() => [])
+    await moving.round()
+    assert.deepEqual(await moving.report(), [])
+    for (const format of Object.keys(FILES)) {
+      const { items } = (await fleet.api('GET', `/api/v1/repositories/old-${format}/artifacts`)) as {
+        items: { path: string }[]
+      }
+      const left = items
+        .map(({ path }) => path)
+        .filter((path) => !/Release|Packages|Sources|^key|by-hash|repodata|index|specs|^versions|^names/.test(path))
+      assert.deepEqual(left, [], format)
+    }
+  })
+})
