@@ -21,7 +21,7 @@ const FLAT_LISTS = ['Packages.gz', 'Packages', 'Packages.xz']
 export const inventory: Inventory = {
   async repositories(registry) {
     const { url } = registry
-    const name = new URL(at(registry, '')).pathname.split('/').at(-2) || 'debian'
+    const name = new URL(at(registry, '')).pathname.split('/').at(-2) || 'debian-local'
     if ((await suitesOf(registry)).size > 0) return [{ url, name }]
     const refusal = 'The server does not list its suites; name them with the option suites=A,B'
     return registry.isNamed ? [{ url, name, refusal }] : undefined

@@ -2,7 +2,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import { eachOf, requireDocument } from '../text/inventory.js'
+import { eachOf, requireDocument, withFileTimes } from '../text/inventory.js'
 import { stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { isoTime } from '../text/time.js'
@@ -18,7 +18,7 @@ export const inventory: Inventory = {
   },
   async *files(registry) {
     const { body } = await requireDocument(registry, INDEX)
-    yield* eachOf(registry, archivesIn(body, registry.url), async (archive) => [
+    yield* eachOf(registry, withFileTimes(registry, archivesIn(body, registry.url)), async (archive) => [
       archive,
       ...(await provenanceOf(registry, archive)),
     ])

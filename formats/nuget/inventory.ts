@@ -3,7 +3,15 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { fieldsIn } from '../text/facts.js'
-import { documentSources, eachOf, fieldsOf, optionList, requireDocument, searchAll } from '../text/inventory.js'
+import {
+  documentSources,
+  eachOf,
+  fieldsOf,
+  optionList,
+  requireDocument,
+  searchAll,
+  withFileTimes,
+} from '../text/inventory.js'
 import { isObject, stringIn, stringsIn } from '../text/json.js'
 import { idOf, isId } from './name.js'
 import { readResources, resourceAt, SERVICE_INDEX } from './resources.js'
@@ -30,13 +38,16 @@ export const inventory: Inventory = {
     if (!search || !registrations) throw new RegistryError('upstream', 'The source has no search, or no registrations')
     const found = await searchAll((skip) => searchPage(registry, search, skip))
     const sourceOf = documentSources(registry)
-    yield* eachOf(registry, new Set([...found, ...optionList(registry, 'names')].map(idOf)), async (id) => {
-      const address = `${registrations.href.replace(/\/$/, '')}/${id}/index.json`
-      const document = isId(id) ? await registry.document(address) : undefined
-      if (!document) return [{ path: `${id}.nupkg`, refusal: 'The source has no registration of this package' }]
-      const { versions, urls } = await parseRegistration(id, document.body, sourceOf(document))
-      return versions.flatMap((version) => packageOf(version, urls))
-    })
+    yield* withFileTimes(
+      registry,
+      eachOf(registry, new Set([...found, ...optionList(registry, 'names')].map(idOf)), async (id) => {
+        const address = `${registrations.href.replace(/\/$/, '')}/${id}/index.json`
+        const document = isId(id) ? await registry.document(address) : undefined
+        if (!document) return [{ path: `${id}.nupkg`, refusal: 'The source has no registration of this package' }]
+        const { versions, urls } = await parseRegistration(id, document.body, sourceOf(document))
+        return versions.flatMap((version) => packageOf(version, urls))
+      }),
+    )
   },
 }
 

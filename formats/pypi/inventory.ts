@@ -27,12 +27,9 @@ export const inventory: Inventory = {
   },
   async *files(registry) {
     const own = await devpiProjects(registry)
-    if (own) return yield* eachOf(registry, own, (name) => devpiFiles(registry, name))
-    const names = projectsIn(await requireDocument(registry, registry.url, SIMPLE))
-    yield* withFileTimes(
-      registry,
-      eachOf(registry, names, (name) => filesOf(registry, name)),
-    )
+    const names = own ?? projectsIn(await requireDocument(registry, registry.url, SIMPLE))
+    const files = eachOf(registry, names, (name) => (own ? devpiFiles : filesOf)(registry, name))
+    yield* withFileTimes(registry, files)
   },
 }
 

@@ -78,18 +78,20 @@ export function documentSources(registry: OtherRegistry): (document: OtherDocume
   })
 }
 
-/** Adds what the server tells about each file whose index has no date: its time, and its size. */
+/** Adds what the server tells about each file whose index lacks its date or its size. */
 export function withFileTimes(
   registry: OtherRegistry,
   files: Iterable<InventoryFile> | AsyncIterable<InventoryFile>,
 ): AsyncIterable<InventoryFile> {
   return eachOf(registry, files, async (file) => {
-    if (file.publishedAt || file.location === undefined) return [file]
+    if ((file.publishedAt && file.size !== undefined) || file.location === undefined) return [file]
     // The download will tell what is wrong with the file.
     const head = await registry.document(file.location, { method: 'HEAD', headers: PLAIN }).catch(() => undefined)
     const modified = head?.headers.get('last-modified')
     const size = Number(head?.headers.get('content-length')) || undefined
-    return [{ ...file, size: file.size ?? size, publishedAt: isoTime(modified), revision: modified }]
+    return [
+      { ...file, size: file.size ?? size, publishedAt: file.publishedAt ?? isoTime(modified), revision: modified },
+    ]
   })
 }
 

@@ -88,7 +88,10 @@ function describe(name: string, { upstream, refusal, losses }: OtherRepository, 
   return { name, type, format: format.name, settings: { upstream }, refusal, losses }
 }
 
-/** The last segment of the address that says something, or else the name of the format. */
+/** The last segment of the address that says something, or else a name after the format. */
 function nameOf({ url }: OtherRepository, format: Format): string {
-  return url.pathname.split('/').findLast((segment) => !/^(?:|api|\+?simple|index|v\d)$/.test(segment)) ?? format.name
+  return (
+    url.pathname.split('/').findLast((segment) => !/^(?:|api|\+?simple|index|v\d)$/.test(segment)) ??
+    `${format.name}-local`
+  )
 }
