@@ -113,7 +113,9 @@ export class Copy {
       isFetched = true
       await previous
       this.#requireRunning()
-      this.#outcomes.push(...(await publish()))
+      // The list may be replaced while the file is published, so it is read afterwards.
+      const outcomes = await publish()
+      this.#outcomes.push(...outcomes)
       this.#done++
       this.#unavailable = 0
     } catch (error) {
