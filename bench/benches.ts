@@ -20,6 +20,7 @@ import { simulation } from './rows/simulation.js'
 import { startAndIdle } from './rows/start.js'
 import { traces } from './rows/traces.js'
 import { upstreams } from './rows/upstream.js'
+import { whoUses } from './rows/who-uses.js'
 
 export const benches: readonly Bench[] = [
   packument,
@@ -29,6 +30,7 @@ export const benches: readonly Bench[] = [
   rss,
   publishes,
   plugins,
+  whoUses,
   fanout,
   mirror,
   startAndIdle,
