@@ -69,20 +69,16 @@ function layerOf(entries: Entry[]): { bytes: Buffer; mediaType: string } {
 }
 
 /** `isFirst`: the lowest layer is sent, too. */
-async function push({ primary, rest }: Cairn, tag: string, layers: ReturnType<typeof layerOf>[], isFirst: boolean) {
-  const send = async (method: string, path: string, body: Buffer, type: string) => {
-    const headers = { authorization: rest.authorization, 'content-type': type }
-    const reply = await fetch(`${primary}/v2/oci-local/app/${path}`, { method, headers, body })
-    const text = await reply.text()
-    if (!reply.ok) throw new Error(`${path} was answered with ${reply.status}: ${text}`)
-  }
+async function push({ rest }: Cairn, tag: string, layers: ReturnType<typeof layerOf>[], isFirst: boolean) {
+  const send = (method: string, path: string, body: Buffer, type: string) =>
+    rest.send(method, `/v2/oci-local/app/${path}`, body, type)
   const config = {
     bytes: Buffer.from(JSON.stringify({ author: tag })),
     mediaType: 'application/vnd.oci.image.config.v1+json',
   }
   for (const { bytes } of [config, ...layers.slice(isFirst ? 0 : 1)])
     await send('POST', `blobs/uploads/?digest=${digestOf(bytes)}`, bytes, 'application/octet-stream')
-  const described = ({ bytes, mediaType }: typeof config) => ({
+  const described = ({ bytes, mediaType }: ReturnType<typeof layerOf>) => ({
     mediaType,
     digest: digestOf(bytes),
     size: bytes.length,
