@@ -9,9 +9,6 @@
 {{- if .isPersistent }}
 {{- $_ := set $spec "volumes" (append $spec.volumes (dict "name" "data" "persistentVolumeClaim" (dict "claimName" $claim))) }}
 {{- end }}
-{{- /* All machines have the same system, so this pod and a primary never exist at the same time. */}}
-{{- $apart := dict "topologyKey" "kubernetes.io/os" "labelSelector" (dict "matchLabels" (include "cairn.selector" $primary | fromYaml)) }}
-{{- $spec = mergeOverwrite $spec (dict "affinity" (dict "podAntiAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $apart)))) -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "cairn.metadata" $part | nindent 2 }}
