@@ -28,7 +28,7 @@ primary:
   serviceType: ClusterIP
   # With a bucket, the volume holds a cache and the newest part of the log, and need not be persistent.
   volume: { persistent: true, gibibytes: 20, storageClass: '' }
-  # Measured with a small registry: 10m and 160 MiB when idle; 50m and at most 220 MiB under the load of test/platforms/kubernetes/load.ts.
+  # Measured with a small registry: 10m and 160 MiB when idle; 60m and at most 220 MiB under the load of test/platforms/kubernetes/load.ts.
   resources:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 2Gi }
@@ -46,7 +46,7 @@ nodes:
   url: ''
   serviceType: ClusterIP
   volume: { persistent: true, gibibytes: 20, storageClass: '' }
-  # Measured likewise: 5m when idle, 35m under load, and at most 150 MiB. Catching up with a large registry takes up to 480 MB.
+  # Measured likewise: 5m when idle, 35m under load, and at most 160 MiB. Catching up with a large registry takes up to 480 MB.
   resources:
     requests: { cpu: 50m, memory: 192Mi }
     limits: { memory: 1Gi }
