@@ -21,7 +21,7 @@ export function readOsv(document: unknown, formats: readonly AdvisedFormat[]): A
   const { id, schema_version: schema = '1' } = document
   if (!/^[01](?:\.|$)/.test(String(schema))) throw notOsv(`${id} has a schema that this version does not know`)
   const [modified, published, withdrawn] = [document.modified, document.published, document.withdrawn].map(timeIn)
-  if (modified === undefined) throw notOsv(`${id} does not say when it was modified`)
+  if (typeof document.modified !== 'string') throw notOsv(`${id} does not say when it was modified`)
   if (document.withdrawn && withdrawn === undefined) throw notOsv(`${id} does not say when it was withdrawn`)
   if (!Array.isArray(document.affected ?? [])) throw notOsv(`${id} has no list of affected packages`)
   const entries = objectsIn(document.affected)
@@ -37,7 +37,8 @@ export function readOsv(document: unknown, formats: readonly AdvisedFormat[]): A
     summary: summaryOf(document),
     ...(isMalware ? { severity: 'malware' } : severityOf([document, ...entries].flatMap(ratingsIn))),
     ...(url === undefined ? {} : { url }),
-    modified,
+    // Real databases have malformed times, which are no reason to lose an advisory.
+    modified: modified ?? published ?? new Date(0).toISOString(),
     ...(published === undefined ? {} : { published }),
     ...(withdrawn === undefined ? {} : { withdrawn }),
     affected,

@@ -15,7 +15,7 @@ export interface AdvisoryListsParts {
   metadata: Pick<MetadataState, 'access' | 'accessAll' | 'onChange' | 'onReplaced'>
   /** Reads the verified bytes of a list. */
   read: (source: string, list: ImportedList) => Promise<Buffer>
-  /** Called when a list could not be read. It is tried again. */
+  /** Called when a list could not be read for the first time. It is tried again and again. */
   onError: (error: unknown, source: string) => void
   ending: AbortSignal
 }
@@ -34,6 +34,8 @@ export class AdvisoryLists {
   readonly #held = new Map<string, { list: ImportedList; table: AdvisoryTable }>()
   readonly #found = new LRUCache<string, Advisory[]>({ maxSize: REMEMBERED, sizeCalculation: (all) => 1 + all.length })
   readonly #names = new Map<string, Promise<ReadonlySet<string>>>()
+  /** The list of each source that failed to be read last. */
+  readonly #failed = new Map<string, Digest>()
   readonly #turn = new SerialQueue()
   #retry: NodeJS.Timeout | undefined
 
@@ -58,7 +60,8 @@ export class AdvisoryLists {
         try {
           this.hold(id, list, await read(id, list))
         } catch (error) {
-          if (!ending.aborted) onError(error, id)
+          if (!ending.aborted && this.#failed.get(id) !== list.blob.digest) onError(error, id)
+          this.#failed.set(id, list.blob.digest)
         }
       })
       await Promise.all(reading)

@@ -81,6 +81,14 @@ describe('a blob is deleted only when it is unreferenced, in no running transfer
     assert.equal(await blobs.has(current.digest), true)
   })
 
+  it('garbage collection keeps the newest list of a source of advisories, and deletes the one before', async () => {
+    const [old, current] = [await write('old advisories'), await write('new advisories')]
+    for (const blob of [old, current])
+      await ledger.commit({ scope: FLEET, steps: [{ kind: 'listing', package: 'advisories/osv', blob }], by: 'x' })
+    assert.equal(await run(6), 1)
+    assert.deepEqual([await blobs.has(old.digest), await blobs.has(current.digest)], [false, true])
+  })
+
   it('garbage collection keeps removed files as long as they can be restored, and then deletes them', async () => {
     const bytes = await write('to be removed')
     await commit(publish('b', '1', 'b-1', bytes))

@@ -76,19 +76,28 @@ function sources(all: readonly z.output<typeof advisorySourceShape>[], context: 
     row(
       html`${name} <small>${url === null ? 'uploaded files' : new URL(url).host}</small>`,
       formats.length === 0 ? '—' : formats.map((format) => html`${formatOf(format)} `),
-      html`${grouped(advisories)}${partial > 0 && html` <small>${grouped(partial)} cannot be evaluated fully</small>`}`,
+      grouped(advisories),
       grouped(malware),
+      grouped(partial),
       html`${ago(checked_at ?? changed_at, nowMs)}${problem !== null && html` <span class="tag bad">problem</span> <small>${problem}</small>`}`,
       administers && forms.form('remove', { button: 'Remove', of: name, label: `Remove ${name}`, danger: 'Remove' }),
     ),
   )
-  const columns = ['Source', 'Covers', numbers('Advisories'), numbers('Malware'), 'Updated', '']
+  const columns = [
+    'Source',
+    'Covers',
+    numbers('Advisories'),
+    numbers('Malware'),
+    numbers('Not fully evaluated'),
+    'Updated',
+    '',
+  ]
   const empty =
     'There are no sources, so nothing is checked. A source is an archive of OSV advisories, at a URL or uploaded.'
-  return html`${table(columns, rows, empty)}
+  return html`<section>${table(columns, rows, empty)}
 ${all.length > 0 && html`<p><a href="${ADVISORIES}">Advisories that affect versions here</a></p>`}
 ${administers && all.some(({ url }) => url !== null) && forms.form('update', { button: 'Update now' })}
-${administers && closed('Upload a file', uploadForm(context), forms.wasRefused('upload'))}`
+${administers && closed('Upload a file', uploadForm(context), forms.wasRefused('upload'))}</section>`
 }
 
 function sourceForm({ forms }: PageContext): Html {

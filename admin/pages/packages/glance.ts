@@ -61,7 +61,7 @@ function inBrief(known: VersionAdvisories | undefined): Content {
 function provenanceOf({ provenance }: PackageVersion): Content {
   if (provenance === null) return 'cannot be read'
   if (provenance.some(({ checked }) => checked === 'nothing')) return html`<span class="tag bad">does not fit</span>`
-  return provenance.length === 0 ? 'none read' : html`<span class="tag good">attested</span>`
+  return provenance.length === 0 ? 'none known' : html`<span class="tag good">attested</span>`
 }
 
 function advisoryTable(known: VersionAdvisories | undefined): Content {

@@ -1,0 +1,192 @@
+/** Which versions an OSV document affects, by the examples of the schema and by each ecosystem's own order; and how lists keep advisories. */
+import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import { writeEntry } from '../../formats/debian/entry.js'
+import { formats } from '../../formats/index.js'
+import { mergeRows } from '../../primary/advisories/merge.js'
+import { readOsv } from '../../primary/advisories/osv.js'
+import { Advisor } from '../../protocol/advisories/advisor.js'
+import { subjectOf, verdictOn } from '../../protocol/advisories/affects.js'
+import { AdvisoryLists } from '../../protocol/advisories/lists.js'
+import { BUCKETS, bucketOf, rowOf } from '../../protocol/advisories/table.js'
+import { type Digest, FLEET } from '../../protocol/records.js'
+import { repositoryRecord } from '../contracts/metadata.js'
+import { MemoryFleet } from '../support/memory-fleet.js'
+import { affected, osv, rated } from './osv.js'
+
+const formatOf = (name: string) => formats.find((format) => format.name === name) ?? assert.fail(name)
+const read = (document: object) => readOsv(document, formats) ?? assert.fail('it names no known ecosystem')
+const verdict = (document: object, format: string, name: string, version: string, meta = '') =>
+  verdictOn(read(document), formatOf(format), subjectOf(formatOf(format), { package: name, version, meta }))
+
+/** Format, ecosystem, events, affected versions, other versions. */
+const RANGES = [
+  ['npm', 'npm', 'introduced:0 fixed:1.0.2', '0.0.0-a 1.0.1 1.0.2-rc.1', '1.0.2 1.0.10'],
+  ['npm', 'npm', 'fixed:3.2.5 introduced:3.0.0 fixed:1.0.2 introduced:1.0.0', '1.0.0 3.1.0', '0.9.0 2.0.0 3.2.5'],
+  ['npm', 'npm', 'introduced:2.0.0 fixed:3.0.0 introduced:1.0.0 fixed:2.0.0', '1.0.0 2.0.0', '3.0.0'],
+  ['npm', 'npm', 'introduced:1.0.0 fixed:1.0.0', '', '1.0.0 2.0.0'],
+  ['npm', 'npm', 'last_affected:2.1.214 introduced:0', '2.1.214', '2.1.215-a'],
+  ['npm', 'npm', 'last_affected:1.0.0 introduced:1.0.0', '1.0.0', '0.9.0 1.0.1'],
+  ['npm', 'npm', 'introduced:1.0.0 limit:2.0.0 limit:3.0.0 introduced:4.0.0', '2.5.0', '3.0.0 4.0.0'],
+  ['npm', 'npm', 'introduced:1.0.0 limit:2.0.0 limit:*', '9.0.0', '0.1.0'],
+  ['pypi', 'PyPI', 'introduced:1.0 fixed:1.10', '1.0.0 1.9.post1 1.10rc1 1.10.dev0', '1.0a1 1.10.0 1!0.5'],
+  [
+    'maven',
+    'Maven:https://other.example',
+    'introduced:2.0-beta9 fixed:2.15.0',
+    '2.0-rc1 2.9 2.15.0-SNAPSHOT',
+    '2.0-alpha1 2.15',
+  ],
+  [
+    'go',
+    'Go',
+    'introduced:0.0.0-20200101000000-0123456789ab fixed:2.0.0+incompatible',
+    'v1.9.0',
+    'v2.0.0+incompatible v0.0.0-20190101000000-0123456789ab',
+  ],
+  ['cargo', 'crates', 'introduced:0.0.0-0 fixed:0.10.0', '0.9.9', '0.10.0'],
+  ['nuget', 'NuGet', 'introduced:1.0 fixed:1.0.0.5', '1.0.0.4', '1.0.0-beta 1.0.1'],
+  [
+    'rubygems',
+    'RubyGems',
+    'introduced:1.0.0.beta1 fixed:1.0.1',
+    '1.0.0.rc1 1.0.0-x86_64-linux',
+    '1.0.0.alpha 1.0.1-java',
+  ],
+  ['conan', 'ConanCenter', 'introduced:1.2 fixed:1.2.12', '1.2.9', '1.3'],
+  ['debian', 'Debian:12', 'introduced:0 fixed:1:2.0-1', '9.0-1 1:2.0~rc1-1', '1:2.0-1+b1'],
+  [
+    'rpm',
+    'AlmaLinux:9',
+    'introduced:0 fixed:0:3.0.7-24.el9',
+    '3.0.7-6.el9.x86_64',
+    '3.0.7-24.el9.x86_64 1:1.0-1.el9.noarch',
+  ],
+] as const
+
+describe('the versions that an advisory affects', () => {
+  for (const [format, ecosystem, events, inside, outside] of RANGES)
+    it(`${ecosystem}: ${events}`, () => {
+      const all = `${inside} ${outside}`.trim().split(' ')
+      const document = osv('TEST-1', affected(ecosystem, 'fern', events))
+      const verdicts = all.map((version) => verdict(document, format, 'fern', version))
+      assert.deepEqual(
+        verdicts,
+        all.map((version) => (inside.split(' ').includes(version) ? 'affected' : 'clear')),
+      )
+    })
+
+  it('compares listed versions and names as the ecosystem does, and keeps the case of npm names', () => {
+    const listed = (ecosystem: string, name: string) =>
+      osv('TEST-1', affected(ecosystem, name, '', { versions: ['1.0'] }))
+    assert.equal(verdict(listed('PyPI', 'Tree_Fern'), 'pypi', 'tree.fern', '1.0.0'), 'affected')
+    assert.equal(verdict(listed('NuGet', 'Tree.Fern'), 'nuget', 'tree.FERN', '1.0.0'), 'affected')
+    assert.equal(verdict(listed('npm', 'Fern'), 'npm', 'fern', '1.0.0'), 'clear')
+  })
+
+  it('says what it cannot evaluate, and still finds the listed versions', () => {
+    const odd = osv('TEST-1', affected('npm', 'fern', 'introduced:0 fixed:last-tuesday', { versions: ['1.0.0'] }))
+    assert.deepEqual(
+      ['1.0.0', '2.0.0'].map((version) => verdict(odd, 'npm', 'fern', version)),
+      ['affected', 'undecided'],
+    )
+    const commits = { ranges: [{ type: 'GIT', events: [{ introduced: '0' }, { fixed: 'abcdef' }] }] }
+    assert.equal(verdict(osv('TEST-1', affected('npm', 'fern', '', commits)), 'npm', 'fern', '1.0.0'), 'undecided')
+    assert.equal(verdict(osv('TEST-1', affected('npm', 'fern', 'introduced:1.0.0')), 'npm', 'fern', 'odd'), 'undecided')
+    assert.equal(verdict(osv('MAL-0000-1', affected('npm', 'fern', 'introduced:0')), 'npm', 'fern', 'odd'), 'affected')
+  })
+
+  it('knows packages of distributions by their source, and by the release that their version names', () => {
+    const debian = osv('TEST-1', [
+      affected('Debian:12', 'fern', 'introduced:0 fixed:1.0-1+deb12u2'),
+      affected('Debian:13', 'fern', 'introduced:0 fixed:2.0-1'),
+    ])
+    const binary = (version: string, source: string) =>
+      verdict(debian, 'debian', 'libfern1', version, writeEntry({ a: { text: `Source: ${source}\n`, places: [] } }))
+    assert.deepEqual(
+      ['1.0-1+deb12u1', '1.0-1+deb12u2', '0.9-1', '1.5-1', '2.0-1'].map((version) => binary(version, 'fern')),
+      ['affected', 'clear', 'affected', 'undecided', 'clear'],
+    )
+    assert.deepEqual([binary('7:9.0-1', 'fern (0.9-1)'), binary('0.9-1', 'moss')], ['affected', 'clear'])
+    const rocky = osv('TEST-2', affected('Rocky Linux:9', 'fern', 'introduced:0 fixed:1:2.0-1.el9'))
+    const built = (release: string) =>
+      verdict(rocky, 'rpm', 'fern-libs', `1:1.0-${release}.x86_64`, `{"sourceRpm":"fern-1.0-${release}.src.rpm"}`)
+    assert.deepEqual([built('1.el9'), built('1.el8')], ['affected', 'clear'])
+  })
+})
+
+describe('the severity of an advisory', () => {
+  const V4 = 'CVSS:4.0/AV:N/AC:L/AT:N/PR:N/UI:N/VC:H/VI:H/VA:H/SC:N/SI:N/SA:N/E:U'
+  // The scores are those of the examples in the specifications of CVSS.
+  for (const [vectors, more, severity, score] of [
+    [['AV:N/AC:L/Au:N/C:C/I:C/A:C'], {}, 'high', 10],
+    [['CVSS:3.0/AV:N/AC:L/PR:N/UI:R/S:C/C:L/I:L/A:N'], {}, 'moderate', 6.1],
+    [['CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:N/A:N/E:U'], {}, 'high', 7.5],
+    [['AV:N/AC:L/Au:N/C:N/I:N/A:C', V4], {}, 'critical', 9.3],
+    [[V4], rated('MODERATE'), 'moderate', 9.3],
+    [['negligible'], {}, 'low', undefined],
+    [
+      ['CVSS:3.1/AV:N/AC:L/PR:N/UI:N', 'CVSS:4.0/AV:Q/AC:L/AT:N/PR:N', 'nonsense'],
+      rated('constructor'),
+      'unknown',
+      undefined,
+    ],
+    [[], { aliases: ['MAL-0000-1'] }, 'malware', undefined],
+  ] as const)
+    it(`is ${severity} for ${vectors.join(' and ')} ${JSON.stringify(more)}`, () => {
+      const rating = { severity: vectors.map((vector) => ({ score: vector })), ...more }
+      const advisory = read(osv('TEST-1', affected('npm', 'fern', 'introduced:0'), rating))
+      assert.deepEqual([advisory.severity, advisory.cvss?.score], [severity, score])
+    })
+})
+
+it('keeps an advisory whose time is malformed', () => {
+  assert.equal(
+    read(osv('TEST-1', affected('npm', 'fern', 'introduced:0'), { modified: '1-01-01T00:00:00Z' })).id,
+    'TEST-1',
+  )
+})
+
+it('keeps only one plain line and a web address of the texts of an advisory', () => {
+  const references = [
+    { type: 'ADVISORY', url: 'javascript:alert(1)' },
+    { type: 'WEB', url: 'https://fern.example/1' },
+  ]
+  const texts = { summary: '', details: `A\u001b[31m\r\nB\t${'long '.repeat(100)}`, references }
+  const { summary, url } = read(osv('TEST-1', affected('npm', 'fern', 'introduced:0'), texts))
+  assert.match(summary, /^A \[31m B (long ){30,40}\.\.\.$/)
+  assert.equal(url, 'https://fern.example/1')
+  assert.throws(() => read(osv('TEST-1', affected('npm', 'fern\tnpm moss', 'introduced:0'))), /no valid package/)
+})
+
+it('an advisory blocks again when its exception ends, and replies that were kept become invalid', async (t) => {
+  const fleet = await MemoryFleet.open()
+  t.after(() => fleet.close())
+  const row = rowOf(read(osv('MAL-0000-1', affected('npm', 'fern', 'introduced:0'))))
+  const rows = Array.from({ length: BUCKETS }, (_, number) => (number === bucketOf(row) ? [row] : []))
+  const { bytes, counts } = await mergeRows(undefined, rows, false)
+  const list = { blob: { digest: 'a' as Digest, size: 0, root: '', hashes: {} }, at: '', counts, hasArchive: false }
+  const until = '2030-01-01T00:00:00.000Z'
+  const exception = { id: 'e', advisories: ['mal-0000-1'], owner: '', reason: '', until, createdAt: '', createdBy: '' }
+  await fleet.ledger.commit({
+    scope: FLEET,
+    by: 'admin',
+    steps: [
+      { kind: 'access', subject: 'advisorySource', id: 'files', record: { id: 'files', list } },
+      { kind: 'access', subject: 'advisoryException', id: 'e', record: exception },
+    ],
+  })
+  const metadata = fleet.ledger.state
+  const lists = new AdvisoryLists({ metadata, read: async () => bytes, onError: assert.ifError, ending: t.signal })
+  await lists.start()
+  let nowMs = Date.parse(until) - 1
+  const advisor = new Advisor(repositoryRecord('own'), formatOf('npm'), { lists, metadata, nowMs: () => nowMs })
+  const state = () => ({
+    digest: advisor.digest,
+    blocks: advisor.findings({ package: 'fern', version: '1.0.0' })[0]?.blocks,
+  })
+  const during = state()
+  nowMs++
+  assert.deepEqual([during.blocks, state().blocks], [false, true])
+  assert.notEqual(state().digest, during.digest)
+})
