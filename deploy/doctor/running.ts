@@ -51,7 +51,10 @@ export async function examineRunning(client: Client, machine?: DoctorChecks): Pr
     const isRefused = exitCodeOf(error) === EXIT.refused
     const logIn = 'Log in as an administrator or auditor with `cairn login`, or set CAIRN_TOKEN'
     const access = () => [
-      warning(`Only some checks were made: ${reasonOf(error)}`, isRefused ? logIn : 'Check again later'),
+      warning(
+        `Only some checks were made: ${reasonOf(error)}`,
+        isRefused ? logIn : 'Check again when it is ready, and of the same version as this program',
+      ),
     ]
     const findings = await examine({ process, access, ...machine, ...(await publicChecks(client, health)) })
     // On its own machine, a node has been checked nearly in full.
@@ -62,7 +65,10 @@ export async function examineRunning(client: Client, machine?: DoctorChecks): Pr
 /** The thorough visit is for administrators, and is written to the audit trail first, which needs the database. */
 async function report(client: Client, isPrimary: boolean) {
   const thorough = isPrimary ? await client.json('POST', PATH).catch(() => undefined) : undefined
-  return doctorShape.parse(thorough ?? (await client.json('GET', PATH)))
+  const found = doctorShape.parse(thorough ?? (await client.json('GET', PATH)))
+  // A node without a doctor forwards the request, and the primary answers about itself.
+  if (isPrimary || found.findings.some(({ check }) => check === 'primary')) return found
+  throw new RegistryError('unsupported', 'This node is older than the doctor')
 }
 
 function fromOutside({ url }: Client, site: string, skewMs: number): DoctorChecks {

@@ -114,7 +114,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A source of advisories is not updated, so new vulnerabilities go unnoticed
-          description: The page Advisories in the console names the source and the reason.
+          description: The page Advisory sources in the console names the source and the reason.
       - alert: CairnMalwareHeld
         expr: cairn_versions_malicious > 0
         labels: { severity: critical }

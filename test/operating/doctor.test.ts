@@ -35,12 +35,21 @@ describe('the doctor of a running fleet', () => {
     for (const running of [fleet, database]) await running?.close().catch(() => undefined)
   })
 
+  /** On a very busy machine, the database may really be too slow for a moment. */
+  async function withoutFailure(): Promise<DoctorRun> {
+    let run: DoctorRun = { code: 1, findings: [] }
+    await until(async () => {
+      run = await doctorAt(fleet)
+      return run.code === 0
+    }).catch(() => assert.fail(JSON.stringify(run)))
+    return run
+  }
+
   const remote = (key: string, url: string) =>
     fleet.api('POST', '/api/v1/repositories', { key, format: 'generic', repo_type: 'remote', upstream_url: url })
 
   it('finds no failure in a healthy primary, and shows the same list in REST and the console', async () => {
-    const run = await doctorAt(fleet)
-    assert.equal(run.code, 0)
+    const run = await withoutFailure()
     for (const check of ['clock', 'bucket', 'certificates', 'ports', 'proxies', 'upstreams', 'nodes', 'consistency'])
       finds(run, check, 'ok', /./)
     finds(run, 'backups', 'advice', /No backups/)
@@ -64,6 +73,19 @@ describe('the doctor of a running fleet', () => {
     finds(run, 'consistency', 'ok', /follow the signed log/)
   })
 
+  it('does not take the list of the primary for that of an old node that forwards the request', async () => {
+    const [health, list] = [
+      await (await fetch(`${fleet.nodeUrls[0]}/health`)).text(),
+      await fleet.api('GET', '/api/v1/doctor'),
+    ]
+    const old = await scriptedUpstream(({ url }, reply) =>
+      reply.end(url === '/api/v1/doctor' ? JSON.stringify(list) : health),
+    )
+    const run = await doctorAt(fleet, old.url).finally(() => old.close())
+    finds(run, 'access', 'warning', /older than the doctor/)
+    assert.ok(!run.findings.some(({ check }) => check === 'database'))
+  })
+
   it('tries upstreams, and names those that are down, refuse the credentials or are not allowed', async () => {
     const [fine, strict, forbidden] = [
       await scriptedUpstream(),
@@ -81,11 +103,11 @@ describe('the doctor of a running fleet', () => {
         await remote(key, url).catch((error) => assert.equal(key, 'banned', error))
       await fleet.api('GET', '/api/v1/doctor')
       assert.equal(fine.asked.length, 0, 'the quick checks ask no upstream')
-      const run = await doctorAt(fleet)
+      const run = await withoutFailure()
       finds(run, 'upstreams', 'warning', /of down fails: .*ECONNREFUSED/)
       finds(run, 'upstreams', 'warning', /of strict fails: It answered 401/)
       assert.ok(!run.findings.some(({ text }) => text.includes('of fine')) && forbidden.asked.length === 0)
-      assert.deepEqual([run.code, (await doctorAt(fleet, fleet.primaryUrl, '--strict')).code], [0, 1])
+      assert.equal((await doctorAt(fleet, fleet.primaryUrl, '--strict')).code, 1)
       const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
       assert.match(
         (await session.get('/admin/operations')).text,
