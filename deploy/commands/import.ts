@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import { type ClientFlags, connect, type Terminal } from '../terminal.js'
 import type { ImportConversation, ImportFlags } from '../transfer/import.js'
+import { importSecrets } from './import-secrets.js'
 import { byteSize, clientCommand, repeatable, wholeNumber } from './options.js'
 
 export function importCommand(terminal: Terminal): Command {
@@ -50,6 +51,7 @@ export function importCommand(terminal: Terminal): Command {
     named('since', 'list what was published here since the import began, for the way back').action(
       async (name: string, flags: ImportFlags) => (await talk(flags)).since(name),
     ),
+    importSecrets(terminal),
     named('stop', 'stop copying; the next round goes on there').action(async (name: string, flags: ImportFlags) =>
       (await talk(flags)).stop(name),
     ),

@@ -110,6 +110,22 @@ export function importEndpoints({ imports }: { imports: LoadImports }): ApiEndpo
       },
     }),
     endpoint({
+      name: 'imports.secrets',
+      method: 'POST',
+      path: `${ONE}/secrets`,
+      summary: 'Gives the accounts that an import has created their old password hashes and tokens',
+      access,
+      body: z.strictObject({
+        file: z.string().meta({ description: 'htpasswd, or CSV as `cairn import secrets --help` says' }),
+      }),
+      reply: z.object({ passwords: z.number(), tokens: z.number(), unchanged: z.number(), notes: z.array(z.string()) }),
+      handle: async ({ params, body, principal, note }) => {
+        const summary = await (await imports()).secrets(params.name, body.file, principal.name)
+        Object.assign(note, { passwords: summary.passwords, tokens: summary.tokens })
+        return summary
+      },
+    }),
+    endpoint({
       name: 'imports.stop',
       method: 'POST',
       path: `${ONE}/stop`,

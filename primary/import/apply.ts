@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { RepositoryRecord } from '../../protocol/records.js'
+import type { RepositoryRecord, RepositoryRules } from '../../protocol/records.js'
 import { checkDraft, checkUpstream, type RepositoryDraft } from '../packages/repositories/draft.js'
 import { withOtherNames } from '../packages/repositories/other-names.js'
 import { changedSettings } from '../packages/repositories/setting-changes.js'
@@ -13,6 +13,14 @@ import { type ImportPlan, invalidPlan, type PlannedRepository, wantedIn } from '
 
 /** Passwords and tokens of upstreams, by the key of the remote repository. */
 export type UpstreamSecrets = Readonly<Record<string, string>>
+
+const NO_RULES: RepositoryRules = {
+  cooldownDays: 0,
+  cooldownExceptions: [],
+  blocked: [],
+  reservedNames: [],
+  mergedNames: [],
+}
 
 /** Throws `invalid` before anything is written. */
 export function checkApplicable(parts: ImportParts, plan: ImportPlan, secrets: UpstreamSecrets): void {
@@ -63,6 +71,7 @@ export async function applyRepositories(
       owned.set(key, planned)
       if (differs(record, draft)) await repositories.update(key, draft, by)
     }
+    if (isCreated) await reserveNames(parts, planned, by)
     const credential = credentialOf(planned, secrets)
     if (credential && metadata.repository(key)?.upstream === draft.upstream)
       await repositories.update(key, { credential }, by)
@@ -73,6 +82,19 @@ export async function applyRepositories(
     for (const [i, member] of members.entries()) await repositories.addMember(key, member, i + 1, by)
     for (const member of present) if (!members.includes(member)) await repositories.removeMember(key, member, by)
   }
+}
+
+/** Adds to the rules that the repository has. */
+async function reserveNames(
+  { metadata, repositories }: ImportParts,
+  planned: PlannedRepository,
+  by: string,
+): Promise<void> {
+  const { key, reserved_names: names = [] } = planned
+  const rules = metadata.repository(key)?.rules ?? NO_RULES
+  const reservedNames = [...new Set([...rules.reservedNames, ...names])]
+  if (reservedNames.length > rules.reservedNames.length)
+    await repositories.repositories.update(key, { rules: { ...rules, reservedNames } }, by)
 }
 
 /** The remote repositories of the plan that have no credential yet. */

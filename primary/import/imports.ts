@@ -15,6 +15,8 @@ import { PLAN_JOB, type PlanInput, ROUND_JOB, type RoundInput, type RoundOptions
 import type { Journal } from './journal.js'
 import { mapRepositories } from './mapping.js'
 import type { ImportParts } from './parts.js'
+import type { SecretsSummary } from './people/secrets.js'
+import { importPeople, importSecrets, surveyPeople } from './people/step.js'
 import { checkPlan, type ImportPlan, invalidPlan, parsePlan } from './plan.js'
 import { planText } from './plan-text.js'
 import { RoundProgress } from './progress.js'
@@ -128,6 +130,11 @@ export class Imports {
     })
   }
 
+  /** `file`: password hashes or tokens for the accounts that the import has created. */
+  async secrets(name: string, file: string, by: string): Promise<SecretsSummary> {
+    return importSecrets(this.#parts, appliedPlan(await this.#existing(name)), file, by)
+  }
+
   async report(name: string, page: ListPage): ReturnType<typeof reportOf> {
     return reportOf(this.#parts, name, await this.#journals(await this.#existing(name)), page)
   }
@@ -152,7 +159,9 @@ export class Imports {
         const found = await survey(this.#parts, { source, product, limits, progress, signal }, mapped)
         const repositories = mapped.map(({ planned }) => planned)
         const plan = checkPlan({ ...earlier, source: { ...wanted, kind: kind.name }, limits, repositories })
-        await this.#table.setDraft(name, planText(plan, found), found)
+        const people = await surveyPeople(this.#parts, source, plan)
+        found.notes.push(...people.notes)
+        await this.#table.setDraft(name, planText({ ...plan, people: people.canCome }, found), found)
         return { files: found.files, bytes: found.bytes }
       }),
     )
@@ -174,9 +183,12 @@ export class Imports {
     const principal = { name: by, user, token: undefined }
     const access = { ...plan, credential: await this.#table.credential(name), signal }
     const counts = await this.#tracked(name, job, (progress) =>
-      withSource(this.#parts, access, (source) =>
-        runRound(this.#parts, { source, input, plan, principal, progress, signal, job }),
-      ),
+      withSource(this.#parts, access, async (source) => {
+        const copied = await runRound(this.#parts, { source, input, plan, principal, progress, signal, job })
+        if (!input.quick && !input.retry)
+          for (const line of await importPeople(this.#parts, source, plan, by)) job.log(line)
+        return copied
+      }),
     )
     const isLast = input.last ?? (input.retry !== undefined && record.rounds[0]?.is_last === true)
     const seconds = Math.round((nowMs() - Date.parse((await this.#jobOf(record))?.startedAt ?? '')) / 1000) || 0

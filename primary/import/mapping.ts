@@ -110,6 +110,7 @@ function plannedFor({ name, type, format, settings = {} }: SourceRepository, key
     immutable_tags: isLocal ? settings.immutableTags : undefined,
     quota_bytes: settings.quota || undefined,
     settings: isLocal ? settings.format : undefined,
+    reserved_names: settings.reservedNames?.length ? settings.reservedNames : undefined,
     upstream_url: isRemote ? settings.upstream : undefined,
     metadata_ttl_seconds: isRemote ? settings.metadataTtlSeconds : undefined,
     upstream_auth: isRemote ? settings.credential : undefined,

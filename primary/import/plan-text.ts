@@ -9,6 +9,8 @@ const HINTS: Readonly<Record<string, string>> = {
   limits: 'The load on the source: requests at once, and a size such as 20MiB for each second.',
   every_minutes: 'The pause after which a round follows by itself, until the last one. 0: only when you ask.',
   deletions: 'Remove imported versions that the source has deleted. What was published here is never touched.',
+  people:
+    'Bring users, groups and rights where the source has them, in every round that is not quick. Changes made here stay.',
   announce: 'Tell webhooks, plugins and subscribers about every imported version.',
   validate: 'Send imported versions through validators and reviews. Blocks and other rules apply in any case.',
   repositories:

@@ -32,6 +32,7 @@ const plannedRepository = z.strictObject({
     ])
     .optional(),
   members: names.optional(),
+  reserved_names: names.optional(),
   former_names: names.optional(),
   hosts: names.optional(),
 })
@@ -47,6 +48,7 @@ const planShape = z.strictObject({
     .prefault({}),
   every_minutes: z.int().min(0).max(100_000).default(0),
   deletions: z.boolean().default(true),
+  people: z.boolean().default(true),
   announce: z.boolean().default(false),
   validate: z.boolean().default(false),
   repositories: z.array(plannedRepository).max(10_000),

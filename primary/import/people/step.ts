@@ -1,0 +1,90 @@
+/** People and rights as a step of a plan and of a round. Rights reach only repositories that hold nothing but what this import brings. */
+import { RegistryError } from '../../../protocol/errors.js'
+import { urlOf } from '../connect.js'
+import { Journal } from '../journal.js'
+import type { ImportParts } from '../parts.js'
+import { type ImportPlan, wantedIn } from '../plan.js'
+import type { Source } from '../source.js'
+import { applyPeople, type PeopleImport, type PeopleSummary, planPeople } from './apply.js'
+import { applySecrets, type SecretsSummary } from './secrets.js'
+
+/** What the plan says about people. `canCome` is false if the source refuses to tell them. */
+export async function surveyPeople(
+  parts: ImportParts,
+  source: Source,
+  plan: ImportPlan,
+): Promise<{ canCome: boolean; notes: string[] }> {
+  if (!source.people) return { canCome: plan.people, notes: [] }
+  if (!plan.people)
+    return { canCome: false, notes: ['People and rights stay behind, unless the plan says people: true.'] }
+  try {
+    const { target, shared } = await targetOf(parts, plan)
+    const summary = await planPeople(await source.people(), target)
+    const kept =
+      shared.length > 0 ? [`No rights come for ${shared.join(', ')}, where they would reach other packages, too.`] : []
+    return { canCome: true, notes: [counted(summary), ...kept, ...summary.notes] }
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    return { canCome: false, notes: [`People and rights cannot come: ${error.message}.`] }
+  }
+}
+
+/** Returns lines for the job's log. */
+export async function importPeople(
+  parts: ImportParts,
+  source: Source,
+  plan: ImportPlan,
+  by: string,
+): Promise<string[]> {
+  if (!source.people || !plan.people) return []
+  if (!parts.metadata.access('user', by)?.admin)
+    throw new RegistryError('forbidden', `${by} may no longer import people; start a round yourself`)
+  try {
+    const summary = await applyPeople(await source.people(), (await targetOf(parts, plan)).target, by)
+    return [counted(summary), ...summary.notes]
+  } catch (cause) {
+    if (!(cause instanceof RegistryError)) throw cause
+    const sentence = `The files were copied, but people and rights were not: ${cause.message}. The plan can say people: false`
+    throw new RegistryError(cause.kind, sentence, { cause })
+  }
+}
+
+export function importSecrets(
+  { access, settings }: ImportParts,
+  plan: ImportPlan,
+  file: string,
+  by: string,
+): Promise<SecretsSummary> {
+  return applySecrets(
+    file,
+    { accounts: access.accounts, source: sourceOf(plan), tokenMostDays: settings.tokens.mostDays },
+    by,
+  )
+}
+
+/** `shared`: the keys of repositories that were here before, or that several of the source become. */
+async function targetOf(parts: ImportParts, plan: ImportPlan): Promise<{ target: PeopleImport; shared: string[] }> {
+  const created = new Set(
+    (await Journal.of(parts, plan.name)).flatMap(({ head }) => (head.is_created ? head.scope : [])),
+  )
+  const [seen, shared] = [new Set<string>(), new Set<string>()]
+  for (const { key } of wantedIn(plan)) {
+    const present = parts.metadata.repository(key)
+    if (seen.has(key) || (present && !created.has(present.scope))) shared.add(key)
+    seen.add(key)
+  }
+  const keys = new Map(wantedIn(plan).flatMap(({ from, key }) => (shared.has(key) ? [] : [[from, key]])))
+  const { pool, access } = parts
+  return {
+    target: { pool, accounts: access.accounts, source: sourceOf(plan), options: plan.source.options ?? {}, keys },
+    shared: [...shared],
+  }
+}
+
+function sourceOf({ source: { address } }: ImportPlan): string {
+  return urlOf(address)?.href ?? address
+}
+
+function counted({ users, groups, grants }: PeopleSummary): string {
+  return `Users: ${users}, groups: ${groups}, grants: ${grants}.`
+}
