@@ -1,4 +1,14 @@
-/** Every format that this registry speaks. To add one, write `formats/NAME.ts` with a value of type `Format`, and list it here. */
+/**
+ * Every format that is built in. To add one:
+ *
+ * 1. Write `formats/NAME.ts`, with a value of type `Format`, and `formats/NAME/`, and list the format here.
+ * 2. Write `test/formats/NAME.script.ts`, and add it to `test/formats/scripts.ts`. It runs in every kind of repository, at the primary and at
+ *    nodes. Add a file to `test/formats/bare-files.test.ts`.
+ * 3. Add the routes' parameters to `test/access/routes.ts`, a real client to `test/every-format.test.ts`, and a test of everything that the
+ *    client can do to `test/clients/`.
+ * 4. Write the page `formats/NAME.md` with the marks `client` and `end`. `node dist/test/support/manual-screens.js` writes the lines of the
+ *    client between them.
+ */
 import type { Format } from '../protocol/format.js'
 import { cargo } from './cargo.js'
 import { conan } from './conan.js'

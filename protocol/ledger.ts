@@ -1,4 +1,18 @@
-/** The only way to write metadata: a proposal of steps for one scope, which the log accepts as a whole or refuses with a sentence. */
+/**
+ * The only way to write metadata: a proposal of steps for one scope, which the log accepts as a whole or refuses with a sentence.
+ *
+ * A publish, from beginning to end:
+ *
+ * 1. The request finds its repository and route, and the gate checks the principal (protocol/serving/registry.ts).
+ * 2. The body is streamed into the content store, hashed in one pass, and synced before it gets its name (protocol/blobs/disk.ts).
+ * 3. The format checks it (formats/npm/publish.ts).
+ * 4. The steps go to the ledger, which decides about proposals that arrive together in one batch, by rows in memory where possible
+ *    (primary/database/postgres/ledger.ts).
+ * 5. One statement appends log entries and rows. Only then does the client get 201.
+ * 6. The log is signed within 20 ms and sent to nodes, under load within 200 (primary/database/log/signer.ts, primary/fleet/feed.ts).
+ *
+ * A node forwards a publish to the primary as it came, and replies once it has applied the change itself (node/link/forward.ts).
+ */
 import type { Change, ImportOrigin, LeasedProposal, Position, Step, TokenRecord, VersionKey } from './records.js'
 
 export interface Proposal {

@@ -1,6 +1,17 @@
 /**
  * `cairn/format`: everything that a format module may import, as formats/adding-a-format.md describes. Modules outside of this repository
  * depend on these names, so they are never removed or changed.
+ *
+ * Handlers, in modules and in built-in formats alike:
+ *
+ * - A handler receives a `RouteCall` and returns a reply. Do not destructure its methods. To refuse, throw a `RegistryError`.
+ * - Rights and leases go by a route's `subject`: make it the package's name. Paths of files begin with that name, without a slash.
+ * - To publish, `receive` the body at `call.target()`, then `commit` a `publish` step. Its `meta` is all that indexes, `facts` and rules
+ *   learn. `changePackage` decides again if another writer was faster.
+ * - `call.send` serves a file, unless rules refuse it.
+ * - `indexSets` builds indexes over a whole repository. Send them by routes with `whole`, or clients see packages that are hidden from them.
+ * - Comments in the types explain the other fields, such as `upstream` for remote repositories or `lock` for lock files.
+ * - The readers of archives refuse whatever two programs could understand differently.
  */
 export { type ArMember, ArReader, type ArVisitor } from '../../formats/archive/ar.js'
 export { type InflateLimits, type TgzLimits, watchTar, watchTgz } from '../../formats/archive/gunzip.js'

@@ -2,6 +2,20 @@
  * One blob on its way into this node, shared by all its readers. The plan decides which pieces to request from which source; this class
  * sends the requests, verifies every piece before any reader sees it, and returns bytes in order while others still arrive. It finds the
  * sources itself: the blob's home (the node that fetches it for the others), the primary, and finally every connected peer.
+ *
+ * A download, from beginning to end:
+ *
+ * 1. A client asks for a file that is not in the cache. ../../cache/blobs.ts starts a transfer, or joins the one that is running.
+ * 2. transfer-peers.ts follows the blob's home, which homes.ts computes. ../serving/blob-server.ts there checks the node's rights, starts a
+ *    transfer of its own, and sends updates.
+ * 3. The home reads runs of pieces from the primary (primary-source.ts), and verifies them against the blob's leaf hashes.
+ * 4. The updates name other nodes that want the blob, and the node follows some of them.
+ * 5. request-plan.ts decides which piece to request from which source. Pieces that only providers have are left to their owners.
+ * 6. Each piece is verified, given to readers and peers, and written to disk, in this order (received-pieces.ts).
+ * 7. If a source is late, a second one is asked. If the home fails, the next home is chosen; then come the primary and every other peer.
+ * 8. Without any source, the transfer keeps its pieces and searches again every second (standstill.ts).
+ *
+ * Small blobs skip the transfer (piece-fetcher.ts).
  */
 import { setMaxListeners } from 'node:events'
 import type { BlobPiece, verifyPiece } from '../../../protocol/blobs/piece.js'

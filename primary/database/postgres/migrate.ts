@@ -1,4 +1,10 @@
-/** Migrates the database to this program's schema: numbered files, each in a transaction of its own, by one process at a time. */
+/**
+ * Migrates the database to this program's schema at the start: the numbered files of migrations/, each in a transaction of its own, by one
+ * process at a time, under an advisory lock. A database is refused if its applied migrations are unknown, or known with other contents.
+ *
+ * Migrations only grow, and a file that was released is never edited. The old program must run on the new schema: expand in one release,
+ * migrate data while both run, and contract in a later one.
+ */
 import { createHash } from 'node:crypto'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
