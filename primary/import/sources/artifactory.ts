@@ -1,11 +1,10 @@
 /** JFrog Artifactory 6 and 7, by its REST interface. The free editions refuse much of it, so their settings and files are read in other ways. */
 import { z } from 'zod'
-import { encodePath } from '../../../formats/generic/record.js'
 import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { type ArtifactoryFile, filesOf } from './artifactory/files.js'
 import { artifactoryPeople } from './artifactory/people.js'
 import { readRepositories } from './artifactory/repositories.js'
-import { markOf, probe } from './product/api.js'
+import { markOf, probe, urlPath } from './product/api.js'
 import { imageItems, imagesIn, readItem } from './product/images.js'
 import { withIndexFacts } from './product/indexes.js'
 import { packagesIn } from './product/trees.js'
@@ -60,7 +59,7 @@ async function* placed(files: AsyncIterable<ArtifactoryFile>, format: string, ro
   for await (const { path, size, digests, created, properties } of files) {
     const item = {
       path,
-      location: root + encodePath(path),
+      location: root + urlPath(path),
       size,
       digests,
       publishedAt: created,

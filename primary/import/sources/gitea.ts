@@ -73,7 +73,10 @@ async function repositoriesOf(
       name: `${owner}-${type}`,
       type: 'local',
       format: type === 'container' ? 'oci' : type,
-      settings: { public: isOpen && visibility === 'public', formerNames: /^[a-z0-9]/i.test(owner) ? [owner] : [] },
+      settings: {
+        public: isOpen && visibility === 'public',
+        formerNames: /^[a-z0-9]/i.test(owner) ? [...new Set([owner, owner.toLowerCase()])] : [],
+      },
       losses: sentences(type === 'rpm' && 'Groups of packages become one repository with one index'),
     })
   }

@@ -1,11 +1,10 @@
 /** Sonatype Nexus Repository 3, by its REST interface. Nexus cannot list what has changed, so every round lists all assets. */
 import { z } from 'zod'
-import { encodePath } from '../../../formats/generic/record.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { SourceAddress, SourceItem, SourceKind, SourceRepository } from '../source.js'
 import { nexusPeople } from './nexus/people.js'
 import { type NexusRepository, REST, readRepositories, repositoryOf } from './nexus/repositories.js'
-import { ask, maybe, probe, text } from './product/api.js'
+import { ask, maybe, probe, text, urlPath } from './product/api.js'
 import { imageItems, imagesIn, readItem } from './product/images.js'
 import { protocolItems, withIndexFacts } from './product/indexes.js'
 import { packagesIn } from './product/trees.js'
@@ -72,7 +71,7 @@ async function* assetsOf({ http }: SourceAddress, repository: string, root: stri
       const path = given.replace(/^\//, '')
       yield {
         path,
-        location: root + encodePath(path),
+        location: root + urlPath(path),
         // Nexus writes 0 for a size that it does not know.
         size: fileSize || undefined,
         digests: checksum,

@@ -1,10 +1,9 @@
 /** Lists the files of one owner's packages of one type. Gitea's API has their digests and dates; their addresses are those of each format. */
 import { z } from 'zod'
-import { encodePath } from '../../../../formats/generic/record.js'
 import { escapeCase } from '../../../../formats/go/escape.js'
 import { eachOf } from '../../../../formats/text/inventory.js'
 import type { SourceAddress, SourceItem } from '../../source.js'
-import { ask, listOf, maybe, text } from '../product/api.js'
+import { ask, listOf, maybe, text, urlPath } from '../product/api.js'
 import { imageItems, imagesIn } from '../product/images.js'
 import { protocolItems, withIndexFacts } from '../product/indexes.js'
 import { API, giteaList } from './owners.js'
@@ -51,7 +50,7 @@ export async function* giteaItems(place: SourceAddress, owner: string, type: str
     return listed.flatMap(({ name, size, Size, sha256 }): SourceItem[] => {
       const [path, address = path] = LAYOUTS[type] ? (LAYOUTS[type](one.name, one.version, name) ?? []) : [name]
       if (path === undefined || address === undefined) return []
-      return [{ path, location: root + encodePath(address), size: size ?? Size, digests: { sha256 }, ...factsOf(one) }]
+      return [{ path, location: root + urlPath(address), size: size ?? Size, digests: { sha256 }, ...factsOf(one) }]
     })
   })
   yield* LAYOUTS[type] ? withIndexFacts(place, type, root, files) : locatedByIndexes(place, type, root, files)
@@ -83,9 +82,7 @@ async function* locatedByIndexes(
   const [option, usual] = type === 'debian' ? ['suites', SUITES] : ['groups', GROUPS]
   for (const name of new Set([...usual, ...(place.options[option]?.split(',') ?? [])])) {
     const folder =
-      type === 'debian'
-        ? `${root}dists/${encodeURIComponent(name)}/`
-        : `${root}${encodePath(name)}/`.replace(/\/\/$/, '/')
+      type === 'debian' ? `${root}dists/${encodeURIComponent(name)}/` : `${root}${urlPath(name)}/`.replace(/\/\/$/, '/')
     if ((await place.http.get(folder + (type === 'debian' ? 'Release' : 'repodata/repomd.xml'))).status !== 200)
       continue
     for await (const item of protocolItems({ ...place, options: {} }, type, folder)) {

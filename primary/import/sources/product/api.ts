@@ -86,6 +86,11 @@ export async function* numberedPages<T>(
   }
 }
 
+/** A path as clients write it in a URL. Gitea's routes, for one, do not match an encoded `@`. */
+export function urlPath(path: string): string {
+  return path.split('/').map(encodeURIComponent).join('/').replaceAll('%40', '@')
+}
+
 export async function allOf<T>(values: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = []
   for await (const value of values) all.push(value)

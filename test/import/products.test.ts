@@ -1,0 +1,285 @@
+/** Imports from stand-ins for Nexus, Artifactory and Harbor (products/), and asks for the result as their clients would. */
+import assert from 'node:assert/strict'
+import { pbkdf2Sync } from 'node:crypto'
+import { after, before, describe, it } from 'node:test'
+import { select } from '../../primary/import/sources/nexus/selector.js'
+import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
+import { type TestFleet, until } from '../support/fleet.js'
+import { importingFleet, TestImport } from '../support/importing.js'
+import { IMAGE, type OciRegistry, ociRegistry } from '../support/oci-registry.js'
+import type { ScriptedUpstream } from '../support/upstream.js'
+import { basic } from './people-world.js'
+import { artifactoryAnswers, artifactoryFiles } from './products/artifactory.js'
+import { harborAnswers } from './products/harbor.js'
+import { nexusAnswers, nexusAssets } from './products/nexus.js'
+import { OLD_ADMINISTRATOR as auth, DATE, type ProductAnswer, productServer } from './products/server.js'
+import { notesOf, visitorOf } from './products/visitor.js'
+
+const SHIRO =
+  '$shiro1$SHA-512$1024$DiTfuhgM0sTvjWWkQBlduw==$XH106UWsZhvBycVx37VV24Ar/szRsp+FWjzOTkOjLcVPtd2vJhYLBesrvGNUNFJwN+JF7a+lwhRd8y3vFGO4zQ=='
+
+let fleet: TestFleet
+let images: OciRegistry
+let here: ReturnType<typeof visitorOf>
+const servers: ScriptedUpstream[] = []
+before(async () => {
+  ;[fleet, images] = [await importingFleet({ nodes: 1 }), await ociRegistry()]
+  here = visitorOf(fleet)
+  images.image('team/app', '1.0', Buffer.from('layer'))
+})
+after(() => Promise.allSettled([fleet.close(), images.close(), ...servers.map((server) => server.close())]))
+
+async function serve(answer: ProductAnswer, headers?: Record<string, string>): Promise<ScriptedUpstream> {
+  const server = await productServer(answer, headers)
+  servers.push(server)
+  return server
+}
+
+function assertSays(status: ImportStatus, ...patterns: RegExp[]): void {
+  for (const pattern of patterns) assert.match(notesOf(status), pattern)
+}
+
+describe('importing from Nexus', () => {
+  const assets = nexusAssets()
+  let [job, done, address] = [] as unknown as [TestImport, ImportStatus, string]
+  before(async () => {
+    address = (await serve(nexusAnswers(assets, images), { server: 'Nexus/3.70.1-02 (OSS)' })).url
+    job = new TestImport(fleet, 'nexus')
+    done = await job.run({ address, auth })
+  })
+
+  it("Nexus's repositories come with their settings, and the plan says what stays behind", async () => {
+    assert.equal(done.survey?.product, 'Nexus 3.70.1-02 (OSS)')
+    assert.deepEqual((await here.json('repositories/releases')).settings, { version_policy: 'release' })
+    assert.deepEqual(done.secrets, [
+      { key: 'central', upstream_url: 'https://maven.example/maven2/', username: 'mirror' },
+    ])
+    assertSays(done, /cleanup policies \(old\)/, /routing rule no-acme/, /no format conda/)
+  })
+
+  it("Nexus's assets of every format come without its indexes, and damaged or foreign files are reported", async () => {
+    assert.deepEqual((await job.report()).map(({ path }) => path).sort(), ['damaged.txt', 'notes.txt'])
+    assert.equal(await here.text('nx-raw/a%20b/c%23d.txt'), 'odd name')
+    const npm = JSON.parse(await here.text('nx-npm/@acme%2fui'))
+    assert.deepEqual(npm['dist-tags'], { latest: '1.0.0', next: '2.0.0' })
+    assert.deepEqual([npm.versions['1.0.0'].deprecated, npm.time['2.0.0']], ['Use 2', DATE])
+    assert.match(await here.text('nx-cargo/le/af/leaf'), /"yanked":true/)
+    for (const path of [
+      'nx-raw/empty.txt',
+      'nx-pypi/simple/left/',
+      'nx-nuget/left/1.0.0/left.1.0.0.nupkg',
+      'nx-gems/gems/leaf-1.0.gem',
+      'nx-apt/dists/bookworm/Release',
+      '/v2/nx-docker/team/app/manifests/1.0',
+    ])
+      await here.text(path)
+  })
+
+  it("a Nexus user keeps the password and the selector's paths, and gains nothing by what Cairn cannot express", async () => {
+    await fleet.api('POST', `${job.path}/secrets`, { file: `name,password\nJDoe,${SHIRO}\nleaver,${SHIRO}\n` })
+    const jdoe = basic('JDoe', 'plain long one')
+    assert.equal(await here.status('releases/com/acme/lib/1.0/lib-1.0.pom', jdoe), 200)
+    assert.equal(await here.status('releases/org/other/lib/1.0/lib-1.0.pom', jdoe), 403)
+    assert.equal(await here.status('/v2/nx-docker/team/app/manifests/1.0', jdoe), 200)
+    assert.equal(await here.status('nx-raw/plain.txt', jdoe), 404)
+    assert.equal(await here.status('nx-npm/@acme%2fui', basic('leaver', 'plain long one')), 401)
+    assert.deepEqual(
+      [await here.status('nx-npm/@acme%2fui', ''), await here.status('/v2/nx-docker/team/app/manifests/1.0', '')],
+      [200, 401],
+    )
+    assertSays(
+      done,
+      /selector jars for maven, and narrows it to nothing/,
+      /user admin and their rights are left out/,
+      /option provider=KEY/,
+    )
+  })
+
+  it('a right to a group of Nexus reaches its members only by an option', async () => {
+    const builder = await here.as('builder')
+    assertSays(done, /the role through-group no longer reaches Releases, central.*members=read/)
+    assert.equal(await here.status('releases/com/acme/lib/1.0/lib-1.0.pom', builder), 404)
+    await job.run({ address, auth, options: { members: 'read' } })
+    assert.equal(await here.status('maven-public/com/acme/lib/1.0/lib-1.0.pom', builder), 200)
+  })
+
+  it('a plan without an administrator of Nexus leaves people out, and says so', async () => {
+    const planned = await new TestImport(fleet, 'nexus-anonymous').plan({ address })
+    assert.match(planned.plan ?? '', /^people: false/m)
+    assertSays(planned, /People and rights cannot come: .*403/, /settings to administrators only/)
+  })
+
+  it('a content selector is reduced to prefixes that select no more', () => {
+    const rows: [string, string[], boolean][] = [
+      ['format == "npm"', [], false],
+      ['format != "npm" && (path =^ "/a/" || path =~ "^/b\\\\.c/.*$")', ['/a/', '/b.c/'], false],
+      ["path =^ '/a/' and path =^ '/a/b/' or path == '/'", ['/a/b/'], false],
+      ['path =~ "/com/(one|two)/.*"', ['/com/one/', '/com/two/'], false],
+      ['path =^ "/a/" and path != "/a/secret"', [], true],
+      ['path =^ "/a/" or path =~ "^(?!.*-sources).*"', ['/a/'], true],
+      ['path =~ "/a\\\\.*"', [], true],
+      ['path =~ "/a/.*|.*x"', [], true],
+      ['not (path =^ "/a/")', [], true],
+      ['(path =^ "/a/"', [], true],
+      ['', [], true],
+    ]
+    for (const [expression, prefixes, isNarrowed] of rows)
+      assert.deepEqual(select(expression, 'maven2'), { prefixes, isNarrowed }, expression)
+  })
+})
+
+for (const edition of ['pro', 'free'] as const)
+  describe(`importing from Artifactory's ${edition} edition`, () => {
+    const files = artifactoryFiles()
+    const at = (path: string) => `${edition}-${path}`
+    let [job, done, server] = [] as unknown as [TestImport, ImportStatus, ScriptedUpstream]
+    before(async () => {
+      server = await serve(artifactoryAnswers(files, images, edition))
+      job = new TestImport(fleet, edition)
+      const { plan, error } = await job.plan({ address: server.url, auth, limits: { requests: 1 } })
+      done = await job.apply({ plan: (plan ?? assert.fail(`${error}`)).replace(/(key: |^ {6}- )/gm, `$1${edition}-`) })
+    })
+
+    it(`the ${edition} edition's repositories come with their settings`, async () => {
+      assert.deepEqual((await here.json(`repositories/${at('libs')}`)).settings, { version_policy: 'release' })
+      assert.match(
+        `${(await here.json(`repositories/${at('python')}`)).upstream_url}`,
+        /^https:\/\/python\.example\/simple/,
+      )
+      assert.equal(await here.text(at('all/com/acme/lib/1.0/lib-1.0.jar')), 'jar')
+      assertSays(done, /members ivy have another format/, /not com\/acme\/\*\*/, /must publish to libs/)
+    })
+
+    it(`the ${edition} edition's files come with dates, properties, tags, yanks and suites`, async () => {
+      assert.deepEqual(await job.report(), [])
+      assert.equal(done.repositories.find(({ from }) => from === 'files')?.copied.files, 6)
+      const { properties, published_at } = await here.json(`repositories/${at('files')}/artifacts/top.txt`)
+      assert.deepEqual([properties, published_at], [{ team: 'a,b' }, DATE])
+      assert.equal(JSON.parse(await here.text(at('npm-local/@acme%2fui')))['dist-tags'].stable, '1.0.0')
+      assert.match(await here.text(at('pypi-local/simple/left/')), /Broken/)
+      for (const suite of ['jammy', 'noble'])
+        assert.match(await here.text(at(`debian-local/dists/${suite}/Release`)), /extra\/binary-amd64/)
+      assert.match(await here.text(at('conan-local/v2/conans/moss/1.0/_/_/search')), /Linux/)
+      await here.text(at('go-local/example.com/leaf/@v/v1.0.0.zip'))
+      await here.text(`/v2/${at('docker-local')}/team/app/manifests/1.0`)
+    })
+
+    if (edition === 'free')
+      return void it('the plan says that the free edition gives no users', () =>
+        assertSays(done, /do not give their users/))
+
+    it('a quick round asks AQL for what has changed', async () => {
+      files.push(
+        { repo: 'files', file: 'new.txt', bytes: 'new', updated: new Date().toISOString() },
+        { repo: 'files', file: 'backdated.txt', bytes: 'old' },
+      )
+      await job.round({ quick: true })
+      assert.deepEqual(
+        [await here.status(at('files/new.txt')), await here.status(at('files/backdated.txt'))],
+        [200, 404],
+      )
+    })
+
+    it("Artifactory's include and exclude patterns hold for each user as they did there", async () => {
+      const [rita, sam] = [await here.as('rita'), await here.as('sam')]
+      const statuses = (who: string) =>
+        Promise.all(['top.txt', 'secret/plan.txt'].map((path) => here.status(at(`files/${path}`), who)))
+      assert.deepEqual(
+        [await statuses(rita), await statuses(sam), await statuses('')],
+        [
+          [200, 403],
+          [200, 200],
+          [401, 401],
+        ],
+      )
+      const put = (path: string) => here.status(at(`files/${path}`), sam, { method: 'PUT', body: 'x' })
+      assert.deepEqual([await put('secret/a.txt'), await put('a.key')], [201, 403])
+      assert.equal(await here.status(at('all/com/acme/lib/1.0/lib-1.0.jar'), ''), 200)
+      assert.equal(await here.status(at('pypi-local/simple/left/'), rita), 404)
+      assertSays(
+        done,
+        /\*\*\/\*\.key for generic, so the permission secret is narrowed/,
+        /secret\/\*\* for pypi, so the permission everything is left out/,
+      )
+    })
+  })
+
+describe('importing from Harbor', () => {
+  const artifacts: object[] = []
+  let [job, done, server, signature, untagged] = [] as unknown as [
+    TestImport,
+    ImportStatus,
+    ScriptedUpstream,
+    string,
+    string,
+  ]
+  before(async () => {
+    const name = 'shop/team/app'
+    const image = images.image(name, 'v1', Buffer.from('first'))
+    signature = images.image(name, 'signature.sig', Buffer.from('signed'), { subject: image }).digest
+    untagged = images.manifest(name, {
+      schemaVersion: 2,
+      mediaType: IMAGE,
+      config: images.blob(Buffer.from('{}')),
+      layers: [],
+    }).digest
+    const accessories = [{ digest: signature, creation_time: DATE }]
+    artifacts.push({
+      digest: image.digest,
+      push_time: DATE,
+      tags: [{ name: 'v1', push_time: DATE }],
+      labels: [{ name: 'approved' }],
+      accessories,
+    })
+    artifacts.push({ digest: untagged, push_time: DATE, tags: null, labels: null })
+    server = await serve(harborAnswers(artifacts, images))
+    job = new TestImport(fleet, 'harbor')
+    done = await job.run({ address: server.url, auth })
+  })
+
+  it("Harbor's projects keep their images' addresses, signatures, untagged images and settings", async () => {
+    assert.deepEqual(await job.report(), [])
+    for (const reference of ['v1', 'signature.sig', untagged])
+      await here.text(`/v2/shop/team/app/manifests/${reference}`)
+    const { quota_bytes, immutable_tags } = await here.json('repositories/shop')
+    assert.deepEqual([quota_bytes, immutable_tags], [2 ** 30, ['v*', 'final']])
+    assert.match(JSON.stringify(await here.json('repositories/shop/artifacts?limit=100')), new RegExp(DATE))
+    assert.deepEqual(
+      done.secrets.map(({ key, username }) => [key, username]),
+      [['hub', 'mirror']],
+    )
+    assertSays(done, /vulnerable images/)
+  })
+
+  it('a quick round reads only the images of Harbor that were pushed to', async () => {
+    const reads = () => server.asked.filter(({ path }) => path.includes('/manifests/')).length
+    const before = reads()
+    await job.round({ quick: true })
+    assert.equal(reads(), before)
+    const { digest } = images.image('shop/team/app', 'next', Buffer.from('second'))
+    artifacts.push({ digest, push_time: new Date().toISOString(), tags: [{ name: 'next' }] })
+    await job.round({ quick: true })
+    await here.text('/v2/shop/team/app/manifests/next')
+  })
+
+  it('a Harbor robot logs in with its old name and secret, also at a node that is cut off', async () => {
+    const key = pbkdf2Sync('Robot0Secret', 'salt', 4096, 16, 'sha256').toString('hex')
+    await fleet.api('POST', `${job.path}/secrets`, {
+      file: `name,secret,salt\nrobot$shop+ci,${key},salt\nrobot$scanner,${key},salt`,
+    })
+    const pull = async (name: string) => {
+      const [node] = fleet.nodeUrls
+      const granted = await here.ask(`${node}/v2/_token`, basic(name, 'Robot0Secret'))
+      const { token } = (await granted.json()) as { token?: string }
+      return token === undefined
+        ? granted.status
+        : here.status(`${node}/v2/shop/team/app/manifests/v1`, `Bearer ${token}`)
+    }
+    await until(async () => (await pull('robot$shop+ci')) === 200)
+    assert.equal(await pull('robot$scanner'), 401)
+    const gus = await here.as('gus')
+    assert.equal(await here.status('/v2/shop/team/app/blobs/uploads/', gus, { method: 'POST' }), 403)
+    await fleet.stopPrimary()
+    assert.equal(await pull('robot$shop+ci'), 200)
+  })
+})
