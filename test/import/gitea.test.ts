@@ -25,9 +25,10 @@ import { visitorOf } from './products/visitor.js'
 const [CRANE, SQLITE] = [built('crane'), program('sqlite3')]
 const HASHES = ['argon2', 'bcrypt', 'scrypt']
 
-const skip = GITEA.command
-  ? missing(CRANE).skip || missing(SQLITE).skip
-  : 'gitea is not installed; .ci/clients registries needs micromamba'
+const skip =
+  GITEA.command && SQLITE.command
+    ? missing(CRANE).skip
+    : 'gitea or sqlite3 is not installed; .ci/registries installs gitea'
 
 describe('importing from Gitea', { skip }, () => {
   let fleet: TestFleet

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { installed, missing, newHome, program, succeeds } from '../clients/client.js'
+import { installed, newHome, program, succeeds } from '../clients/client.js'
 import { type TestFleet, until } from '../support/fleet.js'
 import { importFolder, importingFleet, TestImport } from '../support/importing.js'
 import { packed, publishDocument } from '../support/npm-package.js'
@@ -18,7 +18,9 @@ import { notesOf, visitorOf } from './products/visitor.js'
 const VERDACCIO = installed('verdaccio', '../verdaccio/node_modules/verdaccio/bin/verdaccio')
 const PASSWORD = 'pässword long one'
 
-describe('importing from Verdaccio', missing(VERDACCIO), () => {
+const skip = !VERDACCIO.command && 'verdaccio is not installed; .ci/registries installs it'
+
+describe('importing from Verdaccio', { skip }, () => {
   let fleet: TestFleet
   let uplink: ScriptedUpstream
   let here: ReturnType<typeof visitorOf>
