@@ -1,6 +1,7 @@
 /** All benches, in the order in which they run. */
 
 import type { Bench } from './bench.js'
+import { advisories } from './rows/advisories.js'
 import { backups } from './rows/backup.js'
 import { catchUp } from './rows/catch-up.js'
 import { engines } from './rows/engine.js'
@@ -30,6 +31,7 @@ export const benches: readonly Bench[] = [
   rss,
   publishes,
   plugins,
+  advisories,
   whoUses,
   fanout,
   mirror,
