@@ -9,8 +9,8 @@ import type { ExportedRepository, ExportHead } from '../../protocol/export/manif
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records.js'
 import { matches, matchesAny } from '../../protocol/runtime/glob.js'
-import { numberAt } from '../export/changes.js'
-import { type ExportParts, manifestBytes } from '../export/manifest-lines.js'
+import { numberAt } from '../packages/export/changes.js'
+import { type ExportParts, manifestBytes } from '../packages/export/manifest-lines.js'
 
 interface ExportEndpointParts extends ExportParts {
   metadata: Metadata

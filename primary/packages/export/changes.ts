@@ -1,7 +1,7 @@
 /** What has changed in a repository after a place in the log. Rows are never overwritten, so their numbers tell. */
 import type pg from 'pg'
-import { unmarked } from '../../protocol/metadata/review-mark.js'
-import type { Tables } from '../../protocol/metadata/rows.js'
+import { unmarked } from '../../../protocol/metadata/review-mark.js'
+import type { Tables } from '../../../protocol/metadata/rows.js'
 
 type Pool = Pick<pg.Pool, 'query'>
 

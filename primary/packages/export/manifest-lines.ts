@@ -4,23 +4,23 @@
  */
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
-import type { Gate } from '../../protocol/access/gate.js'
-import { readProperties } from '../../protocol/api/properties.js'
+import type { Gate } from '../../../protocol/access/gate.js'
+import { readProperties } from '../../../protocol/api/properties.js'
 import {
   type ExportedVersion,
   type ExportHead,
   type ExportLine,
   SIGNATURE_CONTEXT,
-} from '../../protocol/export/manifest.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
-import { type Format, formatMissingError } from '../../protocol/format.js'
-import { verifierKey } from '../../protocol/log/checkpoint.js'
-import type { Principal } from '../../protocol/ports.js'
-import type { HeldFile, Package, RepositoryRecord, VersionRecord } from '../../protocol/records.js'
-import { matchesAny } from '../../protocol/runtime/glob.js'
-import type { RepositoryMember } from '../../protocol/serving/views.js'
-import { signed } from '../../protocol/trust/signed.js'
-import type { SigningKeys } from '../database/log/signing.js'
+} from '../../../protocol/export/manifest.js'
+import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { type Format, formatMissingError } from '../../../protocol/format.js'
+import { verifierKey } from '../../../protocol/log/checkpoint.js'
+import type { Principal } from '../../../protocol/ports.js'
+import type { HeldFile, Package, RepositoryRecord, VersionRecord } from '../../../protocol/records.js'
+import { matchesAny } from '../../../protocol/runtime/glob.js'
+import type { RepositoryMember } from '../../../protocol/serving/views.js'
+import { signed } from '../../../protocol/trust/signed.js'
+import type { SigningKeys } from '../../database/log/signing.js'
 import { changedPackages, changesIn } from './changes.js'
 
 export interface ExportParts {
