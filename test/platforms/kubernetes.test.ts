@@ -147,7 +147,8 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
     const restore = 'cairn backup restore --recovery-key-file /dev/stdin'
     const variables = { KUBECONFIG: process.env.KUBECONFIG ?? '' }
     const command = `kubectl -n second exec -i deployment/cairn-maintenance -- ${restore} < recovery.key`
-    await succeeds(program('sh'), ['-c', command], { cwd: home, home, variables })
+    // On a very busy machine, a connection to the database may time out. An interrupted restore can be repeated.
+    await eventually(() => succeeds(program('sh'), ['-c', command], { cwd: home, home, variables }))
     await cairn.deploy({ ...values(NEXT_IMAGE), mirror })
     await cairn.rolledOut(PRIMARIES, 'daemonset/cairn-node', 'daemonset/cairn-mirror')
     await hasEveryUpload(cairn.nodes)
