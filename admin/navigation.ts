@@ -10,15 +10,16 @@ const ACCOUNT = { text: 'Password', path: '/admin/account' }
 
 /** The areas with the links that a visitor may follow. `page`: the one that is shown. */
 export function navigationOf(
-  { gate }: { gate: Pick<Gate, 'mayAudit'> },
+  { gate }: { gate: Pick<Gate, 'mayAudit' | 'mayAdminister'> },
   visitor: Visitor,
   page?: AdminPage,
 ): NavigationArea[] {
   const isKnown = visitor.session !== undefined
-  const audits = isKnown && gate.mayAudit(visitor.principal)
-  const isShown = (to: 'anybody' | 'user' | 'auditor') => to === 'anybody' || (isKnown && (to === 'user' || audits))
+  const auditor = isKnown && gate.mayAudit(visitor.principal)
+  const administrator = isKnown && gate.mayAdminister(visitor.principal)
+  const is = { anybody: true, user: isKnown, auditor, administrator }
   return [...areas, account].flatMap((area) => {
-    const registered = area.pages.flatMap(({ link, path }) => (link && isShown(link.for) ? [{ ...link, path }] : []))
+    const registered = area.pages.flatMap(({ link, path }) => (link && is[link.for] ? [{ ...link, path }] : []))
     const links = area === account && isKnown ? [ACCOUNT, ...registered] : registered
     const isCurrent = page !== undefined && area.pages.includes(page)
     return links.length > 0 ? [{ title: area.title, links, isCurrent, isOwn: area === account }] : []

@@ -11,6 +11,7 @@ import { auditPages } from './operations/audit.js'
 import { backupPages } from './operations/backups.js'
 import { doctorPages } from './operations/doctor.js'
 import { expiringPages } from './operations/expiring.js'
+import { importPages } from './operations/imports.js'
 import { jobPages } from './operations/jobs.js'
 import { overviewPages } from './operations/overview.js'
 import { storagePages } from './operations/storage.js'
@@ -92,6 +93,7 @@ export const areas: readonly Area[] = [
       ...settingsPages,
       ...projectPages,
       ...upstreamPages,
+      ...importPages,
     ],
   },
   { title: 'Nodes', pages: [...nodePages, ...joinPages, ...meshPages, ...lockFilePages, ...leasePages] },

@@ -14,7 +14,7 @@ export interface AdminPage {
   /** Whether people who are not logged in may open the page. REST decides what they see on it. Default: no. */
   readonly isOpen?: true
   /** The link in the navigation of its area (index.ts), shown to those who may open the page. */
-  readonly link?: { text: string; for: 'anybody' | 'user' | 'auditor' }
+  readonly link?: { text: string; for: 'anybody' | 'user' | 'auditor' | 'administrator' }
   /** For pages about `{repository}`: the tab of the repository that the page belongs to. The layout shows its name and its tabs. */
   readonly tab?: RepositoryTab
   /** Throws when REST refuses a request; then no part of the page is shown. */

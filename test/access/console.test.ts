@@ -88,6 +88,11 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/trust-rules': { shows: 'auditor', does: { create: 'administrator' } },
   '/admin/trust-rules/{name}': { shows: 'auditor', does: all('administrator', 'save remove') },
   '/admin/backups': { shows: 'auditor', does: all('administrator', 'create verify restore') },
+  '/admin/imports': { shows: 'administrator', does: { plan: 'administrator' } },
+  '/admin/imports/{name}': { shows: 'administrator', does: all('administrator', 'round stop forget') },
+  '/admin/imports/{name}/plan': { shows: 'administrator', does: { apply: 'administrator' } },
+  '/admin/imports/{name}/report': { shows: 'administrator', does: { retry: 'administrator' } },
+  '/admin/imports/{name}/since': { shows: 'administrator', does: {} },
   '/admin/audit/export': { shows: 'auditor', does: {} },
   '/browse/{repository}/retention': {
     shows: 'audits a repository',
@@ -160,6 +165,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
 
 /** Forms that make tokens. */
 const FRESH = [
+  '/admin/imports/{name}/plan apply',
   '/admin/nodes/join create',
 
   '/admin/projects/{key}/service-accounts/{name} create',
@@ -348,7 +354,9 @@ describe('who may do what on the pages for administration', () => {
       for (const { path, link } of pages) {
         if (!link) continue
         const shown = links.some((one) => one.path === path)
-        const standing = ({ anybody: 'anyone', user: 'authenticated', auditor: 'auditor' } as const)[link.for]
+        const standing = (
+          { anybody: 'anyone', user: 'authenticated', auditor: 'auditor', administrator: 'administrator' } as const
+        )[link.for]
         const may = stands(garden.world, visitor, standing) === 'answered'
         if (shown !== may) differences.push(`${visitor.name}: ${path}`)
       }

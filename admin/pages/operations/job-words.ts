@@ -41,6 +41,15 @@ const KINDS = new Map<string, KindWords>(
         some(n('refused'), (them) => `could not restore ${them}`, 'version'),
       ],
     },
+    'import-plan': { title: 'Plan of an import', outcome: (n) => [`found ${count(n('files'), 'file')}`] },
+    import: {
+      title: 'Round of an import',
+      outcome: (n) => [
+        some(n('files'), (them) => `copied ${them}`, 'file'),
+        some(n('removed'), (them) => `removed ${them}`, 'file'),
+        some(n('failed'), (them) => `could not copy ${them}`, 'file'),
+      ],
+    },
     garbage: {
       title: 'Garbage collection',
       outcome: (n) => [

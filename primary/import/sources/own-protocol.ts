@@ -83,9 +83,11 @@ function signingIn({ http }: SourceAddress, path: string | undefined): SignedIn 
   }
 }
 
-function describe(name: string, { upstream, refusal, losses }: OtherRepository, format: Format): SourceRepository {
+function describe(name: string, { url, upstream, refusal, losses }: OtherRepository, format: Format): SourceRepository {
   const type = upstream === undefined ? 'local' : 'remote'
-  return { name, type, format: format.name, settings: { upstream }, refusal, losses }
+  // Clients of a registry that is the root of its host, as those for images are, name no repository.
+  const hosts = format.root !== undefined && ['/', `/${format.root}/`].includes(url.pathname) ? ['*'] : undefined
+  return { name, type, format: format.name, settings: { upstream, hosts }, refusal, losses }
 }
 
 /** The last segment of the address that says something, or else a name after the format. */
