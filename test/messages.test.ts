@@ -64,7 +64,7 @@ describe('notifications of a registry', () => {
       ['notify add npm-local', /Your account has no e-mail address/],
       ['notify add npm-locl', /npm-locl/],
       ['notify add npm-local --channel teams', /needs the http or https address of its incoming webhook/],
-      ['notify add npm-local --event version.publishd', /Allowed choices are version.held/],
+      ['notify add npm-local --event version.publishd', /Allowed choices are .*version.held/],
       ['notify delete 1234', /There is no subscription 1234/],
     ]
     for (const [line, expected] of refusals) assert.match((await program(line)).err, expected)

@@ -1,10 +1,10 @@
 /** Who uses a version or is affected by an advisory, with one button to block it everywhere and one to undo that. */
 import type { z } from 'zod'
-import { blockedShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import { blockedShape, lockFileList, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
-import { ago, listing, numbers, row, table } from '../../table.js'
+import { ago, listing, numbers, pager, row, table } from '../../table.js'
 import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
@@ -27,7 +27,7 @@ const whoUses: AdminPage = {
       fields.text('q', 'Package or advisory', { required: true, hint: 'Such as left-pad@1.3.0, or MAL-2026-1234' }),
       fields.select('format', 'Format', [['', 'any'], ...formats.map(({ name, title }) => [name, title] as const)]),
     ])
-    if (q === undefined) return { title: 'Who uses it?', content: html`${form}${listing()}` }
+    if (q === undefined) return { title: 'Who uses it?', content: html`${form}${listing(await savedLockFiles(context))}` }
     const uses = await rest.get(api`/who-uses`, whoUsesShape, { q, format, limit: String(SHOWN) })
     return { title: 'Who uses it?', content: html`${form}${listing(answer(q, uses, context))}` }
   },
@@ -50,6 +50,14 @@ async function change(
   const where =
     repositories.length > 3 ? count(repositories.length, 'repository', 'repositories') : inWords(repositories)
   return { redirect: `${PATH}?${queryOf(asked)}`, notice: `${done} ${asked.q} in ${where || 'no repository'}.` }
+}
+
+async function savedLockFiles({ rest, query, path, nowMs }: PageContext): Promise<Content> {
+  const after = query.get('after')
+  const page = await rest.get(api`/lock-files`, lockFileList, { after: after ?? undefined })
+  const rows = page.items.map((one) => row(one.name, one.repository, one.owner, one.project ?? '—', ago(one.saved_at, nowMs)))
+  const empty = html`Builds save theirs with <code>cairn lock-file save</code>, so that the answer includes them.`
+  return html`<section><h2>Saved lock files</h2>${table(['Lock file', 'Repository', 'Owner', 'Project', 'Saved'], rows, empty)}${pager(path, {}, page, after)}</section>`
 }
 
 function answer(q: string, uses: Uses, context: PageContext): Content {
