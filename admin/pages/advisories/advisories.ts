@@ -3,7 +3,7 @@ import type { z } from 'zod'
 import { advisoryShape, affectedVersionList, heldAdvisoryList } from '../../../protocol/api/shapes/advisories.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
-import { api } from '../../rest.js'
+import { api, queryOf } from '../../rest.js'
 import { ago, listing, moment, numbers, pager, properties, row, table } from '../../table.js'
 import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
@@ -132,7 +132,7 @@ function factsOf(
   return facts
 }
 
-async function heldVersions({ rest, query, path }: PageContext, id: string): Promise<Html> {
+async function heldVersions({ rest, query, path, visitor }: PageContext, id: string): Promise<Html> {
   const after = query.get('after')
   const page = await rest.get(api`/advisories/${id}/versions`, affectedVersionList, {
     limit: PER_PAGE,
@@ -148,7 +148,8 @@ async function heldVersions({ rest, query, path }: PageContext, id: string): Pro
     )
   })
   const hint = page.items.some(({ state }) => state === 'undecided') && html`<p class="note">${UNDECIDED_HINT}</p>`
-  return html`<section><h2>Versions here</h2>${table(['Version', 'Repository', 'State', 'Fixed in'], rows, 'It affects no version that you may see here.')}${hint}${pager(path, {}, page, after)}</section>`
+  const users = visitor.principal.user && html`<p><a href="/admin/who-uses?${queryOf({ q: id })}">Who uses them?</a></p>`
+  return html`<section><h2>Versions here</h2>${users}${table(['Version', 'Repository', 'State', 'Fixed in'], rows, 'It affects no version that you may see here.')}${hint}${pager(path, {}, page, after)}</section>`
 }
 
 function affectedPackages({ affected }: ShownAdvisory, { formatOf }: PageContext): Html {
