@@ -20,6 +20,7 @@ const FOLDERS = ['protocol', 'formats', 'primary', 'node', 'admin', 'migrations'
 /** Variables that are no settings of a part. */
 const OTHER_VARIABLES = new Set([
   'CAIRN_CONFIG',
+  'CAIRN_DATABASE_PASSWORD',
   'CAIRN_DATABASE_URL_FILE',
   'CAIRN_IMAGES',
   'CAIRN_SEED',

@@ -153,6 +153,8 @@ function isNeeded(key: SettingKey, part: ProgramPart): boolean {
 
 function refuseUnknown(part: ProgramPart, { environment, file }: SettingSources): void {
   const variables = [...KEYS.map(variableOf), ...FILE_VARIABLES]
+  // compose.yaml reads this variable, so it is set in the shell in which its operator runs commands.
+  if (part === 'client') variables.push('CAIRN_DATABASE_PASSWORD')
   for (const name of Object.keys(environment))
     if (name.startsWith('CAIRN_') && !variables.includes(name) && !FOREIGN_VARIABLE.test(name))
       refuse(name, 'environment', nearest(name, [...variables, 'CAIRN_CONFIG']))
