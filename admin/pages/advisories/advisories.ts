@@ -148,7 +148,8 @@ async function heldVersions({ rest, query, path, visitor }: PageContext, id: str
     )
   })
   const hint = page.items.some(({ state }) => state === 'undecided') && html`<p class="note">${UNDECIDED_HINT}</p>`
-  const users = visitor.principal.user && html`<p><a href="/admin/who-uses?${queryOf({ q: id })}">Who uses them?</a></p>`
+  const users =
+    visitor.principal.user && html`<p><a href="/admin/who-uses?${queryOf({ q: id })}">Who uses them?</a></p>`
   return html`<section><h2>Versions here</h2>${users}${table(['Version', 'Repository', 'State', 'Fixed in'], rows, 'It affects no version that you may see here.')}${hint}${pager(path, {}, page, after)}</section>`
 }
 

@@ -27,7 +27,8 @@ const whoUses: AdminPage = {
       fields.text('q', 'Package or advisory', { required: true, hint: 'Such as left-pad@1.3.0, or MAL-2026-1234' }),
       fields.select('format', 'Format', [['', 'any'], ...formats.map(({ name, title }) => [name, title] as const)]),
     ])
-    if (q === undefined) return { title: 'Who uses it?', content: html`${form}${listing(await savedLockFiles(context))}` }
+    if (q === undefined)
+      return { title: 'Who uses it?', content: html`${form}${listing(await savedLockFiles(context))}` }
     const uses = await rest.get(api`/who-uses`, whoUsesShape, { q, format, limit: String(SHOWN) })
     return { title: 'Who uses it?', content: html`${form}${listing(answer(q, uses, context))}` }
   },
@@ -55,7 +56,9 @@ async function change(
 async function savedLockFiles({ rest, query, path, nowMs }: PageContext): Promise<Content> {
   const after = query.get('after')
   const page = await rest.get(api`/lock-files`, lockFileList, { after: after ?? undefined })
-  const rows = page.items.map((one) => row(one.name, one.repository, one.owner, one.project ?? '—', ago(one.saved_at, nowMs)))
+  const rows = page.items.map((one) =>
+    row(one.name, one.repository, one.owner, one.project ?? '—', ago(one.saved_at, nowMs)),
+  )
   const empty = html`Builds save theirs with <code>cairn lock-file save</code>, so that the answer includes them.`
   return html`<section><h2>Saved lock files</h2>${table(['Lock file', 'Repository', 'Owner', 'Project', 'Saved'], rows, empty)}${pager(path, {}, page, after)}</section>`
 }
