@@ -86,7 +86,7 @@ describe('who uses a version', () => {
     mails = await openMailServer()
     fleet = await testFleet({
       nodes: 1,
-      primary: { upstreamAllow: ['127.0.0.1'], smtpUrl: `smtp://127.0.0.1:${mails.port}` },
+      primary: { upstreamAllow: ['127.0.0.1'], readImages: true, smtpUrl: `smtp://127.0.0.1:${mails.port}` },
     })
     node = fleet.nodeUrls[0] ?? ''
     const create = (key: string, more: object = {}) =>

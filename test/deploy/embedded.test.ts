@@ -1,6 +1,7 @@
 /** The embedded Postgres, with real servers in real directories. */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -12,7 +13,7 @@ import pg from 'pg'
 import { embeddedBinaries } from '../../primary/database/postgres/binaries.js'
 import { type EmbeddedPostgres, openEmbedded } from '../../primary/database/postgres/embedded.js'
 import { readPostmaster } from '../../primary/database/postgres/postmaster.js'
-import { isAlive } from '../../primary/database/postgres/process.js'
+import { isAlive, isRunning } from '../../primary/database/postgres/process.js'
 import { stopEmbedded } from '../../primary/database/postgres/stop.js'
 import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
 import { until } from '../support/fleet.js'
@@ -163,4 +164,13 @@ it('data of another major version is refused and left unchanged', async () => {
 it('an aborted start leaves no server behind', async () => {
   await assert.rejects(openEmbedded(home, { signal: AbortSignal.abort() }), refused('unavailable', /not ready in time/))
   await until(async () => (await readPostmaster(join(home, 'data'))) === undefined)
+})
+
+it('a process that has ended does not count as running, also if it is removed while it is looked at', async () => {
+  for (let round = 0; round < 20; round++) {
+    const { pid = 0 } = spawn('true', { stdio: 'ignore' })
+    // Node removes the zombie only when its event loop turns again.
+    while (!/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')));
+    assert.equal(await isRunning(pid), false)
+  }
 })

@@ -131,6 +131,8 @@ export async function primaryAt(dir: string, settings: Partial<PrimarySettings> 
     restoreDays: 30,
     reverifySeconds: 3600,
     scrubRate: 0,
+    // Many tests count the reads of blobs.
+    readImages: false,
     garbageRate: 1000,
     maxUploadBytes: 5 * 1024 ** 3,
     upstreamAllow: [],
