@@ -161,7 +161,7 @@ class ImageWalk {
   }
 }
 
-export function hashesIn(digest: string): PromisedHashes {
+function hashesIn(digest: string): PromisedHashes {
   const [algorithm, hex = ''] = digest.split(':')
   return algorithm === 'sha512' ? { sha512: hex } : { sha256: hex }
 }

@@ -31,7 +31,7 @@ export function summaryOf(
 }
 
 /** A round that follows by itself, and has not begun. */
-export function isScheduled({ state, startedAt, dueAt, createdAt }: JobRecord): boolean {
+function isScheduled({ state, startedAt, dueAt, createdAt }: JobRecord): boolean {
   return state === 'waiting' && startedAt === undefined && dueAt > createdAt
 }
 

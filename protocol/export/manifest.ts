@@ -6,7 +6,7 @@ import { z } from 'zod'
 
 export const MANIFEST_NAME = 'cairn-export.jsonl'
 /** A file lies here under its SHA-256 if the file system has no room for its name, as for both `a` and `a/b`. */
-export const BY_DIGEST = '.cairn/sha256'
+const BY_DIGEST = '.cairn/sha256'
 /** The manifest and partial files lie here until the export is complete. */
 export const UNFINISHED = '.cairn/unfinished'
 export const SIGNATURE_CONTEXT = 'cairn export\n'

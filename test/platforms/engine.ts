@@ -8,7 +8,7 @@ import { type Client, program, type Ran, type RunOptions, run, succeeds } from '
 import { until } from '../support/fleet.js'
 
 const HOST = process.env.CAIRN_TEST_DOCKER
-export const DOCKER = program('docker')
+const DOCKER = program('docker')
 export const IMAGES = join(packageRoot(), '.build', 'images')
 export const ARCHITECTURE = process.arch.replace('x64', 'amd64')
 export const engineMissing = { skip: HOST === undefined && 'there is no engine; .ci/platforms starts one' }

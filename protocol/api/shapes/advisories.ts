@@ -69,7 +69,7 @@ export const affectedVersionShape = z
 
 export const affectedVersionList = pageOf(affectedVersionShape)
 
-export const versionAdvisoryShape = z.object({ ...advisoryFields, ...findingFields }).meta({ id: 'VersionAdvisory' })
+const versionAdvisoryShape = z.object({ ...advisoryFields, ...findingFields }).meta({ id: 'VersionAdvisory' })
 
 export const versionAdvisoryList = z.object({
   is_checked: z.boolean().meta({ description: 'False: no source covers the format, so an empty list means nothing' }),

@@ -16,7 +16,7 @@ export const importSource = z.strictObject({
 const amounts = z.object({ files: z.number(), bytes: z.number() })
 
 /** What the source held when the plan was made. */
-export const importSurvey = z.object({
+const importSurvey = z.object({
   product: z.string(),
   at: time,
   ...amounts.shape,
@@ -36,7 +36,7 @@ export const importSurvey = z.object({
 })
 export type ImportSurvey = z.output<typeof importSurvey>
 
-export const importProgress = z.object({
+const importProgress = z.object({
   phase: z.enum(['listing', 'copying']),
   repository: z.string(),
   done: amounts,
@@ -45,7 +45,7 @@ export const importProgress = z.object({
 })
 export type ImportProgress = z.output<typeof importProgress>
 
-export const importRound = z.object({
+const importRound = z.object({
   round: z.number(),
   ended_at: time,
   seconds: z.number(),

@@ -7,9 +7,9 @@ import { built, type Client, program, type RunOptions, run, succeeds } from '../
 import { until } from '../../support/fleet.js'
 
 export const CLUSTER = process.env.CAIRN_TEST_CLUSTER ?? ''
-export const CHART = join(packageRoot(), 'deploy', 'kubernetes')
+const CHART = join(packageRoot(), 'deploy', 'kubernetes')
 export const MACHINES = ['machine-1', 'machine-2']
-export const HELM = built('helm')
+const HELM = built('helm')
 /** Tells only a hang, on the slowest machine too. */
 export const PATIENCE_MS = 480_000
 export const TIMEOUT = `--timeout=${PATIENCE_MS}ms`
