@@ -113,10 +113,10 @@ export const areas: readonly Area[] = [
   {
     title: 'Settings',
     pages: [
-      ...safeguardPages,
       ...providerPages,
       ...newProviderPages,
       ...trustPages,
+      ...safeguardPages,
       ...advisorySettingsPages,
       ...webhookPages,
       ...pluginPages,

@@ -27,7 +27,7 @@ interface SaveFlags extends ClientFlags {
 }
 
 export function whoUsesCommand(terminal: Terminal): Command {
-  return clientCommand('who-uses', 'show where a version is held, what needs or contains it, and who downloaded it')
+  return clientCommand('who-uses', 'show where a version is stored, what needs or contains it, and who downloaded it')
     .argument('<what>', 'NAME, NAME@VERSIONS, or the id of an advisory')
     .option('--format <format>', 'only packages of this format')
     .option('--limit <count>', 'longest list', wholeNumber(1, 10_000), 1000)
@@ -67,7 +67,7 @@ function usesText(uses: Uses): string {
   const list = <T>(head: string[], items: readonly T[], cells: (item: T) => unknown[]) =>
     items.length > 0 ? table(head, items.map(cells)) : []
   const lists = [
-    list(['HELD', 'REPOSITORY', 'NOW', 'DOWNLOADS', 'SINCE', 'CACHED AT'], uses.held, (one) => [
+    list(['VERSION', 'REPOSITORY', 'NOW', 'DOWNLOADS', 'SINCE', 'CACHED AT'], uses.held, (one) => [
       ...[label(one), one.repository, one.refusal?.rule ?? 'served', one.downloads, one.downloaded_since ?? ''],
       one.nodes?.join(' ') ?? 'not asked',
     ]),
@@ -93,7 +93,7 @@ function usesText(uses: Uses): string {
   ].flat()
   const notes = [
     ...uses.advisories.map(({ id, severity, summary }) => `${id} (${severity}): ${summary}`),
-    lists.length === 0 && 'Nothing that you may see holds, needs or contains it.',
+    lists.length === 0 && 'Nothing that you may see has, needs or contains it.',
     uses.projects.length > 0 && `Projects: ${uses.projects.join(', ')}.`,
     uses.blocked_in.length > 0 && `Blocked in ${uses.blocked_in.join(', ')}.`,
     uses.unread_images > 0 && `Images whose contents are not known: ${uses.unread_images}.`,

@@ -16,6 +16,7 @@ type Version = Pick<Uses['held'][number], 'repository' | 'package' | 'version' |
 const PATH = '/admin/who-uses'
 /** Five lists of this length stay below the size that a page may have. */
 const SHOWN = 75
+const EXAMPLES = html`<p class="note">Such as <code>left-pad@1.3.0</code>, <code>requests &lt;2.31</code> or <code>MAL-2026-1234</code>.</p>`
 
 const whoUses: AdminPage = {
   path: PATH,
@@ -24,11 +25,11 @@ const whoUses: AdminPage = {
     const { rest, query, forms, formats } = context
     const [q, format] = [filledValue(query, 'q'), filledValue(query, 'format')]
     const form = forms.filterForm('Find', query, (fields) => [
-      fields.text('q', 'Package or advisory', { required: true, hint: 'Such as left-pad@1.3.0, or MAL-2026-1234' }),
+      fields.text('q', 'Package or advisory', { required: true }),
       fields.select('format', 'Format', [['', 'any'], ...formats.map(({ name, title }) => [name, title] as const)]),
     ])
     if (q === undefined)
-      return { title: 'Who uses it?', content: html`${form}${listing(await savedLockFiles(context))}` }
+      return { title: 'Who uses it?', content: html`${form}${listing(EXAMPLES, await savedLockFiles(context))}` }
     const uses = await rest.get(api`/who-uses`, whoUsesShape, { q, format, limit: String(SHOWN) })
     return { title: 'Who uses it?', content: html`${form}${listing(answer(q, uses, context))}` }
   },
@@ -68,12 +69,12 @@ function answer(q: string, uses: Uses, context: PageContext): Content {
   const section = (title: string, content: Content) => html`<section><h2>${title}</h2>${content}</section>`
   return [
     advisories.map((one) => html`<p><strong>${one.id}</strong> (${one.severity}): ${one.summary}</p>`),
-    html`<p class="said">${summary(uses)}</p>`,
+    html`<p role="status"><strong>${summary(uses)}</strong></p>`,
     caveats(uses),
     context.administers && blocking(q, uses, context),
     projects.length > 0 &&
       html`<p>Projects: ${projects.map((key, i) => html`${i > 0 && ', '}<a href="${adminPath`/projects/${key}`}">${key}</a>`)}</p>`,
-    section('Held here', heldTable(uses, context)),
+    section('In the repositories', heldTable(uses, context)),
     images.length > 0 && section('Images that contain it', imageTable(uses)),
     dependents.length > 0 && section('Packages that need it', dependentTable(uses)),
     lockFiles.length > 0 && section('Lock files that name it', lockFileTable(uses, context)),
@@ -83,7 +84,7 @@ function answer(q: string, uses: Uses, context: PageContext): Content {
 
 function summary({ held, images, dependents, lock_files: lockFiles, has_more: hasMore }: Uses): string {
   const lists = [
-    [held, 'version held here', 'versions held here'],
+    [held, 'stored version', 'stored versions'],
     [images, 'image', 'images'],
     [dependents, 'version that needs it', 'versions that need it'],
     [lockFiles, 'lock file', 'lock files'],
@@ -91,7 +92,7 @@ function summary({ held, images, dependents, lock_files: lockFiles, has_more: ha
   const found = lists.flatMap(([{ length }, one, many]) =>
     length === 0 ? [] : `${hasMore && length === SHOWN ? 'at least ' : ''}${count(length, one, many)}`,
   )
-  return found.length === 0 ? 'Nothing that you may see holds, needs or contains it.' : `Found ${inWords(found)}.`
+  return found.length === 0 ? 'Nothing that you may see has, needs or contains it.' : `Found ${inWords(found)}.`
 }
 
 function caveats({ is_complete, has_more, unread_images, silent_nodes }: Uses): Content {
