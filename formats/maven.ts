@@ -12,6 +12,7 @@ import { isComplete, isPluginVersion } from './maven/entry.js'
 import { layout } from './maven/export-layout.js'
 import { facts } from './maven/facts.js'
 import { get } from './maven/get.js'
+import { installed } from './maven/installed.js'
 import { folderOf } from './maven/layout.js'
 import { lock } from './maven/lock.js'
 import { SETTINGS } from './maven/policy.js'
@@ -43,6 +44,7 @@ export const maven: Format = {
   upkeep,
   grammar: { path: folderOf, compare: compareVersions },
   facts,
+  installed,
   advisories: { ecosystems: ['Maven'] },
   purl: { name: (coordinates) => coordinates.replace(':', '/') },
   isVersion: ({ version }) => !isPluginVersion(version),

@@ -12,6 +12,7 @@ import { configuration } from './nuget/configuration.js'
 import { download, readFile, readPart, readVersions } from './nuget/content.js'
 import { licenceOf } from './nuget/entry.js'
 import { facts } from './nuget/facts.js'
+import { installed } from './nuget/installed.js'
 import { relist, unlist } from './nuget/listed.js'
 import { lock } from './nuget/lock.js'
 import { idOf } from './nuget/name.js'
@@ -97,6 +98,7 @@ export const nuget: Format = {
   upstream,
   grammar: { name: idOf, compare: compareVersions, licence: licenceOf },
   facts,
+  installed,
   advisories: { ecosystems: ['NuGet'] },
   removedWith,
   restoredWith,

@@ -12,6 +12,7 @@ import { publishDocument } from '../support/npm-package.js'
 import { digestOf, IMAGE } from '../support/oci-registry.js'
 import { openReceiver } from '../support/receiver.js'
 import { type Entry, tgz } from '../support/tar-writer.js'
+import { zip } from '../support/zip-writer.js'
 import { affected, downloadNpm, imported, osv, publishNpm, rated } from './osv.js'
 
 const PASSWORD = 'a password of the developer, 2026'
@@ -28,7 +29,17 @@ const npmFolder = (version: string): Entry => ({
   name: 'app/node_modules/worm-food/package.json',
   content: JSON.stringify({ name: 'worm-food', version }),
 })
+const LIBRARY = zip([
+  { name: 'META-INF/maven/org.acme/logs/pom.properties', content: '#Made by Maven\nversion=2.14.1\n' },
+])
+const DEPS = { libraries: { 'Acme.Json/13.0.1': { type: 'package' }, 'purged/1.0.0': { type: 'project' } } }
 const BASE: Entry[] = [
+  {
+    name: 'app.jar',
+    content: Buffer.concat([Buffer.from('#!/bin/sh\n'), zip([{ name: 'BOOT-INF/lib/logs.jar', content: LIBRARY }])]),
+  },
+  { name: 'broken.jar', content: LIBRARY.subarray(0, 40) },
+  { name: 'app.deps.json', content: JSON.stringify(DEPS) },
   { name: 'var/lib/dpkg/status', content: STATUS },
   { name: 'usr/lib/os-release', content: 'ID=debian\nVERSION_ID="12"\n' },
   { name: 'site-packages/Some_Tool-2.0.dist-info/METADATA', content: 'Name: Some_Tool\nVersion: 2.0\n\nName: other' },
@@ -151,10 +162,17 @@ describe('who uses a version', () => {
     assert.deepEqual([cut.dependents.length, cut.has_more], [1, true])
   })
 
-  it('finds packages of four formats in images, and not what an upper layer has replaced or deleted', async () => {
+  it('finds packages of six formats in images, and not what an upper layer has replaced or deleted', async () => {
     assert.deepEqual(await imagesWith('worm-food@1.1.0'), ['bad'])
     assert.deepEqual(await imagesWith('worm-food@1.0.0'), ['replaced'])
-    for (const q of ['some-tool==2.0', 'shine', 'libhole3@3.0-1+b1', 'hole'])
+    for (const q of [
+      'some-tool==2.0',
+      'shine',
+      'org.acme:logs@2.14.1',
+      'acme.json@13.0.1',
+      'libhole3@3.0-1+b1',
+      'hole',
+    ])
       assert.deepEqual(await imagesWith(q), ['bad', 'deleted', 'replaced'], q)
     assert.deepEqual(await imagesWith('purged'), [])
   })

@@ -3,7 +3,8 @@
  * process at a time, under an advisory lock. A database is refused if its applied migrations are unknown, or known with other contents.
  *
  * Migrations only grow, and a file that was released is never edited. The old program must run on the new schema: expand in one release,
- * migrate data while both run, and contract in a later one.
+ * migrate data while both run, and contract in a later one. They change no rows of the growing tables, which a downgrade only cuts back
+ * (../upgrade-copy.ts).
  */
 import { createHash } from 'node:crypto'
 import { readdir, readFile } from 'node:fs/promises'
