@@ -48,7 +48,7 @@ export function readOsv(document: unknown, formats: readonly AdvisedFormat[]): A
 function readAffected(entry: JsonObject, formats: readonly AdvisedFormat[]): AffectedPackage | undefined {
   const { ecosystem, name } = isObject(entry.package) ? entry.package : { ecosystem: '', name: '' }
   if (typeof ecosystem !== 'string') return undefined
-  const [base = ''] = ecosystem.split(':', 1)
+  const [base = ''] = ecosystem.split(/[:.]/, 1)
   const format = formats.find(({ advisories }) => advisories?.ecosystems.includes(base))
   if (!format) return undefined
   if (!isPlain(name) || !isPlain(ecosystem)) throw notOsv(`names no valid package of ${base}`)

@@ -2,7 +2,7 @@
 import type { Manifest, VersionKey } from '../records.js'
 
 export interface AdvisorySupport {
-  /** Names of ecosystems in OSV, without the part after a colon. */
+  /** Names of ecosystems in OSV, up to their first colon or dot. */
   readonly ecosystems: readonly string[]
   /** A version as it is compared with those in advisories, and the reverse. Default: as it is. */
   comparable?(version: string): string

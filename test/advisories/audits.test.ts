@@ -90,7 +90,7 @@ describe('audits', () => {
     await imported(
       fleet,
       'rust',
-      archiveOf([osv('TEST-shared', shared), osv('TEST-crab', affected('crates', 'crab', 'introduced:0'))]),
+      archiveOf([osv('TEST-shared', shared), osv('TEST-crab', affected('crates.example', 'crab', 'introduced:0'))]),
     )
     assert.equal(await ask(`npm-own${BULK}`, { sieve: ['1.0.0'] }), 404)
     assert.equal(await ask('pypi-own/v1/query', query('1.0')), 404)

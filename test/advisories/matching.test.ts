@@ -44,7 +44,7 @@ const RANGES = [
     'v1.9.0',
     'v2.0.0+incompatible v0.0.0-20190101000000-0123456789ab',
   ],
-  ['cargo', 'crates', 'introduced:0.0.0-0 fixed:0.10.0', '0.9.9', '0.10.0'],
+  ['cargo', 'crates.example', 'introduced:0.0.0-0 fixed:0.10.0', '0.9.9', '0.10.0'],
   ['nuget', 'NuGet', 'introduced:1.0 fixed:1.0.0.5', '1.0.0.4', '1.0.0-beta 1.0.1'],
   [
     'rubygems',
