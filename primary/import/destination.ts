@@ -1,4 +1,5 @@
 /** A repository here as an import writes to it: by the requests of clients, on behalf of an administrator, through an `ImportLedger`. */
+import { setMaxListeners } from 'node:events'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
 import { type Format, formatMissingError } from '../../protocol/format.js'
@@ -63,6 +64,8 @@ export class Destination {
     this.format = format
     this.support = support
     this.signal = signal
+    // Every file on its way listens.
+    setMaxListeners(0, signal)
     this.repository = repositories.registry.recorded(record)
     this.anyImported = new ImportedRecords(pool, record.scope)
     this.#parts = parts
