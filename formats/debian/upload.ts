@@ -12,6 +12,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { parsePath } from '../../protocol/http/path.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
+import type { RepositoryRecord } from '../../protocol/records.js'
 import { type DebControl, fileName } from './control.js'
 import { DebReader } from './deb.js'
 import { filePath } from './name.js'
@@ -32,16 +33,19 @@ export function uploadFile(call: RouteCall<unknown>): Promise<Reply> {
 }
 
 export function uploadToDefault(call: RouteCall<unknown>): Promise<Reply> {
-  const { key, settings } = call.target().record
+  return upload(call)
+}
+
+function defaultPlace({ key, settings }: RepositoryRecord): Place {
   if (settings?.default_suite === undefined)
     throw new RegistryError(
       'invalid',
       `${key} has no setting default_suite; upload with PUT to pool/SUITE/COMPONENT/upload`,
     )
-  return upload(call, [placeOf(String(settings.default_suite), COMPONENT)])
+  return placeOf(String(settings.default_suite), COMPONENT)
 }
 
-async function upload(call: RouteCall<unknown>, places: readonly Place[]): Promise<Reply> {
+async function upload(call: RouteCall<unknown>, named?: readonly Place[]): Promise<Reply> {
   const { body, length, signal } = call.request
   // A request without credentials is refused before its body is read, unless anybody may write to the whole repository.
   if (!call.principal.user) call.requireAccess('write', '')
@@ -51,6 +55,7 @@ async function upload(call: RouteCall<unknown>, places: readonly Place[]): Promi
     const { package: name, version } = control
     const path = filePath(name, version, fileName(control))
     call.requireAccess('write', path)
+    const places = named ?? [defaultPlace(call.target().record)]
     const options = { limit: FILE_LIMIT, signal, ...(length === undefined ? {} : { length }) }
     const stored = await call.target().receive(reader.content(), options)
     const files = [{ path, ...stored }]

@@ -263,6 +263,7 @@ function requestFor(
 /** Bodies for routes whose handlers ask the gate themselves, once the body has named the package. */
 const BODIES: Record<string, (flower: string) => string | Uint8Array> = {
   'cargo PUT /api/v1/crates/new': () => publishable('cargo', 'absent'),
+  'debian POST /': () => publishable('debian', 'absent'),
   'debian PUT /pool/:suite/:component/upload': () => publishable('debian', 'absent'),
   'nuget PUT /:place': () => publishable('nuget', 'absent'),
   'nuget PUT /': () => publishable('nuget', 'absent'),
