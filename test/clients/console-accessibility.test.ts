@@ -14,6 +14,7 @@ import { pages } from '../../admin/pages/index.js'
 import { packageRoot } from '../../deploy/root.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
 import { affected, osv } from '../advisories/osv.js'
+import { importAll } from '../import/command.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { installing } from '../support/plugin.js'
@@ -62,6 +63,8 @@ describe('every page of the console', missing(CHROMIUM), () => {
     for (const version of ['1.0.0', '1.1.0'])
       await api('PUT', '/repository/web/gate', publishDocument({ name: 'gate', version, license: 'MIT' }))
     await api('POST', '/api/v1/advisory-sources/files/files', osv('TEST-1', affected('npm', 'gate', 'introduced:0')))
+    await api('POST', '/api/v1/repositories', { key: 'charts', format: 'helm', is_public: true })
+    await importAll(fleet, 'old', [`${fleet.primaryUrl}/repository/charts/`])
     await api('POST', '/api/v1/jobs', { kind: 'garbage' })
     await api('POST', '/api/v1/webhooks', { name: 'chat', url: receiver.url })
     await api('POST', '/api/v1/webhooks/chat/test')
