@@ -261,7 +261,7 @@ export interface UserRecord {
 export interface ImportedUser {
   /** Address or folder of the old registry. */
   source: string
-  /** As the old registry spells it. */
+  /** The name as the old registry spells it. */
   name: string
   /** Key of the identity provider whose user of that name gets the account at the first log-in. */
   provider?: string

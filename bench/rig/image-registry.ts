@@ -1,8 +1,10 @@
 /** A container registry with one image of random layers under every name. It counts what it sends. */
-import { createHash, randomBytes } from 'node:crypto'
+
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { gunzipSync } from 'node:zlib'
+import { digestOf } from '../../test/support/oci-registry.js'
 import { tgz } from '../load/tar.js'
 import { freePort } from './ports.js'
 import type { Rig } from './rig.js'
@@ -55,8 +57,4 @@ export async function startImageRegistry(rig: Rig, layerBytes: readonly number[]
 
 function descriptor(bytes: Buffer, type: string): object {
   return { mediaType: `application/vnd.oci.image.${type}`, digest: digestOf(bytes), size: bytes.length }
-}
-
-function digestOf(bytes: Buffer): string {
-  return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 }

@@ -10,7 +10,7 @@ import { tgz } from '../load/tar.js'
 
 export interface OldRegistry {
   url: string
-  /** By path, without the leading slash. */
+  /** The keys are paths, without the leading slash. */
   files: Map<string, Buffer>
   /** Called before each reply. */
   onRequest: (path: string) => unknown

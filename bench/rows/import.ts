@@ -2,12 +2,14 @@
  * Imports of many small npm packages, and of large layers beside rclone and skopeo. Cairn hashes each byte twice, for its digest and for
  * its tree, in one thread. skopeo hashes it once, and rclone not at all over HTTP.
  */
+
 import { execFile } from 'node:child_process'
-import { createHash, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { importShape, importSummary } from '../../protocol/api/shapes/imports.js'
+import { digestOf } from '../../test/support/oci-registry.js'
 import type { Bench, Context, Row } from '../bench.js'
 import { startCairn } from '../rig/cairn.js'
 import { oldRegistry } from '../rig/old-registry.js'
@@ -184,7 +186,7 @@ async function pushImage(url: string, count: number): Promise<string[]> {
     if (!reply.ok) throw new Error(`${to.pathname} answered ${reply.status}`)
   }
   const push = async (bytes: Buffer, mediaType: string) => {
-    const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`
+    const digest = digestOf(bytes)
     const { headers } = await fetch(`${url}v2/big/blobs/uploads/`, { method: 'POST' })
     await put(new URL(`${headers.get('location')}&digest=${digest}`, url), bytes, 'application/octet-stream')
     return { mediaType, digest, size: bytes.length }

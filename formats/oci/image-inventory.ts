@@ -11,9 +11,9 @@ import { blobPath, isName, isTag, manifestPath } from './name.js'
 import { parseReferrerList } from './referrer.js'
 
 export interface ImageAtSource {
-  /** As the registry calls it. */
+  /** The image's name at the registry. */
   name: string
-  /** As it is called here. */
+  /** The image's name here. */
   as: string
   /** Tags and digests, if the registry's own API tells more than the protocol. Default: all tags. */
   references?: readonly string[]
@@ -39,7 +39,7 @@ export async function* imageFiles(registry: OtherRegistry, image: ImageAtSource)
 class ImageWalk {
   readonly #registry: OtherRegistry
   readonly #image: ImageAtSource
-  /** By path. Whatever a manifest needs comes before it. */
+  /** The keys are paths. Whatever a manifest needs comes before it. */
   readonly #files = new Map<string, InventoryFile>()
   /** Manifests that were met, by digest. */
   readonly #met = new Set<string>()

@@ -2,13 +2,15 @@
  * Learns the keys of a primary that this node has no join token for. The connection cannot be pinned yet, so nothing secret is sent, and
  * the reply is believed only for its proof (protocol/access/join-secret.ts).
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { Client } from 'undici'
 import { z } from 'zod'
-import { isSameProof, type PinnedKeys, primaryProof } from '../../protocol/access/join-secret.js'
+import { type PinnedKeys, primaryProof } from '../../protocol/access/join-secret.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { isSameSecret } from '../../protocol/runtime/same-secret.js'
 import type { SharedJoin } from '../../protocol/settings.js'
 import { limited } from '../link/link.js'
 
@@ -24,7 +26,7 @@ const PATIENCE_MS = 60_000
  */
 export async function primaryKeys({ url, secret }: SharedJoin, patienceMs = PATIENCE_MS): Promise<PinnedKeys> {
   const reply = replySchema.safeParse(jsonIn(await askPatiently(url, deadline(patienceMs)))).data
-  if (reply && isSameProof(reply.proof, primaryProof(secret, reply))) return reply
+  if (reply && isSameSecret(reply.proof, primaryProof(secret, reply))) return reply
   throw new RegistryError('unauthenticated', `The primary at ${url} does not have the same CAIRN_JOIN_SECRET`)
 }
 

@@ -16,7 +16,7 @@ export interface HeldSubject extends SubjectKey {
     /** One of its files, for the gate. */
     path: string
   }
-  /** By the id of each advisory that affects the version, or may. */
+  /** The severity of each advisory that affects the version, or may, by its id. */
   findings: Record<string, Severity | 'undecided'>
 }
 
@@ -73,7 +73,7 @@ export class SubjectTable {
     }
   }
 
-  /** Those of the versions that have findings. */
+  /** Returns the given versions that have findings. */
   async affectedAmong(keys: readonly SubjectKey[]): Promise<HeldSubject[]> {
     const { rows } = await this.#pool.query<Row>(
       // The limit never cuts anything off. It makes the planner look each key up in the index.
@@ -132,7 +132,7 @@ export function keyText({ package: name, version }: VersionKey): string {
   return `${name}\0${version}`
 }
 
-function columnsOf(keys: readonly SubjectKey[]): string[][] {
+export function columnsOf(keys: readonly SubjectKey[]): string[][] {
   return [keys.map((key) => key.scope), keys.map((key) => key.package), keys.map((key) => key.version)]
 }
 

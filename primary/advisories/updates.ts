@@ -52,7 +52,7 @@ export class SourceUpdates {
     })
   }
 
-  /** By the name of the source; only attempts at its present URL. */
+  /** Returns the last attempt at each source's present URL, by the name of the source. */
   async checks(): Promise<Map<string, SourceCheck>> {
     const urls = new Map(this.#parts.sources.all().flatMap(({ id, url }) => (url ? [[id, url] as const] : [])))
     if (urls.size === 0) return new Map()

@@ -11,14 +11,14 @@ export interface BlobCopies {
 
 const DEADLINE_MS = 3_000
 /** Nodes of earlier releases ignore `digests`, and report all blobs whose digests begin with this many zero bits: hardly any. */
-const ZERO_BITS = 48
+export const ONLY_NAMED = 48
 
 /** Throws `throttled`. */
 export async function copiesOf(
   { holdings, has }: { holdings: Pick<HoldingsSurvey, 'ask'>; has: (digest: Digest) => Promise<boolean> },
   digest: Digest,
 ): Promise<BlobCopies> {
-  const { told, silent } = await holdings.ask(ZERO_BITS, DEADLINE_MS, [digest])
+  const { told, silent } = await holdings.ask(ONLY_NAMED, DEADLINE_MS, [digest])
   const nodes = told.filter(({ digests }) => digests.has(digest)).map(({ node, site }) => ({ name: node.name, site }))
   return { primary: await has(digest), nodes: nodes.sort((a, b) => (a.name < b.name ? -1 : 1)), silent }
 }

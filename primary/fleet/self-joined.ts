@@ -3,10 +3,10 @@
  * members, except that they also leave by themselves: when they have been silent for an hour, or a node of the same name has replaced them.
  * Leaving bars nobody. A node that returns joins again, under the same id.
  */
+
 import type pg from 'pg'
 import {
   hasJoinedItself,
-  isSameProof,
   nodeProof,
   type PinnedKeys,
   primaryProof,
@@ -16,6 +16,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type NodeRecord } from '../../protocol/records.js'
+import { isSameSecret } from '../../protocol/runtime/same-secret.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { NodeView } from './node-views.js'
@@ -56,7 +57,7 @@ export class SelfJoinedNodes {
   /** undefined: the proof was not made with the shared secret. Throws `unauthenticated` for a node that an administrator has removed. */
   admit(proof: string, node: JoiningNode): Promise<NodeRecord> | undefined {
     const { secret, pool, nodes, nowMs } = this.#options
-    if (!isSameProof(proof, nodeProof(secret, node.publicKey))) return undefined
+    if (!isSameSecret(proof, nodeProof(secret, node.publicKey))) return undefined
     const id = selfJoinedId(node.publicKey)
     return this.#turn.run(async () => {
       const { rows } = await pool.query<{ revoked: boolean }>(

@@ -66,7 +66,7 @@ export async function applyRepositories(
     if (!present) created.add(record.scope)
     const isCreated = created.has(record.scope)
     await Journal.ensure(parts, { name: plan.name, source, scope: record.scope, isCreated })
-    // Of several entries with one key, the first has the settings.
+    // The first of several entries with one key has the settings.
     if (isCreated && !owned.has(key)) {
       owned.set(key, planned)
       if (differs(record, draft)) await repositories.update(key, draft, by)

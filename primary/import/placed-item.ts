@@ -6,7 +6,7 @@ import type { SourceItem } from './source.js'
 
 export interface PlacedItem {
   id: string
-  /** As the journal can store it. */
+  /** The path in a form that the journal can store. */
   path: string
   group: string
   /** Sorts by group, stage, date and path, and is unique. */

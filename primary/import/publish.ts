@@ -1,5 +1,7 @@
 /** Publishes one fetched file by the requests that its format names. */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { isPlainPath } from '../../protocol/export/manifest.js'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImportedFile } from '../../protocol/format/imported-file.js'
 import type { FileRecord, StoredBlob } from '../../protocol/records.js'
@@ -44,8 +46,7 @@ export async function publishItem(
 
 /** Throws `invalid` for a path that is none in any format. */
 export function checkItemPath({ path }: SourceItem): void {
-  const isOdd = (segment: string) => segment === '' || segment === '.' || segment === '..'
-  if (path.split('/').some(isOdd) || /[\p{Cc}\p{Cs}]/u.test(path))
+  if (!isPlainPath(path) || /[\p{Cc}\p{Cs}]/u.test(path))
     throw new RegistryError('invalid', 'The path has an empty or relative segment, or a control character')
 }
 

@@ -9,9 +9,9 @@ import type { SourceHttp } from './source-http.js'
 
 /** An entry of the list in source-kinds.ts. */
 export interface SourceKind {
-  /** As plans and `--kind` spell it, such as `nexus`. */
+  /** The name in plans and for `--kind`, such as `nexus`. */
   readonly name: string
-  /** As people call it, such as `Nexus 3`. */
+  /** The name for people, such as `Nexus 3`. */
   readonly title: string
   /** undefined: the place is not of this kind. Sends few requests, and lists nothing yet. */
   detect(place: SourcePlace): Promise<Source | undefined>
@@ -29,7 +29,7 @@ interface PlaceSettings {
 
 export interface SourceAddress extends PlaceSettings {
   readonly type: 'address'
-  /** As the administrator gave it, with a slash at the end and without credentials. */
+  /** The address that the administrator gave, with a slash at the end and without credentials. */
   readonly url: URL
   readonly http: SourceHttp
 }
@@ -82,7 +82,7 @@ export interface SourceRepository {
   series?: { name: string; number: number; at: string; follows: { number: number; at: string } | undefined } | undefined
 }
 
-/** As the fields of `RepositoryDraft`. */
+/** The fields mean the same as those of `RepositoryDraft`. */
 export interface SourceSettings {
   description?: string | undefined
   /** Everybody may read it without credentials. */

@@ -1,12 +1,15 @@
 /** What is known about the use of versions that are held here: their downloads, who downloaded them, and the machines that have them. */
+
 import type pg from 'pg'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest } from '../../protocol/records.js'
+import { columnsOf } from '../advisories/subject-table.js'
+import { ONLY_NAMED } from '../fleet/copies.js'
 import type { HoldingsSurvey } from '../fleet/holdings-survey.js'
 import type { FoundUse } from './users.js'
 
 export interface HeldUse {
-  /** Those of the file that was downloaded most. */
+  /** The count of the version's file that was downloaded most. */
   downloads: number
   /** The first day, in ISO 8601. */
   since: string | null
@@ -36,8 +39,6 @@ const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path
 /** One question to the nodes names so many blobs. */
 const MOST_DIGESTS = 100
 const NODES_MS = 2_000
-/** As in fleet/copies.ts. */
-const ZERO_BITS = 48
 
 export async function heldUses(
   pool: Pick<pg.Pool, 'query'>,
@@ -51,7 +52,7 @@ export async function heldUses(
          max(last_at) filter (where count > 0) as last_at
        from download where ${COUNTED}) as used
      group by i`,
-    columnsOf(held, scopesOf),
+    parametersOf(held, scopesOf),
   )
   const found = new Map(rows.map(({ i, ...use }) => [Number(i) - 1, use]))
   return held.map((_, i) => found.get(i) ?? { downloads: 0, since: null, lastAt: null, digests: [] })
@@ -69,7 +70,7 @@ export async function downloadersOf(
      from ${FILES} cross join lateral (
        select user_name, address, sum(count) as count, max(last_at) as last_at from downloader where ${COUNTED} group by 1, 2) as used
      group by 1, 2, 3 order by 5 desc, 1, 2 limit $5`,
-    [...columnsOf(held, scopesOf), limit],
+    [...parametersOf(held, scopesOf), limit],
   )
   return rows
 }
@@ -80,7 +81,7 @@ export async function nodesWith(
   uses: readonly HeldUse[],
 ): Promise<{ nodes: (string[] | null)[]; silent: number }> {
   const asked = new Set([...new Set(uses.flatMap(({ digests }) => digests))].slice(0, MOST_DIGESTS))
-  const answer = asked.size === 0 ? undefined : await holdings.ask(ZERO_BITS, NODES_MS, [...asked]).catch(unlessBusy)
+  const answer = asked.size === 0 ? undefined : await holdings.ask(ONLY_NAMED, NODES_MS, [...asked]).catch(unlessBusy)
   const nodes = uses.map(({ digests }) => {
     if (!answer || !digests.some((digest) => asked.has(digest))) return null
     const having = answer.told.filter((one) => digests.some((digest) => one.digests.has(digest)))
@@ -93,11 +94,6 @@ function unlessBusy(error: unknown): undefined {
   if (!(error instanceof RegistryError && error.kind === 'throttled')) throw error
 }
 
-function columnsOf(held: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
-  return [
-    held.map(({ scope }) => scope),
-    held.map((one) => one.package),
-    held.map(({ version }) => version),
-    held.map((one) => scopesOf(one).join(' ')),
-  ]
+function parametersOf(held: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
+  return [...columnsOf(held), held.map((one) => scopesOf(one).join(' '))]
 }

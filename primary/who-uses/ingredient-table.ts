@@ -3,7 +3,7 @@ import type pg from 'pg'
 import { packageKey } from '../../protocol/advisories/advisory.js'
 import { type AdvisedFormat, type AdvisedVersion, canonicalName, subjectOf } from '../../protocol/advisories/affects.js'
 import type { VersionKey } from '../../protocol/records.js'
-import type { SubjectKey } from '../advisories/subject-table.js'
+import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
 export type IngredientKind = 'is' | 'needs' | 'contains'
 
@@ -20,7 +20,7 @@ export interface IngredientDetails extends IngredientOwner {
   binary?: VersionKey
   /** Advisories know the ingredient by another name. */
   isUnadvised?: true
-  /** As in `AdvisorySubject`. */
+  /** Releases of a distribution, as in `AdvisorySubject`. */
   releases?: readonly string[] | undefined
   /** The file in an image that names the ingredient, or the kind of a dependency. */
   place?: string
@@ -72,7 +72,7 @@ export async function addIngredients(db: Queries, all: readonly Ingredient[]): P
     `insert into ingredient (scope, package, version, kind, key, wanted, details)
      select * from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[])`,
     [
-      ...keyColumns(rows),
+      ...columnsOf(rows),
       rows.map(({ kind }) => kind),
       rows.map(({ key }) => key),
       rows.map(({ wanted }) => wanted),
@@ -90,7 +90,7 @@ export async function forgetVersions(db: Queries, versions: readonly SubjectKey[
       `delete from ${table} where ctid = any(array(
          select found.ctid from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v)
          cross join lateral (select ctid from ${table} where scope = s and package = p and version = v offset 0) as found))`,
-      keyColumns(versions),
+      columnsOf(versions),
     )
 }
 
@@ -130,12 +130,4 @@ export async function wantedOf(
     [keys],
   )
   return rows
-}
-
-function keyColumns(versions: readonly SubjectKey[]): string[][] {
-  return [
-    versions.map(({ scope }) => scope),
-    versions.map((one) => one.package),
-    versions.map(({ version }) => version),
-  ]
 }

@@ -39,7 +39,7 @@ const MOST_NEEDS = 1000
 export class Ingredients {
   readonly #parts: IngredientsParts
   readonly #turn = new SerialQueue()
-  /** By scope. undefined: they were not read yet. */
+  /** The position of each scope. undefined: they were not read yet. */
   #positions: Map<string, Position> | undefined
   /** The number of the last change, by the scopes that have changed since the start. */
   readonly #touched = new Map<string, number>()

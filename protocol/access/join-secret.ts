@@ -2,7 +2,7 @@
  * Lets nodes join without a token, by a secret that they share with the primary. The secret itself is never sent. The primary proves with
  * it which keys are its own, and the node then proves, over a connection that is pinned to those keys, that its own key may join.
  */
-import { createHmac, timingSafeEqual } from 'node:crypto'
+import { createHmac } from 'node:crypto'
 import { sha256 } from '../runtime/sha256.js'
 import type { JoinToken } from './join-token.js'
 
@@ -27,11 +27,6 @@ export function primaryProof(secret: string, { logKey, tlsPin }: PinnedKeys): st
 /** Takes the place of the secret in a join token. It admits no other key. */
 export function nodeProof(secret: string, publicKey: string): string {
   return proof(secret, `cairn node ${publicKey}`)
-}
-
-export function isSameProof(given: string, expected: string): boolean {
-  const [one, other] = [Buffer.from(given), Buffer.from(expected)]
-  return one.length === other.length && timingSafeEqual(one, other)
 }
 
 function proof(secret: string, statement: string): string {

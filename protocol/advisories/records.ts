@@ -56,7 +56,7 @@ export interface AdvisoryPolicyRecord {
   blockFrom: (typeof BLOCKING_SEVERITIES)[number]
   /** Globs for the names of one's own packages. In local repositories, malware advisories about all versions of them do not count. */
   ownNames: string[]
-  /** By the key of a repository: globs for the releases of the distribution that it holds. */
+  /** Globs for the releases of the distribution that a repository holds, by its key. */
   releases: Record<string, string[]>
 }
 

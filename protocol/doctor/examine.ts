@@ -10,7 +10,7 @@ import { deadline } from '../runtime/deadline.js'
 
 export type DoctorFinding = z.output<typeof findingShape>
 export type Diagnosis = Omit<DoctorFinding, 'check'>
-/** By the name of the check. A check that does not apply returns nothing. */
+/** The keys are the names of the checks. A check that does not apply returns nothing. */
 export type DoctorChecks = Record<string, () => Diagnosis[] | Promise<Diagnosis[]>>
 
 const CHECK_MS = 20_000

@@ -122,7 +122,7 @@ export type ExportedVersion = z.infer<typeof versionShape>
 export type ExportedRecord = ExportedVersion | z.infer<typeof removedShape> | z.infer<typeof packageShape>
 export type ExportSignature = z.infer<typeof signatureShape>
 
-function isPlainPath(path: string): boolean {
+export function isPlainPath(path: string): boolean {
   return path.split('/').every((segment) => !['', '.', '..'].includes(segment))
 }
 

@@ -58,7 +58,7 @@ describe('sources of advisories', () => {
   }
   const worm = () => downloadNpm(fleet.primaryUrl, 'own', 'worm-3', '1.0.0')
 
-  it('has no source and no schedule at first, and says that nothing is checked', async () => {
+  it('a new registry has no source and no schedule at first, and says that nothing is checked', async () => {
     assert.doesNotMatch(JSON.stringify(await fleet.api('GET', '/api/v1/job-schedules')), /advisories/)
     assert.match(await (await fetch(`${fleet.primaryUrl}/browse/own/package/sieve`)).text(), /not checked/)
     assert.match(await (await fetch(`${fleet.primaryUrl}/advisories`)).text(), /Nothing is checked/)

@@ -184,7 +184,7 @@ describe('cairn export', () => {
     assert.ok(!existsSync(at('resumed/.cairn')))
   })
 
-  it('is refused without the right key, with a changed byte, or without a file', async () => {
+  it('an export is refused without the right key, with a changed byte, or without a file', async () => {
     await create('signed')
     for (const name of ['a', 'b']) await put(`signed/${name}`, name)
     await exported('signed', 'signed')

@@ -176,7 +176,7 @@ describe('importing every format', () => {
     await fleet?.close()
   })
 
-  it('has files of every format', () => {
+  it('the source of the import has files of every format', () => {
     assert.deepEqual(Object.keys(FILES).sort(), formats.map(({ name }) => name).sort())
   })
 

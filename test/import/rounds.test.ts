@@ -88,7 +88,7 @@ describe('the plan', () => {
     assert.ok(!plan.includes(SECRET))
   })
 
-  it('is refused as a whole if one entry is wrong', async () => {
+  it('a plan is refused as a whole if one entry is wrong', async () => {
     const before = await logLength()
     const moving = new TestImport(fleet, 'first')
     const wrong: [string, string, RegExp][] = [

@@ -124,7 +124,7 @@ describe('a downgrade', () => {
     assert.equal((await command('audit', 'verify')).code, 0)
   })
 
-  it('can be followed by the same upgrade, whose copy is removed after 30 days', async () => {
+  it('a downgrade can be followed by the same upgrade, whose copy is removed after 30 days', async () => {
     await fleet.primary.kill('SIGTERM')
     await (await startNext()).close()
     await inDatabase(async (pool) => {

@@ -107,14 +107,14 @@ describe('a fleet that Prometheus scrapes', missing(program('prometheus')), () =
     return data?.result.map(({ metric }) => metric) ?? assert.fail(`${query}: ${error}`)
   }
 
-  it('has every metric, label and value that rules and dashboards select', async () => {
+  it('a running fleet exports every metric, label and value that rules and dashboards select', async () => {
     const variables = dashboards.flatMap(({ templating }) => templating.list.map(({ query }) => query))
     const all = [...variables, ...[...rules, ...targets].map(({ expr }) => expr)].join('\n')
     for (const selector of new Set(all.match(new RegExp(`${METRIC.source}(?:\\{[^}]*\\})?`, 'g'))))
       assert.notDeepEqual(await evaluate(`last_over_time(${selector}[1h])`), [], selector)
   })
 
-  it('has every label that rules and dashboards group or join by', async () => {
+  it('a running fleet exports every label that rules and dashboards group or join by', async () => {
     for (const { expr } of [...rules, ...targets]) {
       const series = await evaluate(`{__name__=~"${expr.match(METRIC)?.join('|')}"}`)
       const lists = [...expr.matchAll(/\b(?:by|on|ignoring|group_left) \(([^)]*)\)/g)]
@@ -136,7 +136,7 @@ describe('a fleet that Prometheus scrapes', missing(program('prometheus')), () =
     }
   })
 
-  it('can evaluate every rule', async () => {
+  it('Prometheus can evaluate every rule', async () => {
     for (const { expr } of rules) await evaluate(expr)
   })
 

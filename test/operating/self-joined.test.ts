@@ -71,7 +71,7 @@ describe('a node with the shared secret', () => {
     await assert.rejects(primaryKeys({ url, secret: SECRET }, 1), /cannot be reached/)
   })
 
-  it('does not come back once an administrator has removed it', async () => {
+  it('a node that joined by itself does not come back once an administrator has removed it', async () => {
     const node = await start(2)
     await node.close()
     await fleet.api('DELETE', `/api/v1/edge-nodes/${(await listed('pod-2'))[0]?.id}`)
@@ -162,7 +162,7 @@ describe('the list of nodes that joined by themselves', () => {
     )
   })
 
-  it('does not count the time in which no primary ran', async () => {
+  it('the silence of a node does not count the time in which no primary ran', async () => {
     const { clock, open, join } = await world()
     await join('a')
     clock.ms += 2 * HOUR_MS

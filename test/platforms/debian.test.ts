@@ -64,7 +64,7 @@ describe('the Debian package', engineMissing, () => {
     await createRepositories(REGISTRY, PASSWORD, ['debian'])
   })
 
-  it('is installed by apt from a repository of Cairn, and starts nothing', async () => {
+  it('the Debian package is installed by apt from a repository of Cairn, and starts nothing', async () => {
     const body = await readFile(await packageFile('.deb'))
     const upload = { method: 'PUT', body, headers: asAdmin(PASSWORD) }
     assert.equal((await request(`${REGISTRY}/${REPOSITORY}/pool/stable/main/upload`, upload)).status, 201)
@@ -79,7 +79,7 @@ describe('the Debian package', engineMissing, () => {
     assert.equal(await machine('stat -c %a /etc/cairn/*'), '600\n600')
   })
 
-  it('has units that systemd accepts, with an exposure of at most 2', async () => {
+  it('the Debian package has units that systemd accepts, with an exposure of at most 2', async () => {
     assert.equal(await machine('systemd-analyze verify /usr/lib/systemd/system/cairn-* 2>&1'), '')
     await machine('systemd-analyze security --offline=true --threshold=20 /usr/lib/systemd/system/cairn-*.service')
   })
@@ -141,7 +141,7 @@ describe('the Debian package', engineMissing, () => {
     assert.equal(await mainProcess('cairn-node'), '0')
   })
 
-  it('has the same files as the RPM package', async () => {
+  it('the Debian package has the same files as the RPM package', async () => {
     const ofRpm = await succeeds(program('rpm'), ['-qlp', await packageFile('.rpm')], withEngine())
     const ofDeb = await succeeds(program('dpkg-deb'), ['-c', await packageFile('.deb')], withEngine())
     const files = [...ofDeb.matchAll(/^[-l].* \.(\/\S+)/gm)].map(([, path = '']) => path)

@@ -54,7 +54,7 @@ describe('the image', engineMissing, () => {
     assert.ok(bytes > 0 && bytes <= 180e6, `${bytes} bytes`)
   })
 
-  it('has no npm, compiler, source maps or settings of the builder, and its user can change nothing of the program', async () => {
+  it('the image has no npm, compiler, source maps or settings of the builder, and its user can change nothing of the program', async () => {
     const unwanted =
       "-name npm -o -name gcc -o -name esbuild -o -name '*.js.map' -o -name .npmrc -o -writable ! -type l"
     assert.equal(await shell('cairn:test', `id -un; find /cairn /opt /usr/bin /usr/local ${unwanted}`), 'node')
@@ -130,7 +130,7 @@ describe('the image', engineMissing, () => {
     await docker('stop', '--time', '120', 'primary')
   })
 
-  it('is healthy with TLS and with --init', async () => {
+  it('a container is healthy with TLS and with --init', async () => {
     await selfSigned(join(scratch, 'key.pem'), join(scratch, 'certificate.pem'))
     await chmod(join(scratch, 'key.pem'), 0o644)
     await chmod(join(scratch, 'certificate.pem'), 0o644)
@@ -140,7 +140,7 @@ describe('the image', engineMissing, () => {
     await awaitHealthy('secure')
   })
 
-  it('has a bill of materials in which syft finds the bundled packages, Node, Postgres and those of Debian', async () => {
+  it('the image has a bill of materials in which syft finds the bundled packages, Node, Postgres and those of Debian', async () => {
     await docker('cp', 'primary:/cairn/about/bill.cdx.json', scratch)
     const options = withEngine({ SYFT_CHECK_FOR_APP_UPDATE: 'false' })
     const read = await succeeds(ofConda('syft'), ['convert', 'bill.cdx.json', '-o', 'purls'], options)
@@ -149,7 +149,7 @@ describe('the image', engineMissing, () => {
     assert.doesNotMatch(await shell('cairn:without-postgres', 'cat about/bill.cdx.json'), /generic\/postgresql/)
   })
 
-  it('has provenance that names the commit and the digests of the program', async () => {
+  it('the image has provenance that names the commit and the digests of the program', async () => {
     await docker('cp', 'primary:/cairn/dist/deploy/cairn.js', scratch)
     const sha256 = createHash('sha256')
       .update(await readFile(join(scratch, 'cairn.js')))

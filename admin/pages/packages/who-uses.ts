@@ -1,4 +1,4 @@
-/** Who uses a version or is affected by an advisory, with one button to block it everywhere and one to undo that. */
+/** The page with the users of a version or of an advisory's versions, with one button to block it everywhere and one to undo that. */
 import type { z } from 'zod'
 import { blockedShape, lockFileList, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
 import { filledValue } from '../../form.js'

@@ -139,7 +139,7 @@ async function replaceSchema(client: pg.Client, migrations: string): Promise<voi
 
 interface SchemaObject {
   kind: 'table' | 'function'
-  /** As SQL writes it; a function's includes its arguments. */
+  /** The name in SQL; that of a function includes its arguments. */
   name: string
 }
 

@@ -14,7 +14,7 @@ interface AppliedValues {
   grant: true
 }
 
-/** By name or id. null: a round began to write the record, and may not have finished. */
+/** The keys are names or ids. null: a round began to write the record, and may not have finished. */
 export type Applied = { [K in keyof AppliedValues]: Map<string, AppliedValues[K] | null> }
 
 export async function readApplied(pool: Pick<pg.Pool, 'query'>, source: string): Promise<Applied> {

@@ -27,7 +27,7 @@ export interface NamedUser {
 const MAX_USER_CHARACTERS = 63
 const MAX_GROUP_CHARACTERS = 110
 
-/** By their names at the source. Users that are left out are missing. */
+/** The keys are the users' names at the source. Users that are left out are missing. */
 export function nameUsers(users: readonly SourceUser[], naming: Naming): Map<string, NamedUser> {
   const { source, options, directory, note } = naming
   const named = new Map<string, NamedUser>()

@@ -44,7 +44,7 @@ export interface SourceRight {
   origin: string
 }
 
-/** As in `GrantRecord`. An exact path has no slash at its end. */
+/** The fields mean the same as in `GrantRecord`. An exact path has no slash at its end. */
 export interface RightPath {
   path: string
   exact?: true

@@ -2,7 +2,9 @@
  * Gives imported accounts the password hashes and tokens from a file. It reaches only accounts that this source's import has created, and
  * never replaces a password that was set or used here. Tokens end no later than those that are created here may.
  */
+
 import type { TokenRecord } from '../../../protocol/records.js'
+import { DAY_MS } from '../../../protocol/rules/cooldown.js'
 import type { PeopleImport } from './apply.js'
 import { type ImportedToken, readSecrets } from './secrets-file.js'
 
@@ -15,8 +17,6 @@ export interface SecretsSummary {
 }
 
 type SecretsTarget = Pick<PeopleImport, 'accounts' | 'source'> & { tokenMostDays?: number | undefined }
-
-const DAY_MS = 86_400_000
 
 export async function applySecrets(text: string, target: SecretsTarget, by: string): Promise<SecretsSummary> {
   const { directory, users } = target.accounts

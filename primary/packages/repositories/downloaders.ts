@@ -1,7 +1,9 @@
-/** Who downloaded which file, by day. Nothing is kept for longer than the registry's safeguards say, and by default nothing at all. */
+/** Records the users who downloaded each file, by day. Nothing is kept for longer than the registry's safeguards say, and by default nothing at all. */
+
 import type pg from 'pg'
 import { type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import { DAY_MS } from '../../../protocol/rules/cooldown.js'
 
 export interface DownloadersParts {
   pool: Pick<pg.Pool, 'query'>
@@ -10,7 +12,6 @@ export interface DownloadersParts {
 }
 
 const MAX_PENDING = 100_000
-const DAY_MS = 86_400_000
 
 export class Downloaders {
   readonly #parts: DownloadersParts

@@ -2,9 +2,12 @@
  * Links with which users choose their own password. Nothing is stored: a link is signed together with the account's present password, so it
  * works once, and ends when the password changes in any other way. It logs nobody in, so a second factor is still asked for.
  */
-import { createHmac, timingSafeEqual } from 'node:crypto'
+
+import { createHmac } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { UserRecord } from '../../../protocol/records.js'
+import { DAY_MS } from '../../../protocol/rules/cooldown.js'
+import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Directory } from './directory.js'
 import { isService, type Users } from './users.js'
@@ -15,8 +18,6 @@ export interface PasswordLink {
   /** ISO 8601. */
   expiresAt: string
 }
-
-const DAY_MS = 86_400_000
 
 export class PasswordLinks {
   readonly #directory: Directory
@@ -57,7 +58,7 @@ export class PasswordLinks {
     const user = this.#directory.user(name)
     if (user && !user.disabled && this.#nowMs() < Number(until)) {
       const [expected, given] = [Buffer.from(await this.#ticket(user, Number(until))), Buffer.from(ticket)]
-      if (expected.length === given.length && timingSafeEqual(expected, given)) return name
+      if (isSameSecret(expected, given)) return name
     }
     throw new RegistryError('forbidden', 'This link was used or has expired; ask an administrator for a new one', {
       code: 'link_invalid',

@@ -1,4 +1,4 @@
-/** Who uses a version, and saved lock files, in REST. */
+/** The REST replies about the users of a version and about saved lock files. */
 import { z } from 'zod'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'

@@ -14,7 +14,7 @@ import { tgz } from '../../support/tar-writer.js'
 export interface LoadTarget {
   /** Hosts with their ports. */
   hosts: string[]
-  /** Has crane's credentials. */
+  /** A folder with crane's credentials. */
   home: string
   authorization: string
 }

@@ -10,11 +10,11 @@ import { allOf } from './api.js'
 export type PushFacts = Pick<SourceItem, 'publishedAt' | 'properties'>
 
 export interface ListedImage {
-  /** As the registry's protocol calls it. */
+  /** The image's name in the registry's protocol. */
   name: string
-  /** As it is called here. */
+  /** The image's name here. */
   as: string
-  /** By tag or digest. */
+  /** The keys are tags or digests. */
   pushes: Map<string, PushFacts>
 }
 

@@ -11,7 +11,7 @@ import { otherRegistry } from '../own-protocol.js'
 import { maybe } from './api.js'
 
 type VersionFacts = Partial<SourceItem>
-/** By the name of the version's file. */
+/** The keys are the names of the versions' files. */
 type PackageFacts = Map<string, VersionFacts>
 
 const KEPT_BYTES = 32 * 1024 * 1024

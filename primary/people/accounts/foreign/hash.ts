@@ -2,7 +2,9 @@
  * Password hashes that other registries have made, as htpasswd, Shiro and the PHC string format write them. An imported account keeps one
  * until its first log-in. A hash whose check would take more than about a second or 128 MiB counts as unknown.
  */
-import { createHash, pbkdf2Sync, scryptSync, timingSafeEqual } from 'node:crypto'
+
+import { createHash, pbkdf2Sync, scryptSync } from 'node:crypto'
+import { isSameSecret } from '../../../../protocol/runtime/same-secret.js'
 import { desCrypt } from './des-crypt.js'
 import { md5Crypt, shaCrypt } from './digest-crypt.js'
 
@@ -36,28 +38,29 @@ const SCHEMES: readonly Scheme[] = [
     check:
       ([, magic = '', salt = '', hash = '']) =>
       (password) =>
-        isSame(md5Crypt(password, salt, magic), hash),
+        isSameSecret(md5Crypt(password, salt, magic), hash),
   },
   {
     form: /^\$([56])\$(?:rounds=(\d{4,9})\$)?([^$]{0,16})\$([./A-Za-z0-9]{43,86})$/,
     check: ([, kind, rounds = '5000', salt = '', hash = '']) =>
       Number(rounds) > MAX_DIGEST_ROUNDS
         ? undefined
-        : (password) => isSame(shaCrypt(kind === '5' ? 'sha256' : 'sha512', password, salt, Number(rounds)), hash),
+        : (password) =>
+            isSameSecret(shaCrypt(kind === '5' ? 'sha256' : 'sha512', password, salt, Number(rounds)), hash),
   },
   {
     form: /^[./A-Za-z0-9]{13}$/,
     check:
       ([hash = '']) =>
       (password) =>
-        isSame(desCrypt(password, hash.slice(0, 2)), hash),
+        isSameSecret(desCrypt(password, hash.slice(0, 2)), hash),
   },
   {
     form: /^\{SHA\}([A-Za-z0-9+/]{27}=)$/,
     check:
       ([, hash = '']) =>
       (password) =>
-        isSame(createHash('sha1').update(password).digest('base64'), hash),
+        isSameSecret(createHash('sha1').update(password).digest('base64'), hash),
   },
   { form: new RegExp(String.raw`^\$shiro1\$SHA-(1|256|512)\$([1-9]\d*)${SALT_AND_HASH}`), check: shiro },
   { form: new RegExp(String.raw`^\$pbkdf2-(sha1|sha256|sha512)\$i=([1-9]\d*)${SALT_AND_HASH}`), check: pbkdf2 },
@@ -79,14 +82,14 @@ function shiro([, bits, rounds, salt, hash]: string[]): PasswordCheck | undefine
   return (password) => {
     let digest = Buffer.concat([bytesOf(salt), password])
     for (let round = 0; round < Number(rounds); round++) digest = createHash(`sha${bits}`).update(digest).digest()
-    return isSame(digest, bytesOf(hash))
+    return isSameSecret(digest, bytesOf(hash))
   }
 }
 
 function pbkdf2([, digest = '', rounds, salt, hash]: string[]): PasswordCheck | undefined {
   const key = bytesOf(hash)
   if (Number(rounds) * Math.ceil(key.length / 32) > MAX_PBKDF2_ROUNDS || key.length < 16) return undefined
-  return (password) => isSame(pbkdf2Sync(password, bytesOf(salt), Number(rounds), key.length, digest), key)
+  return (password) => isSameSecret(pbkdf2Sync(password, bytesOf(salt), Number(rounds), key.length, digest), key)
 }
 
 function argon2([, kib, passes, lanes, salt, hash]: string[]): PasswordCheck | undefined {
@@ -96,7 +99,7 @@ function argon2([, kib, passes, lanes, salt, hash]: string[]): PasswordCheck | u
   return async (password) => {
     const { argon2id } = await import('hash-wasm')
     const cost = { memorySize, iterations, parallelism, hashLength: key.length }
-    return isSame(await argon2id({ ...cost, password, salt: bytesOf(salt), outputType: 'binary' }), key)
+    return isSameSecret(await argon2id({ ...cost, password, salt: bytesOf(salt), outputType: 'binary' }), key)
   }
 }
 
@@ -104,14 +107,10 @@ function scrypt([, exponent, blocks, lanes, salt, hash]: string[]): PasswordChec
   const [N, r, p, key] = [2 ** Number(exponent), Number(blocks), Number(lanes), bytesOf(hash)]
   const kib = (N * r) / 8
   if (kib > MAX_KIB || kib * p > 2 * MAX_KIB || Number(exponent) >= 16 * r || key.length < 16) return undefined
-  return (password) => isSame(scryptSync(password, bytesOf(salt), key.length, { N, r, p, maxmem: MAX_KIB * 2048 }), key)
+  return (password) =>
+    isSameSecret(scryptSync(password, bytesOf(salt), key.length, { N, r, p, maxmem: MAX_KIB * 2048 }), key)
 }
 
 function bytesOf(base64 = ''): Buffer {
   return Buffer.from(base64, 'base64')
-}
-
-function isSame(a: string | Uint8Array, b: string | Uint8Array): boolean {
-  const [one, other] = [Buffer.from(a), Buffer.from(b)]
-  return one.length === other.length && timingSafeEqual(one, other)
 }
