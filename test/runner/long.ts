@@ -5,6 +5,7 @@
 const LONG = [
   'access/',
   'advisories/',
+  'releases/',
   'bad-inputs/',
   'clients/',
   'deploy/ephemeral.',
