@@ -108,10 +108,11 @@ export class HttpExchange {
   tick(now: number): void {
     if (!this.#writer.alive) return
     this.incoming.remember()
-    const receiving = this.receiving && this.#inbox?.paused === false
-    if (!receiving && !this.#writer.waiting) return
-    if (now - Math.max(this.#heardAt, this.#writer.movedAt) > this.#context.patience.idleMs) this.cut()
-    else this.#out.holdOpen()
+    const waitsForClient = (this.receiving && this.#inbox?.paused === false) || this.#writer.waiting
+    const idleMs = now - Math.max(this.#heardAt, this.#writer.movedAt)
+    if (waitsForClient && idleMs > this.#context.patience.idleMs) this.cut()
+    // Reading a body can leave the engine's own timer running, however long the handler still needs.
+    else if (waitsForClient || this.#inbox) this.#out.holdOpen()
   }
 
   /** Closes the connection at once, because an incomplete reply must not look complete. */

@@ -170,6 +170,8 @@ export class Inbox implements AsyncIterable<Uint8Array> {
         this.#valve.pause()
       }
     }
+    // The end can arrive during a pause. A connection that stayed paused would never read its next request.
+    if (last) this.#open()
     this.#wake?.()
     if (last) this.#settle?.()
   }
@@ -221,7 +223,7 @@ export class Inbox implements AsyncIterable<Uint8Array> {
   #open(): void {
     if (!this.#paused) return
     this.#paused = false
-    if (!this.complete && this.#failure === undefined) this.#valve.resume()
+    if (this.#failure === undefined) this.#valve.resume()
   }
 
   async #more(): Promise<void> {

@@ -13,8 +13,8 @@ declare module 'uWebSockets.js' {
   }
 
   export interface HttpResponse {
-    writeStatus(status: string): unknown
-    writeHeader(name: string, value: string): unknown
+    writeStatus(status: string | Uint8Array): unknown
+    writeHeader(name: string, value: string | Uint8Array): unknown
     /** Sends a chunk of a chunked body and copies what the kernel does not accept. false: wait for `onWritable`. */
     write(chunk: Uint8Array): boolean
     end(body?: string | Uint8Array, close?: boolean): unknown

@@ -12,6 +12,11 @@ import type { Outlet, ReplyHead } from '../outlet.js'
  */
 const SLICE = 16 * 1024 - 64
 
+/** The library's build for Node 24 sends a string as Latin-1 if all its characters fit, so only ASCII may be passed as a string. */
+function asUtf8(text: string): string | Uint8Array {
+  return Buffer.byteLength(text) === text.length ? text : Buffer.from(text)
+}
+
 export class UwsOutlet implements Outlet {
   /** The parser accepts chunks that other parsers reject, and continues after them. */
   readonly strict = false
@@ -45,7 +50,7 @@ export class UwsOutlet implements Outlet {
     if (!this.#alive) return
     this.#together(() => {
       this.#write(head)
-      this.#response.end(body, close || this.isLast)
+      this.#response.end(typeof body === 'string' ? asUtf8(body) : body, close || this.isLast)
     })
     this.#alive = false
   }
@@ -73,7 +78,8 @@ export class UwsOutlet implements Outlet {
     if (!this.#alive) return length
     this.#together(() => {
       this.#write(head)
-      this.#response.writeHeader('connection', `close\r\ncontent-length: ${length}\r\n\r\n${Buffer.from(text)}`)
+      const rest = Buffer.concat([Buffer.from(`close\r\ncontent-length: ${length}\r\n\r\n`), text])
+      this.#response.writeHeader('connection', rest)
     })
     return length
   }
@@ -151,7 +157,7 @@ export class UwsOutlet implements Outlet {
 
   /** The library writes the status line verbatim, so the headers can follow in the same call. */
   #write({ status, lines }: ReplyHead): void {
-    this.#response.writeStatus(`${status}\r\n${lines}`)
+    this.#response.writeStatus(asUtf8(`${status}\r\n${lines}`))
   }
 
   /**

@@ -14,7 +14,7 @@
  * | two or invalid lengths, invalid chunk sizes                    | 400, 505 or closed                  | 400                 |
  * | chunks with bare line feeds, or without their final CRLF       | accepted                            | 400                 |
  * | chunk extensions; trailers                                     | no answer; 505                      | accepted            |
- * | characters beyond ASCII in a query; at the end of a header     | accepted; lost                      | 400; kept           |
+ * | characters beyond ASCII in a query; at either end of a header  | accepted; lost                      | 400; kept           |
  * | absolute request target, or a first line in two parts          | 505                                 | accepted            |
  * | another request after a chunked body                           | closed                              | answered            |
  * | URL over 16 KiB                                                | 414, 431 or 505                     | 414                 |

@@ -5,6 +5,7 @@ import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises'
 import { request as nodeRequest } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
 import { json, text } from '../../../protocol/http/reply.js'
 import { pattern, patternBytes } from './bytes.js'
@@ -96,6 +97,23 @@ withEachEngine('an upload is paused until the handler reads it, and then arrives
   release.open(undefined)
   const received = await client.until((all) => all.includes(sha256(body)))
   assert.equal(statusOf(received), 200)
+  client.end()
+})
+
+withEachEngine('a connection takes the next request after an upload whose end arrived during a pause', async (t) => {
+  const { port } = await serving(t, async (request) => {
+    let size = 0
+    await setImmediate()
+    for await (const chunk of request.body) size += chunk.byteLength
+    return text(`${request.path} had ${size}`)
+  })
+  const client = await RawClient.open(port)
+  // The first upload widens the TCP window. Each of the others is a little more than one read of the socket.
+  for (const [number, size] of [16 * MIB, ...Array<number>(20).fill(0.625 * MIB)].entries()) {
+    await client.send(`PUT /${number} HTTP/1.1\r\nHost: a\r\nContent-Length: ${size}\r\n\r\n${'x'.repeat(size)}`)
+    const expected = `/${number} had ${size}`
+    assert.ok((await client.until((all) => all.endsWith(expected))).endsWith(expected), `no reply to upload ${number}`)
+  }
   client.end()
 })
 

@@ -46,7 +46,7 @@ const REFUSED: [name: string, segments: string[], statuses: (number | undefined)
   ['an unknown expectation', [`${POST}Content-Length: 5\r\nExpect: 200-maybe\r\n\r\nhello`], [417]],
   ['A02 an empty length', [`${POST}Content-Length: \r\n\r\n`], [400, 505]],
   ['C08 a URL of 17 kB', [`GET /${'a'.repeat(17_000)} HTTP/1.1\r\nHost: a\r\n\r\n`], [414, 431]],
-  ['C08 a URL of 200 kB', [`GET /${'a'.repeat(200_000)} HTTP/1.1\r\nHost: a\r\n\r\n`], [414, 505]],
+  ['C08 a URL of 200 kB', [`GET /${'a'.repeat(200_000)} HTTP/1.1\r\nHost: a\r\n\r\n`], [414, 431, 505]],
 ]
 
 for (const [name, segments, statuses] of REFUSED) {

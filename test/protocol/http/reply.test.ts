@@ -246,8 +246,10 @@ withCurl('every reply has a request id, taken from the request if it is valid', 
 })
 
 withEachEngine('non-ASCII text in a reply header is sent as UTF-8', async (t) => {
-  const value = 'prix en €, « été »'
-  for (const body of ['é', Buffer.from('é')]) {
+  for (const [value, body] of [
+    ['prix en €, « été »', 'é'],
+    ['été', Buffer.from('é')],
+  ] as const) {
     const { port } = await serving(t, () => ({ status: 200, headers: { 'x-note': value }, body }))
     const received = await exchange(port, ['GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'])
     const text = Buffer.from(received, 'latin1').toString()
@@ -256,10 +258,11 @@ withEachEngine('non-ASCII text in a reply header is sent as UTF-8', async (t) =>
 })
 
 withEachEngine('non-ASCII text in a request header arrives unchanged', async (t) => {
-  const value = 'prix en €, « été »!'
-  const { port } = await serving(t, ({ headers }) => text(String(headers.get('x-note') === value)))
-  const bytes = Buffer.from(`GET / HTTP/1.1\r\nHost: a\r\nX-Note: ${value}\r\nConnection: close\r\n\r\n`)
-  assert.ok((await exchange(port, [bytes.toString('latin1')])).endsWith('\r\n\r\ntrue'))
+  for (const value of ['prix en €, « été »!', 'un été!']) {
+    const { port } = await serving(t, ({ headers }) => text(String(headers.get('x-note') === value)))
+    const bytes = Buffer.from(`GET / HTTP/1.1\r\nHost: a\r\nX-Note: ${value}\r\nConnection: close\r\n\r\n`)
+    assert.ok((await exchange(port, [bytes.toString('latin1')])).endsWith('\r\n\r\ntrue'), value)
+  }
 })
 
 withEachEngine(
