@@ -1,8 +1,9 @@
 /**
  * `cairn run -- npm ci`: runs a command next to a temporary node, with environment variables that make package clients use the node. The
- * node joins with a join key, finds peers on the local network, and leaves nothing behind.
+ * node joins with a join key, finds peers on the local network, and leaves nothing behind but the record of the build.
  */
 import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -10,6 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
+import { recordStep } from '../builds/run-record.js'
 import { Client } from '../client.js'
 import { nodeSettings } from '../config/parts.js'
 import { credentialFor } from '../credentials.js'
@@ -23,6 +25,14 @@ interface Found {
   key: string
   format: string
   type: string
+}
+
+interface RunFlags {
+  join?: string
+  repository?: string[]
+  record: boolean
+  buildName?: string
+  buildNumber?: string
 }
 
 const READY_MS = 60_000
@@ -42,15 +52,18 @@ export function runCommand(terminal: Terminal, exit: (code: number) => void): Co
       'repository for the clients of its format; repeatable; default: a virtual one',
       repeatable,
     )
+    .option('--build-name <name>', "name in the build's record; default: from the CI system's variables")
+    .option('--build-number <number>', 'steps with the same name and number add to one record')
+    .option('--no-record', 'do not record what the command downloads and publishes')
     .passThroughOptions()
-    .action(async (command: string[], flags: { join?: string; repository?: string[] }) => {
+    .action(async (command: string[], flags: RunFlags) => {
       exit(await withTemporaryFolder((folder) => runBeside(command, flags, folder, terminal)))
     })
 }
 
 async function runBeside(
   command: string[],
-  { join: key, repository = [] }: { join?: string; repository?: string[] },
+  { join: key, repository = [], record, buildName, buildNumber }: RunFlags,
   folder: string,
   terminal: Terminal,
 ): Promise<number> {
@@ -62,7 +75,9 @@ async function runBeside(
   await loadClientFormats(terminal)
   const { startNode } = await import('../../node/main.js')
   const { formats } = await import('../../formats/index.js')
-  const node = await startNode(nodeSettings(values), { version: programVersion() })
+  const { BuildStepWatch } = await import('../../node/serving/build-step.js')
+  const watch = record ? new BuildStepWatch(randomUUID()) : undefined
+  const node = await startNode(nodeSettings(values), { version: programVersion(), buildStep: watch })
   try {
     await untilSynced(node.url)
     const found = await visibleRepositories(new Client({ url: node.url, token }))
@@ -70,7 +85,11 @@ async function runBeside(
     const doubt = describeDoubt(found, chosen, repository)
     if (doubt !== undefined) terminal.err.write(`cairn: ${doubt}\n`)
     const variables = await clientVariables(chosen, { url: node.url, token, folder }, formats)
-    return await exitCodeOf(command, { ...terminal.environment, CAIRN_URL: node.url, ...variables })
+    const startedAt = new Date()
+    const exitCode = await exitCodeOf(command, { ...terminal.environment, CAIRN_URL: node.url, ...variables })
+    const step = { program: command[0] ?? '', startedAt, exitCode, named: { name: buildName, number: buildNumber } }
+    if (watch) await recordStep({ ...step, watch }, { url: node.url, token }, terminal)
+    return exitCode
   } finally {
     await node.close()
   }

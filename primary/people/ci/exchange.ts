@@ -15,6 +15,7 @@ import { claimedIssuer, type IssuerKeys, LEEWAY_SECONDS } from '../identity/issu
 import type { OneTimeValues } from '../identity/one-time-values.js'
 import { refusal, type TrustRule } from './rule.js'
 import type { KeyedRule, TrustRules } from './rules.js'
+import { workloadOf } from './workload.js'
 
 export interface WorkloadExchangeOptions {
   rules: Pick<TrustRules, 'list'>
@@ -112,7 +113,7 @@ export class WorkloadExchange {
     const { key, rule } = admitted
     const scopes = request.scopes ?? rule.scopes
     if (!scopesWithin(scopes, rule.scopes))
-      throw new RegistryError('forbidden', 'The trust rule allows less than was requesteded', {
+      throw new RegistryError('forbidden', 'The trust rule allows less than was requested', {
         code: 'scope_exceeded',
       })
     const id = createHash('sha256')
@@ -124,7 +125,7 @@ export class WorkloadExchange {
       return { ...before, expiresInSeconds: Math.floor(left / 1000) }
     if (!rule.reusable && !(await this.#isFirstUse(request.token, claims)))
       throw new RegistryError('forbidden', 'This token was exchanged before', { code: 'token_replayed' })
-    const exchanged = await this.#token(key, rule, scopes)
+    const exchanged = await this.#token(admitted, scopes, claims)
     const untilMs = this.#options.nowMs() + exchanged.expiresInSeconds * 1000
     if (rule.reusable) this.#issuedTokens.set(id, { ...exchanged, untilMs })
     return exchanged
@@ -136,7 +137,8 @@ export class WorkloadExchange {
     return this.#options.once.use('workload', `${iss}\0${id}`, (exp + 2 * LEEWAY_SECONDS) * 1000)
   }
 
-  #token(key: string, { account, lifetime_minutes }: TrustRule, scopes: string[]): Promise<ExchangedToken> {
+  #token({ key, rule }: KeyedRule, scopes: string[], claims: Claims): Promise<ExchangedToken> {
+    const { account, lifetime_minutes } = rule
     const { directory, nowMs } = this.#options
     return directory.turn.run(async () => {
       const user = directory.user(account)
@@ -153,6 +155,7 @@ export class WorkloadExchange {
         createdAt: new Date(now).toISOString(),
         expiresAt: new Date(now + lifetime_minutes * 60_000).toISOString(),
         use: 'exchanged',
+        workload: workloadOf(claims),
       }
       await directory.commit([{ kind: 'access', subject: 'token', id, record: token }], account)
       return { value, token, expiresInSeconds: lifetime_minutes * 60 }

@@ -1,0 +1,45 @@
+/**
+ * Decides which record a report or a publish belongs to. The account is always part of the identity, so nobody adds to a stranger's record.
+ * Many pipelines share one account; a job with a token from the exchange reaches only the record of the run that its token names.
+ */
+import { randomUUID } from 'node:crypto'
+import { BUILD_FACTS, type BuildFact, type BuildFacts, cleanFacts } from '../../protocol/builds.js'
+import type { TokenRecord, UserRecord } from '../../protocol/records.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
+
+export interface BuildHead {
+  identity: string
+  owner: UserRecord
+  facts: BuildFacts
+  verified: BuildFact[]
+  issuer: string | null
+}
+
+export interface BuildSender {
+  user: UserRecord
+  token: TokenRecord | undefined
+}
+
+/** `step`: the id of the step, which tells a build without a number from others. */
+export function headOf({ user, token }: BuildSender, reported: BuildFacts = {}, step?: string): BuildHead {
+  const workload = token?.workload
+  const { name, number, url } = reported
+  const named = number === undefined ? [workload ? token.id : (step ?? randomUUID())] : [name, number, url]
+  const run = workload?.run ?? [workload?.subject, ...named]
+  return {
+    identity: hashOf(user, workload?.issuer, run),
+    owner: user,
+    facts: { ...reported, ...workload?.facts },
+    verified: BUILD_FACTS.filter((fact) => workload?.facts[fact] !== undefined),
+    issuer: cleanFacts({ source: workload?.issuer }).source ?? null,
+  }
+}
+
+/** What the publishes of a running step are kept under. */
+export function stepKeyOf(user: UserRecord, step: string): string {
+  return hashOf(user, step)
+}
+
+function hashOf({ name, createdAt }: UserRecord, ...more: unknown[]): string {
+  return sha256(JSON.stringify([name, createdAt, ...more]))
+}
