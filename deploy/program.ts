@@ -7,6 +7,7 @@ import { advisoryCommand } from './commands/advisory.js'
 import { auditCommand } from './commands/audit.js'
 import { backupCommand } from './commands/backup.js'
 import { benchCommand } from './commands/bench.js'
+import { buildCommand } from './commands/build.js'
 import { completionCommand } from './commands/completion.js'
 import { configCommand } from './commands/config.js'
 import { doctorCommand } from './commands/doctor.js'
@@ -76,6 +77,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     heldCommand(terminal),
     whoUsesCommand(terminal),
     lockFileCommand(terminal),
+    buildCommand(terminal),
     safeguardsCommand(terminal),
     advisoryCommand(terminal),
     upstreamCommand(terminal),

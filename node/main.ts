@@ -53,6 +53,7 @@ import type { SystemClock } from './replica/knowledge.js'
 import { Replica } from './replica/replica.js'
 import { passwordAtPrimary, readOnly } from './serving/accounts.js'
 import { restApi } from './serving/api.js'
+import type { BuildStepWatch } from './serving/build-step.js'
 import { nodeDoctor } from './serving/doctor.js'
 import { FreshnessHeaders, withFreshness } from './serving/freshness.js'
 import { gauges } from './serving/gauges.js'
@@ -74,6 +75,8 @@ export interface NodeProgram {
   clock?: SystemClock
   /** Default: standard output. */
   logTo?: DestinationStream
+  /** Set if the node serves one step of a build. */
+  buildStep?: BuildStepWatch | undefined
 }
 
 export async function startNode(settings: NodeSettings, program: NodeProgram): Promise<RunningPart> {
@@ -84,7 +87,7 @@ export async function startNode(settings: NodeSettings, program: NodeProgram): P
 
 async function compose(
   settings: NodeSettings,
-  { version, clock }: NodeProgram,
+  { version, clock, buildStep }: NodeProgram,
   general: Logger,
   life: Lifetime,
 ): Promise<RunningPart> {
@@ -229,7 +232,10 @@ async function compose(
   life.regularly(() => keptDownloads.keep(), KEEP_DOWNLOADS_MS, 'download counts were not kept')
   const metrics = new Metrics('node')
   const forwarding = (request: HttpRequest) =>
-    forward(request, { link, reached: (position, timeoutMs) => replica.reached(position, timeoutMs) })
+    forward(buildStep?.mark(request) ?? request, {
+      link,
+      reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
+    })
   // Repositories, and publishes under leases
   const publishes = await publishing(settings, {
     self,
@@ -249,7 +255,7 @@ async function compose(
   const indexed = new Set(formats.filter((one) => one.indexSets || one.upstream?.indexSets).map(({ name }) => name))
   const advisories = await openAdvisories(settings.data, { state, blobs, nowMs: () => replica.nowMs, log, life })
   observeAdvisories(metrics, state, advisories.lists)
-  const registry = new Registry({
+  const registry: Registry = new Registry({
     advisories,
     metadata: state,
     access: gate,
@@ -264,8 +270,10 @@ async function compose(
       forward: async (request, about) => (about && (await publishes.pass(request, about))) ?? forwarding(request),
       ...publishes.own,
     },
-    count: ({ scope, format }, path, times, by) => {
+    count: (record, path, times, by) => {
+      const { scope, format } = record
       downloads.add(scope, path, times, by)
+      buildStep?.note(state, record, path, registry.members(record))
       if (indexed.has(format)) prefetch.noteIndexRead(scope, path)
     },
     holders: async (digest) => [...pending.holders(digest), ...(await replica.holders(digest))],

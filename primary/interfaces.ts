@@ -19,6 +19,7 @@ import { primaryApi } from './api/endpoints.js'
 import type { BackupWatch } from './backups/jobs.js'
 import type { RepositoryRestores } from './backups/repository/job.js'
 import type { Escrow } from './backups/rescue/escrow.js'
+import type { OpenBuilds } from './builds/open.js'
 import { provableLog } from './database/log/postgres-log.js'
 import type { OpenFleet } from './fleet/open.js'
 import type { LoadImports } from './import/open.js'
@@ -63,6 +64,7 @@ export interface InterfacesParts {
   retentions: Retentions
   advisories: Advisories
   whoUses: WhoUses
+  builds: OpenBuilds
   webhooks: Webhooks
   plugins: OpenPlugins
   subscriptions: LoadSubscriptions

@@ -19,6 +19,7 @@ import { Escrow } from './backups/rescue/escrow.js'
 import { type BlobRecovery, fetchMissing } from './backups/rescue/missing.js'
 import { retryWhenNodesJoin } from './backups/rescue/report.js'
 import { dropRestored } from './backups/restored/schema.js'
+import { openBuilds } from './builds/open.js'
 import { SnapshotPublisher } from './database/log/snapshots.js'
 import { withDiskSpace } from './database/postgres/disk-space.js'
 import { readiness } from './database/postgres/readiness.js'
@@ -112,9 +113,12 @@ async function compose(
   const access = await openAccessControl(settings, { storage, outside, log, life })
   const expiring = watchExpiring(settings, storage, access, log, life)
 
+  // Records of builds, which learn of publishes on their way to the ledger.
+  const builds = openBuilds(storage, log, life)
+
   // Validators and reviews, which stand between new versions and the ledger.
   const admission = new Admission({
-    ...{ metadata: state, rows: storage.rows, ledger, blobs, formats, now, ending: life.ending },
+    ...{ metadata: state, rows: storage.rows, ledger: builds.ledger, blobs, formats, now, ending: life.ending },
     onError: (error) => log.warn(errorFields(error), 'a repository was not prepared for its validators'),
   })
 
@@ -196,6 +200,7 @@ async function compose(
   const interfaces = await openInterfaces(settings, {
     doctor,
     whoUses,
+    builds,
     storage,
     access,
     upstreams,

@@ -22,6 +22,8 @@ export interface Proposal {
   by: string
   /** The token that authenticated the principal. */
   token?: Pick<TokenRecord, 'id' | 'expiresAt'>
+  /** As in `Principal`. */
+  buildStep?: string | undefined
   /** Optimistic lock: the proposal is refused with `conflict` unless the package's newest change is still `last`. */
   unchanged?: { package: string; last: number }
   /** Versions that the steps rely on. The proposal is refused with `missing` unless all of them exist. */

@@ -227,6 +227,8 @@ export interface Principal {
   readonly name: string
   readonly user: UserRecord | undefined
   readonly token: TokenRecord | undefined
+  /** Id of the step of `cairn run` that the request came through (builds.ts). It gives no rights. */
+  readonly buildStep?: string
 }
 
 export interface Decision {

@@ -3,6 +3,7 @@
  * Everything that happens is a Change; rows hold the resulting state.
  */
 import type { AdvisoryRecords, FindingsStep } from './advisories/records.js'
+import type { Workload } from './builds.js'
 
 /** SHA-256 as 64 lowercase hexadecimal digits. It names a blob. */
 export type Digest = string & { readonly sha256: unique symbol }
@@ -328,6 +329,8 @@ export interface TokenRecord {
    * and are not listed.
    */
   use: 'api' | 'session' | 'exchanged'
+  /** The job whose token was exchanged for this one. */
+  workload?: Workload
 }
 
 export interface Subject {

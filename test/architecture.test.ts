@@ -23,6 +23,7 @@ const FLOORS = [
     'import',
     'backups',
     'who-uses',
+    'builds',
     'messages',
     'plugins',
     'webhooks',

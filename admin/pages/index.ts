@@ -15,6 +15,7 @@ import { importPages } from './operations/imports.js'
 import { jobPages } from './operations/jobs.js'
 import { overviewPages } from './operations/overview.js'
 import { storagePages } from './operations/storage.js'
+import { buildPages } from './packages/builds.js'
 import { changesPages } from './packages/changes.js'
 import { comparePages } from './packages/compare.js'
 import { contentsPages } from './packages/contents.js'
@@ -73,6 +74,7 @@ export const areas: readonly Area[] = [
       ...advisoryPages,
       ...copiesPages,
       ...whoUsesPages,
+      ...buildPages,
     ],
   },
   {

@@ -3,7 +3,8 @@ import type { z } from 'zod'
 import type { buildReport, recordedBuildShape } from '../../protocol/api/shapes/builds.js'
 import { type Client, record } from '../client.js'
 
-export type StepReport = Required<Pick<z.input<typeof buildReport>, 'step' | 'inputs'>> & z.input<typeof buildReport>
+type Report = z.input<typeof buildReport>
+export type StepReport = Report & { [K in 'step' | 'inputs']: NonNullable<Report[K]> }
 type Recorded = z.output<typeof recordedBuildShape>
 
 /** Even entries of the largest size fit into a request. */

@@ -46,9 +46,20 @@ export function buildCommand(terminal: Terminal): Command {
     clientCommand('show', 'show a build with its steps, outputs and inputs')
       .argument('<id>')
       .action((id: string, flags: ClientFlags) => show(id, flags, terminal)),
-    clientCommand('record', "add lock files and published versions to the record of a build; the CI system's variables name it")
-      .option('--lock-file <key:file>', 'a repository, and a lock file that is installed from it; repeatable', repeatable)
-      .option('--output <key:name@version>', 'a version that you have published, or KEY:PATH of a file; repeatable', repeatable)
+    clientCommand(
+      'record',
+      "add lock files and published versions to the record of a build; the CI system's variables name it",
+    )
+      .option(
+        '--lock-file <key:file>',
+        'a repository, and a lock file that is installed from it; repeatable',
+        repeatable,
+      )
+      .option(
+        '--output <key:name@version>',
+        'a version that you have published, or KEY:PATH of a file; repeatable',
+        repeatable,
+      )
       .option('--name <name>', 'the pipeline')
       .option('--number <number>', 'its run')
       .option('--link <url>', 'the page of the run')

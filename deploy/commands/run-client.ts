@@ -67,7 +67,8 @@ async function runBeside(
   folder: string,
   terminal: Terminal,
 ): Promise<number> {
-  const options = { join: key, data: folder, host: '127.0.0.1', port: '0', logLevel: 'silent', mdns: 'yes' }
+  const mdns = terminal.environment.CAIRN_MDNS || 'yes'
+  const options = { join: key, data: folder, host: '127.0.0.1', port: '0', logLevel: 'silent', mdns }
   const { values } = await settingsFor('node', options, terminal)
   const client = await settingsFor('client', {}, terminal)
   const home = client.values.url[0] ?? ''

@@ -18,6 +18,7 @@ import {
 } from '../../protocol/api/shapes/builds.js'
 import { CatalogueView, type ViewParts } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
 import type { Principal } from '../../protocol/ports.js'
 import { buildInfo, reportOf } from '../builds/build-info.js'
 import type { OpenBuilds } from '../builds/open.js'
@@ -32,6 +33,11 @@ const MAX_BUILD_INFO_BYTES = 32 * 1024 * 1024
 const BUILDS_OF_VERSION = 10
 const ID = /^\d{1,15}$/
 const numberedQuery = z.strictObject({ limit, after: afterNumber })
+
+/** Whether a client of Artifactory sends its build-info, to the address that it has always used. */
+export function isBuildInfo({ method, path }: HttpRequest): boolean {
+  return method === 'PUT' && /^(?:\/artifactory)?\/api\/build\/?$/.test(path)
+}
 
 export function buildEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
   return [...reportEndpoints(parts), ...readEndpoints(parts), versionEndpoint(parts)]

@@ -19,6 +19,7 @@ import { artifactEndpoints } from './artifacts.js'
 import { auditEndpoints } from './audit.js'
 import { authEndpoints } from './auth.js'
 import { backupEndpoints } from './backups.js'
+import { buildEndpoints } from './builds.js'
 import { copiesEndpoint } from './copies.js'
 import { diskEndpoint } from './disk.js'
 import { expiringEndpoints } from './expiring.js'
@@ -101,6 +102,7 @@ const PRIMARY_ENDPOINTS = [
   upstreamEndpoints,
   withheldEndpoint,
   whoUsesEndpoints,
+  buildEndpoints,
   safeguardEndpoints,
   heldEndpoints,
   advisoryEndpoints,

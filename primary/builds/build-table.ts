@@ -138,7 +138,9 @@ export class BuildTable {
     return this.#turn.run(async () => {
       await run('delete from build_output where build is null and at < $1', daysAgo(STEP_DAYS))
       await run(`delete from build where created_at < $1 and not ${HAS_OUTPUT}`, daysAgo(this.#limits.days))
-      await run('delete from build_input where id in (select id from build_input except select unnest(inputs) from build)')
+      await run(
+        'delete from build_input where id in (select id from build_input except select unnest(inputs) from build)',
+      )
     })
   }
 

@@ -125,6 +125,7 @@ class HostedTarget implements PublishTarget {
       steps,
       by: by.name,
       ...(by.token ? { token: tokenOf(by.token) } : {}),
+      buildStep: by.buildStep,
       present,
       ...(unchanged ? { unchanged } : {}),
       onHeld: this.#onHeld,

@@ -13,6 +13,7 @@ import {
   requireAllMembers,
 } from '../access/refusal.js'
 import { RepositoryAudit } from '../advisories/audit.js'
+import { inBuildStep } from '../builds.js'
 import { RegistryError } from '../errors.js'
 import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
@@ -265,7 +266,7 @@ export class Registry {
     const { access, accounts, metadata, holders, gateway, indexed } = this.#options
     const repository = isWriter ? this.writable(record, principal) : this.repository(record, principal)
     return new RepositoryCall(
-      { params, request, repository, principal, format },
+      { params, request, repository, principal: isWriter ? inBuildStep(principal, request) : principal, format },
       {
         access,
         accounts: () => accounts(request.remote),

@@ -115,6 +115,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/doctor': { shows: 'auditor', does: { run: 'administrator' } },
   '/admin/safeguards': { shows: 'authenticated', does: all('administrator', 'freeze thaw age downloaders') },
   '/admin/who-uses': { shows: 'authenticated', does: all('administrator', 'block unblock') },
+  '/admin/builds': { shows: 'authenticated', does: {} },
+  '/admin/builds/{name}': { shows: 'authenticated', does: {} },
   '/admin/expiring': { shows: 'auditor', does: {} },
   '/admin/usage': { shows: 'auditor', does: {} },
   '/browse/{repository}/space': { shows: 'audits a repository', does: {} },

@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test'
 import type { Advisories } from '../../primary/advisories/advisories.js'
 import { primaryApi, primaryEndpoints } from '../../primary/api/endpoints.js'
 import type { UpstreamEndpointsParts } from '../../primary/api/upstreams.js'
+import type { OpenBuilds } from '../../primary/builds/open.js'
 import type { SigningKeys } from '../../primary/database/log/signing.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
@@ -741,6 +742,7 @@ async function build({ pool }: TestDatabase) {
     trustRules: identity.trustRules,
     escrow: { refresh: async () => 0 },
     advisories: over({}) as Advisories,
+    builds: over({}) as OpenBuilds,
     whoUses: over({}) as WhoUses,
     retentions: over({}) as Retentions,
     webhooks: over({}) as Webhooks,

@@ -79,7 +79,8 @@ export async function buildsOfVersion(context: PageContext, version: PackageVers
       if (!(error instanceof RegistryError)) throw error
     })
   if (!found) return undefined
-  const line = (build: Build) => html`<li>${buildLink(build)} <small>${ago(build.started_at, context.nowMs)}</small></li>`
+  const line = (build: Build) =>
+    html`<li>${buildLink(build)} <small>${ago(build.started_at, context.nowMs)}</small></li>`
   const all = `/admin/who-uses?${queryOf({ q: `${version.package}@${version.id}`, format: version.format })}`
   const section = (title: string, builds: Build[], more?: Content) =>
     builds.length > 0 && html`<section><h2>${title}</h2><ul class="links">${builds.map(line)}</ul>${more}</section>`
@@ -124,7 +125,9 @@ function factsOf(build: BuildDetails): Html {
     if (value === null) return []
     const isLink = (fact === 'url' || fact === 'source') && /^https?:\/\//.test(value)
     const shown = isLink ? html`<a href="${value}" rel="noopener noreferrer nofollow">${value}</a>` : value
-    return [[title, html`${shown} <small>${build.verified.some((one) => one === fact) ? 'verified' : 'reported'}</small>`]]
+    return [
+      [title, html`${shown} <small>${build.verified.some((one) => one === fact) ? 'verified' : 'reported'}</small>`],
+    ]
   })
   const note =
     build.issuer === null

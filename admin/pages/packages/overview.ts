@@ -11,6 +11,7 @@ import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { clientTabs } from '../client-tabs.js'
 import type { PageContext } from '../page.js'
+import { buildsOfVersion } from './builds.js'
 import { downloadChart } from './downloads.js'
 import { glance } from './glance.js'
 import type { OpenPackage } from './head.js'
@@ -34,7 +35,7 @@ export async function overviewTab(context: PageContext, open: OpenPackage): Prom
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
   return html`${warning(version)}${await glance(context, open)}<div class="package">
 <div>${installs(version)}${story}</div>
-<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}${await pluginFacts(context, version)}</div>
+<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}${await buildsOfVersion(context, version)}${await pluginFacts(context, version)}</div>
 </div>`
 }
 

@@ -10,7 +10,11 @@ const text = (longest: number) =>
     .max(longest)
     .regex(/^[^\0]*$/, 'must not hold NUL')
 const reported = (description: string) => text(LONGEST_FACT).optional().meta({ description })
-const namedVersion = z.strictObject({ repository: text(64), package: text(1024).min(1), version: text(512).default('') })
+const namedVersion = z.strictObject({
+  repository: text(64),
+  package: text(1024).min(1),
+  version: text(512).default(''),
+})
 const namedFile = z.strictObject({
   repository: text(64),
   path: text(1024).min(1),
@@ -79,7 +83,10 @@ export const buildShape = z
     owner: z.string(),
     started_at: time,
     ended_at: time.nullable(),
-    exit_code: z.int().nullable().meta({ description: 'Of the last step that failed, else 0. null: none was reported' }),
+    exit_code: z
+      .int()
+      .nullable()
+      .meta({ description: 'Of the last step that failed, else 0. null: none was reported' }),
     outputs: z.array(version).meta({ description: 'The first of the versions that it gave out' }),
     output_versions: z.int(),
   })
