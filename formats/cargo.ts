@@ -12,6 +12,7 @@ import { clients } from './cargo/clients.js'
 import { download } from './cargo/download.js'
 import { environment } from './cargo/environment.js'
 import { facts } from './cargo/facts.js'
+import { installed } from './cargo/installed.js'
 import { lock } from './cargo/lock.js'
 import { readMe, readUser } from './cargo/me.js'
 import { idOf } from './cargo/name.js'
@@ -79,6 +80,7 @@ export const cargo: Format = {
     admits: (range, version) => admitsSemver(range.replace(/(^|,\s*)(\d[^*,]*)(?=,|$)/g, '$1^$2'), version),
   },
   facts,
+  installed,
   advisories: { ecosystems: ['crates'] },
   lock,
   upstream,

@@ -14,6 +14,7 @@ import { indexSets } from './debian/index-sets.js'
 import { installed } from './debian/installed.js'
 import { canonicalName, filePath, packageIn, packagePath } from './debian/name.js'
 import { SUITE } from './debian/place.js'
+import { purl } from './debian/purl.js'
 import { readIndex } from './debian/read.js'
 import { removeFile, removeFromSuite } from './debian/remove.js'
 import { uploadFile, uploadToDefault, uploadToSuite } from './debian/upload.js'
@@ -58,7 +59,7 @@ export const debian: Format = {
   facts,
   installed,
   advisories,
-  purl: { type: 'deb' },
+  purl,
   upstream,
 
   bareFiles,

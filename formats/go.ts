@@ -13,6 +13,7 @@ import { clients } from './go/clients.js'
 import { escapeCase } from './go/escape.js'
 import { facts } from './go/facts.js'
 import { readLatest, readList, readVersion } from './go/indexes.js'
+import { installed } from './go/installed.js'
 import { lock } from './go/lock.js'
 import { putZip } from './go/publish.js'
 import { removeVersion } from './go/remove.js'
@@ -40,6 +41,7 @@ export const go: Format = {
   upstream,
   grammar: { path: escapeCase, compare: compareTexts },
   facts,
+  installed,
   advisories: { ecosystems: ['Go'], comparable: (version) => version.replace(/\+incompatible$/, '') },
   purl: { type: 'golang' },
   lock,

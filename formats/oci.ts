@@ -87,6 +87,7 @@ export const oci: Format = {
   retainable,
   parts,
   facts,
+  images: async () => (await import('./oci/bills.js')).images,
   // The type has no namespaces.
   purl: { name: (image) => image.slice(image.lastIndexOf('/') + 1) },
   isVersion: ({ package: name }) => !isBlobs(name),

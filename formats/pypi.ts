@@ -74,6 +74,7 @@ export const pypi: Format = {
 
   grammar: { name: normalName, compare: compareTexts },
   facts,
+  purl: { name: normalName },
   installed,
   advisories: { ecosystems: ['PyPI'] },
   provenance,

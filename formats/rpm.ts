@@ -12,8 +12,10 @@ import { clients } from './rpm/clients.js'
 import { putExtra, removeExtra } from './rpm/extras.js'
 import { facts } from './rpm/facts.js'
 import { indexSets } from './rpm/index-set.js'
+import { installed } from './rpm/installed.js'
 import { INDEXES } from './rpm/name.js'
 import { put, upload } from './rpm/publish.js'
+import { purl } from './rpm/purl.js'
 import { get, getIndex, remove } from './rpm/serve.js'
 import { upstream } from './rpm/upstream.js'
 import { compareVersions } from './rpm/version.js'
@@ -47,6 +49,8 @@ export const rpm: Format = {
   imports: async () => (await import('./rpm/imported.js')).imports,
   clients,
   facts,
+  installed,
+  purl,
   advisories,
   inventory: async () => (await import('./rpm/inventory.js')).inventory,
 }

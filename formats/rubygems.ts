@@ -15,7 +15,7 @@ import { readGem, readInfo, readSpecFile } from './rubygems/info.js'
 import { installed } from './rubygems/installed.js'
 import { indexSets } from './rubygems/lists.js'
 import { lock } from './rubygems/lock.js'
-import { nameInFile } from './rubygems/name.js'
+import { nameInFile, parseVersionKey } from './rubygems/name.js'
 import { addOwner, readOwners, removeOwner } from './rubygems/owners.js'
 import { publish } from './rubygems/publish.js'
 import { readList } from './rubygems/read-list.js'
@@ -83,7 +83,13 @@ export const rubygems: Format = {
   facts,
   installed,
   advisories: { ecosystems: ['RubyGems'] },
-  purl: { type: 'gem' },
+  purl: {
+    type: 'gem',
+    details: ({ version: key }) => {
+      const { version, platform } = parseVersionKey(key)
+      return { version, qualifiers: version === key ? {} : { platform } }
+    },
+  },
 
   environment: ({ base, token, folder }) => {
     const source = new URL(`${base}/`)

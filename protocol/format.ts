@@ -11,9 +11,10 @@ import type { ClientEnvironment, ClientTarget } from './format/client-environmen
 import type { ClientGuide, GuideTarget } from './format/client-guide.js'
 import type { VersionFacts } from './format/facts.js'
 import type { Grammar } from './format/grammar.js'
+import type { ImageSupport } from './format/images.js'
 import type { ImportSupport } from './format/imported-file.js'
 import type { IndexSetSupport } from './format/index-set.js'
-import type { InstalledFile } from './format/installed.js'
+import type { InstalledFile, InstalledProgram } from './format/installed.js'
 import type { Inventory } from './format/inventory.js'
 import type { ExportLayout } from './format/layout.js'
 import type { ProvenanceSupport } from './format/provenance.js'
@@ -100,7 +101,9 @@ export interface Format {
    */
   facts?(version: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts
   /** The files by which installed packages are found in images. Default: they are not found. */
-  readonly installed?: readonly InstalledFile[]
+  readonly installed?: readonly (InstalledFile | InstalledProgram)[]
+  /** Loads what bills of materials need to know about images. Default: its versions are no images. */
+  images?(): Promise<ImageSupport>
   /** How packages are written in package URLs. Default: like everywhere, with the name of the format. */
   readonly purl?: PackageUrlRules
   /** How OSV's advisories name its packages. Default: it has none. */

@@ -1,5 +1,7 @@
 /** The files of a revision: their list, and each of them. */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { isAttachment } from '../../protocol/format/attachment.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { Repository } from '../../protocol/repository.js'
@@ -58,7 +60,7 @@ export async function fileNames(repository: Repository, revision: Revision): Pro
 async function filesHere(repository: Repository, revision: Revision): Promise<string[]> {
   const found = await repository.version(textOf(revision.reference), versionOf(revision))
   const start = filePath(revision, '').length
-  return found?.files.map(({ path }) => path.slice(start)) ?? []
+  return found?.files.filter((file) => !isAttachment(file)).map(({ path }) => path.slice(start)) ?? []
 }
 
 function notFound(revision: Revision): RegistryError {

@@ -123,6 +123,7 @@ function tarReader(visitor: EntryVisitor, folder: string): ContentReader {
     {
       file: (file) => visitor.entry(entryOf(file)),
       content: (file, bytes) => visitor.content(entryOf(file), bytes),
+      part: (file, bytes) => visitor.part?.(entryOf(file), bytes),
       link: (path, sum) => {
         visitor.entry({ path: folder + plain(path), size: 0, modified: 0, isFile: false, sum })
       },

@@ -7,6 +7,8 @@ export interface EntryVisitor {
   entry(entry: ArchiveEntry): number | undefined
   /** Called with the first bytes of a wanted entry, fewer if it is shorter. They stay valid. */
   content(entry: ArchiveEntry, bytes: Buffer): void
+  /** Called with all bytes of each file in a tar archive, in order. They are valid only during the call. */
+  part?(entry: Pick<ArchiveEntry, 'path' | 'size'>, bytes: Uint8Array): void
 }
 
 /** The path without './' or '/' at its beginning. */

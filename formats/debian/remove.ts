@@ -4,7 +4,9 @@
  *     DELETE /pool/{suite}/{component}/{package}/{version}/{architecture}        from one suite, as for Gitea
  *     DELETE /pool/{package}/{version}/{file}                                    everywhere
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { isAttachment } from '../../protocol/format/attachment.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
@@ -63,7 +65,7 @@ function removal(known: VersionRecord, file: string, others: DebianEntry): Step[
   if (Object.keys(others).length === 0) return [{ kind: 'remove', package: name, version }]
   // The files of a source package are all those that are no binary package.
   const gone = file.endsWith('.dsc')
-    ? known.files.filter(({ path }) => !path.endsWith('.deb'))
+    ? known.files.filter(({ path }) => !path.endsWith('.deb') && !isAttachment({ path }))
     : [{ path: filePath(name, version, file) }]
   return [...gone.map(({ path }): Step => ({ kind: 'withdraw', package: name, version, path })), amend(known, others)]
 }

@@ -8,6 +8,7 @@
  *     {"versioning":{"latest":"…","release":"…"}}       for a package as a whole: the newest versions according to an upstream
  */
 
+import { isAttachment } from '../../protocol/format/attachment.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records.js'
 import { encodeFacts } from '../text/facts.js'
@@ -46,7 +47,8 @@ export function readEntry(meta: string): MavenEntry | undefined {
 export function isComplete({ meta, files }: Manifest): boolean {
   const packaging = readEntry(meta)?.packaging
   return (
-    packaging === 'pom' || (packaging !== undefined && files.some(({ path }) => !/\.pom(?:\.[a-z.]+)?$/.test(path)))
+    packaging === 'pom' ||
+    (packaging !== undefined && files.some(({ path }) => !isAttachment({ path }) && !/\.pom(?:\.[a-z.]+)?$/.test(path)))
   )
 }
 

@@ -38,7 +38,7 @@ export interface RpmPackage {
   changes: { at: number; author: string; text: string }[]
 }
 
-const Tag = {
+export const Tag = {
   Name: 1000,
   Version: 1001,
   Release: 1002,

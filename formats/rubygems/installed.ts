@@ -4,10 +4,17 @@ import type { InstalledFile } from '../../protocol/format/installed.js'
 export const installed: readonly InstalledFile[] = [
   {
     path: /(?:^|\/)specifications\/(?:default\/)?[^/]+\.gemspec$/,
-    bytes: 4096,
+    bytes: 256 * 1024,
     read: (content) => {
-      const [, name, version] = /^# stub: (\S+) (\S+)/m.exec(content.toString()) ?? []
-      return name === undefined || version === undefined ? [] : [{ package: name, version }]
+      const text = content.toString()
+      const strings = (attribute: string) => {
+        const [, value = ''] = new RegExp(`^ +s\\.${attribute} = (.*)`, 'm').exec(text) ?? []
+        return [...value.matchAll(/"([^"]*)"/g)].map(([, one = '']) => one)
+      }
+      const stub = /^# stub: (\S+) (\S+)/m.exec(text)
+      const [name, version] = stub ? stub.slice(1) : [strings('name')[0], strings('version')[0]]
+      if (name === undefined || version === undefined) return []
+      return [{ package: name, version, licences: [strings('licenses').join(' OR ')], supplier: strings('authors')[0] }]
     },
   },
 ]

@@ -1,5 +1,7 @@
 /** REST endpoints that say who uses a version, block it everywhere, and keep the lock files that the answer includes. */
+
 import { z } from 'zod'
+import { ecosystemsOf } from '../../formats/ecosystems.js'
 import { accessRefused } from '../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { pageFrom, pageQuery } from '../../protocol/api/page.js'
@@ -83,7 +85,7 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
 }
 
 function questionOf({ formats, advisories }: WhoUsesEndpointParts, { q, format }: z.output<typeof asked>): UseQuestion {
-  const chosen = formats.filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
+  const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
   if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
   return parseQuestion(q, chosen, (id) => advisories.withId(id))
 }

@@ -2,6 +2,7 @@
  * Follows the log with what each version that is held here consists of: itself, and the dependencies that it declares. Images are put in
  * line for images.ts. A repository is read whole once; the tables can be made anew at any time.
  */
+
 import type pg from 'pg'
 import { packageKey } from '../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../protocol/advisories/affects.js'
@@ -14,6 +15,7 @@ import { Holdings, type HoldingsParts } from '../advisories/holdings.js'
 import type { HeldSubject, SubjectKey } from '../advisories/subject-table.js'
 import { inTransaction } from '../database/postgres/transaction.js'
 import { addIngredients, forgetScopes, forgetVersions, type Ingredient, namesOf } from './ingredient-table.js'
+import { readersOf } from './layers.js'
 
 export interface IngredientsParts extends HoldingsParts {
   pool: pg.Pool
@@ -78,10 +80,18 @@ export class Ingredients {
     })
   }
 
+  /** Images that other readers have read get the position of no epoch, so that they are put in line again. */
   async #readPositions(): Promise<Map<string, Position>> {
+    const { pool, metadata, formats } = this.#parts
     const { rows } =
-      await this.#parts.pool.query<Record<'scope' | 'epoch' | 'number', string>>('table ingredient_position')
-    return new Map(rows.map((row) => [row.scope, { epoch: Number(row.epoch), number: Number(row.number) }]))
+      await pool.query<Record<'scope' | 'epoch' | 'number' | 'readers', string>>('table ingredient_position')
+    const hasLayers = (scope: string) => formats.find(({ name }) => name === metadata.scope(scope)?.format)?.images
+    return new Map(
+      rows.map(({ scope, epoch, number, readers }) => {
+        const isOutdated = readers !== readersOf(formats) && hasLayers(scope)
+        return [scope, { epoch: isOutdated ? -1 : Number(epoch), number: Number(number) }]
+      }),
+    )
   }
 
   /** `from`: undefined if the repository must be read whole. */
@@ -95,9 +105,9 @@ export class Ingredients {
       for await (const { held, gone } of holdings.changed(from, head.number))
         await this.#replace(record, format, held, gone)
     await pool.query(
-      `insert into ingredient_position (scope, epoch, number) values ($1, $2, $3)
-       on conflict (scope) do update set epoch = excluded.epoch, number = excluded.number`,
-      [record.scope, head.epoch, head.number],
+      `insert into ingredient_position (scope, epoch, number, readers) values ($1, $2, $3, $4)
+       on conflict (scope) do update set epoch = excluded.epoch, number = excluded.number, readers = excluded.readers`,
+      [record.scope, head.epoch, head.number, readersOf(this.#parts.formats)],
     )
   }
 

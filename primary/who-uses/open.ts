@@ -1,4 +1,6 @@
 /** Starts what keeps the answer to "who uses this?" ready: the ingredients of versions and images, and the warnings to their users. */
+
+import { ecosystemsOf } from '../../formats/ecosystems.js'
 import { formats } from '../../formats/index.js'
 import type { Gate } from '../../protocol/access/gate.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
@@ -11,13 +13,14 @@ import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { UpstreamClientOptions } from '../packages/upstream/client.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import type { BlockParts } from './blocks.js'
-import { forgetLayers, readImages } from './images.js'
+import { readImages } from './images.js'
 import { Ingredients } from './ingredients.js'
+import { LayerStore } from './layer-store.js'
 import { SavedLockFiles } from './lock-files.js'
 import type { UseReportParts } from './report.js'
 import { UserWarnings, type WarningParts } from './warnings.js'
 
-export type WhoUses = UseReportParts & Pick<BlockParts, 'repositories'>
+export type WhoUses = UseReportParts & Pick<BlockParts, 'repositories'> & { layers: LayerStore }
 
 export interface WhoUsesParts {
   storage: PrimaryStorage
@@ -52,10 +55,12 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   }
   const ingredients = new Ingredients({ pool, metadata, formats, recorded, onAdded, onLayers, ending })
   metadata.onChange((change, number) => change.kind !== 'access' && ingredients.note(change.scope, number))
+  const ecosystems = ecosystemsOf(formats)
+  const layers = new LayerStore({ pool, formats: ecosystems, ending })
   const read = async () => {
     if (!mayHaveImages) return
     mayHaveImages = false
-    await readImages({ pool, blobs, formats, onAdded, ending }).catch((error: unknown) => {
+    await readImages({ pool, blobs, layers, formats: ecosystems, onAdded, ending }).catch((error: unknown) => {
       onLayers()
       throw error
     })
@@ -71,7 +76,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   )
   if (settings.readImages !== false) life.regularly(unlessEnding(read), FOLLOW_MS, 'the layers of images were not read')
   life.regularly(() => warnings.tell(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
-  life.regularly(() => forgetLayers(pool), FORGET_MS, 'the contents of removed layers were not forgotten')
+  life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
   const { holdings, nodes } = fleet
-  return { pool, metadata, gate, registry, repositories, ingredients, lockFiles, downloads, holdings, nodes }
+  return { pool, metadata, gate, registry, repositories, ingredients, lockFiles, downloads, holdings, nodes, layers }
 }

@@ -1,10 +1,20 @@
 /** How packages of a format are recognised where they are installed, as in the layers of an image. */
 import type { VersionKey } from '../records.js'
 
+/** `version` is as the format records it; '' if the file does not tell. Texts are the publisher's, and may contain anything. */
 export interface InstalledPackage extends VersionKey {
-  /** What `AdvisorySupport.distribution` reads of a package's entry. Default: nothing. */
+  /** What `AdvisorySupport.distribution` and `PackageUrlRules.details` read of a package's entry. Default: nothing. */
   meta?: string
+  architecture?: string | undefined
+  /** All of them apply. */
+  licences?: string[] | undefined
+  supplier?: string | undefined
+  /** The file does not tell the whole name, so the package has no package URL. */
+  isUnidentified?: true
 }
+
+/** Called with the end of a sentence that begins with the file, such as "is damaged", when packages may have been missed. */
+export type ReportGap = (how: string) => void
 
 /** A kind of file that names installed packages. */
 export interface InstalledFile {
@@ -12,6 +22,24 @@ export interface InstalledFile {
   readonly path: RegExp
   /** How many of the file's first bytes are read. */
   readonly bytes: number
-  /** Never throws. A file that is not understood names no package. */
-  read(content: Buffer, path: string): InstalledPackage[]
+  /** The beginning of the file is not enough, so a larger file is reported and not read. */
+  readonly isWhole?: true
+  /** The file installs nothing. It names the licences of packages that another file names. */
+  readonly isNotice?: true
+  /** A file that is not of this kind names no package. Throwing reports the file as damaged. */
+  read(content: Buffer, path: string, report: ReportGap): InstalledPackage[]
+}
+
+/** A kind of compiled program that names the packages which it was built from. Programs can have any path and size. */
+export interface InstalledProgram {
+  /** `beginning`: the first four bytes of a program. undefined: it cannot be of this kind. */
+  scan(beginning: Buffer, size: number): ProgramScanner | undefined
+}
+
+/** Keeps a bounded part of the program. */
+export interface ProgramScanner {
+  /** Called with all bytes in order. They are valid only during the call. */
+  write(chunk: Buffer): void
+  /** Throwing reports the file as damaged. */
+  end(report: ReportGap): InstalledPackage[]
 }

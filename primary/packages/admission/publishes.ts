@@ -4,6 +4,7 @@
  */
 
 import { RegistryError } from '../../../protocol/errors.js'
+import { isAttachment } from '../../../protocol/format/attachment.js'
 import { changeOf, type Proposal } from '../../../protocol/ledger.js'
 import { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/metadata/conditions.js'
@@ -104,7 +105,10 @@ class PublishAdmission {
     if (after.files.length === 0) return
     const before = await metadata.version(repository.scope, key.package, key.version)
     const isReplaced = this.#steps.some((step) => step.kind === 'publish' && isAbout(step, key))
-    const arrived = storedFiles(after.files).filter((file) => !includesFile(before?.files ?? [], file))
+    // A bill of materials changes nothing that clients install, so it must not take a released version from them.
+    const arrived = storedFiles(after.files).filter(
+      (file) => !includesFile(before?.files ?? [], file) && (isReplaced || !isAttachment(file)),
+    )
     const isChanged = arrived.length > 0 || (isReplaced && after.meta !== before?.meta)
     const earlier = withholds(before?.review) ? before.review : undefined
     const tags = [...new Set([...(earlier?.tags ?? []), ...tagsIn(this.#steps, key)])]

@@ -1,0 +1,80 @@
+/**
+ * The modules in a Go program, as `go version -m` prints them. The linker writes them behind a mark at a multiple of 16 bytes: a header
+ * of 32 bytes, then the version of Go and the list of modules, each with its length before it.
+ */
+import type { InstalledPackage, InstalledProgram, ProgramScanner, ReportGap } from '../../protocol/format/installed.js'
+
+const MARK = Buffer.from('\xff Go buildinf:', 'latin1')
+const ALIGNMENT = 16
+const HEADER = 32
+/** Since Go 1.18. Before, the header had addresses in place of the texts. */
+const HAS_TEXTS = 2
+const MOST_BYTES = 1024 * 1024
+
+export const installed: readonly InstalledProgram[] = [{ scan: () => new BuildInfoScanner() }]
+
+class BuildInfoScanner implements ProgramScanner {
+  /** The bytes from the mark on, once it is found. */
+  readonly #kept: Buffer[] = []
+  #keptBytes = 0
+  /** The bytes after the last multiple of 16. */
+  #rest = Buffer.alloc(0)
+
+  write(chunk: Buffer): void {
+    if (this.#keptBytes >= MOST_BYTES) return
+    const found = this.#keptBytes > 0 ? chunk : this.#fromMark(chunk)
+    if (!found) return
+    const part = Buffer.from(found.subarray(0, MOST_BYTES - this.#keptBytes))
+    this.#kept.push(part)
+    this.#keptBytes += part.length
+  }
+
+  end(report: ReportGap): InstalledPackage[] {
+    if (this.#keptBytes === 0) return []
+    const info = Buffer.concat(this.#kept)
+    if ((info.readUInt8(MARK.length + 1) & HAS_TEXTS) === 0) {
+      report('was built by a Go before 1.18, whose list of modules is not read')
+      return []
+    }
+    const toolchain = textAt(info, HEADER)
+    const [, version] = /^go(\d\S*)/.exec(toolchain.text) ?? []
+    const library = version === undefined ? [] : [{ package: 'stdlib', version, licences: ['BSD-3-Clause'] }]
+    return [...library, ...modulesIn(textAt(info, toolchain.end).text)]
+  }
+
+  #fromMark(chunk: Buffer): Buffer | undefined {
+    const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
+    const whole = bytes.length - (bytes.length % ALIGNMENT)
+    for (let at = bytes.indexOf(MARK); at >= 0 && at < whole; at = bytes.indexOf(MARK, at + 1)) {
+      // Programs that read this information have the mark among their own texts, without the size of a pointer behind it.
+      const pointer = bytes[at + MARK.length]
+      if (at % ALIGNMENT === 0 && (pointer === 4 || pointer === 8)) return bytes.subarray(at)
+    }
+    this.#rest = Buffer.from(bytes.subarray(whole))
+    return undefined
+  }
+}
+
+function textAt(bytes: Buffer, start: number): { text: string; end: number } {
+  let [at, length] = [start, 0]
+  for (let factor = 1, byte = 0x80; byte >= 0x80; factor *= 128) {
+    byte = bytes.readUInt8(at++)
+    length += (byte & 0x7f) * factor
+  }
+  if (!(at + length <= bytes.length)) throw new RangeError('The text does not end')
+  return { text: bytes.toString('utf8', at, at + length), end: at + length }
+}
+
+/** A line `=>` replaces the module before it. A folder that replaces a module leaves its name, and has no version. */
+function modulesIn(text: string): InstalledPackage[] {
+  const modules: InstalledPackage[] = []
+  for (const [kind, path = '', written = ''] of text.split('\n').map((line) => line.split('\t'))) {
+    const version = written.startsWith('v') ? written : ''
+    if (kind === 'mod' || kind === 'dep') modules.push({ package: path, version })
+    else if (kind === '=>') {
+      const replaced = modules.pop()
+      modules.push({ package: version === '' ? (replaced?.package ?? path) : path, version })
+    }
+  }
+  return modules
+}

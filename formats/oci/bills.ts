@@ -1,0 +1,140 @@
+/**
+ * Bills of materials beside images. Clients have three ways to push one: a manifest that names the image as its subject (oras, cosign),
+ * a tag that is made of the image's digest (cosign before version 3), and a further manifest in the index (BuildKit).
+ */
+import { ignoreRefusal } from '../../protocol/catalogue/view.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { BillKind } from '../../protocol/format/attachment.js'
+import type { ClientRequest } from '../../protocol/format/bare-file.js'
+import type { ImageParts, ImageSupport, ReferringBill } from '../../protocol/format/images.js'
+import type { VersionRecord } from '../../protocol/records.js'
+import type { Repository } from '../../protocol/repository.js'
+import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { fieldsIn, objectsIn } from '../text/facts.js'
+import { isObject, type JsonObject } from '../text/json.js'
+import { digestOf } from './digest.js'
+import { readEntry } from './entry.js'
+import { MANIFEST_LIMIT, MANIFESTS, parseManifest } from './manifest.js'
+import { blobPath, manifestPath } from './name.js'
+
+const IMAGE = 'application/vnd.oci.image.manifest.v1+json'
+const MEDIA_TYPES = { cyclonedx: 'application/vnd.cyclonedx+json', spdx: 'application/spdx+json' }
+/** The annotations in which BuildKit and cosign say what a statement is about. */
+const PREDICATE = ['in-toto.io/predicate-type', 'predicateType', 'dev.sigstore.bundle.predicateType']
+/** Manifests that are read for one image. */
+const MOST_REFERRERS = 200
+
+export const images: ImageSupport = { partsOf, billsOf, attach }
+
+async function partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts> {
+  const { blobs, foreign, manifests } = parseManifest(
+    await manifestOf(repository, image.package, image.version),
+    undefined,
+  )
+  const attestations = manifests.length === 0 ? [] : await attestationsIn(repository, image)
+  return {
+    layers: [...foreign, ...blobs.slice(1)]
+      .filter(({ mediaType }) => /[./]tar\b/.test(mediaType))
+      .map(({ digest }) => ({ digest, path: blobPath(image.package, digest) })),
+    images: manifests
+      .filter(
+        ({ mediaType, digest }) =>
+          MANIFESTS.includes(mediaType) && !attestations.some((one) => one.referrer === digest),
+      )
+      .map(({ digest, platform }) => ({ version: digest, platform })),
+  }
+}
+
+async function manifestOf(repository: Repository, name: string, digest: string): Promise<Buffer> {
+  const file = await repository.file(manifestPath(name, digest))
+  if (!file) throw new RegistryError('unavailable', `The manifest ${digest} is not here`)
+  return collect((await repository.open(file)).read(), MANIFEST_LIMIT)
+}
+
+type Reference = Pick<ReferringBill, 'subject' | 'referrer'>
+
+async function attestationsIn(repository: Repository, index: VersionRecord): Promise<Reference[]> {
+  const { manifests } = fieldsIn(String(await manifestOf(repository, index.package, index.version)))
+  return objectsIn(manifests).flatMap((one) => {
+    const subject = annotationsOf(one)['vnd.docker.reference.digest']
+    return typeof subject === 'string' && typeof one.digest === 'string' ? { subject, referrer: one.digest } : []
+  })
+}
+
+async function billsOf(repository: Repository, image: VersionRecord): Promise<ReferringBill[]> {
+  const name = image.package
+  const bills: ReferringBill[] = []
+  for (const reference of (await referencesTo(repository, image)).slice(-MOST_REFERRERS)) {
+    const manifest = fieldsIn(
+      String((await manifestOf(repository, name, reference.referrer).catch(ignoreRefusal)) ?? ''),
+    )
+    for (const layer of objectsIn(manifest.layers).slice(0, MOST_REFERRERS)) {
+      const annotations = { ...annotationsOf(manifest), ...annotationsOf(layer) }
+      const predicate = PREDICATE.map((key) => annotations[key]).find(Boolean)
+      const kind = predicate ? kindIn(predicate) : (kindIn(layer.mediaType) ?? kindIn(manifest.artifactType))
+      const file = kind && (await repository.file(blobPath(name, String(layer.digest))).catch(ignoreRefusal))
+      if (file) bills.push({ ...reference, kind, file, isAttestation: predicate !== undefined })
+    }
+  }
+  return bills
+}
+
+async function referencesTo(repository: Repository, image: VersionRecord): Promise<Reference[]> {
+  const subjects = new Set([image.version, ...(await partsOf(repository, image)).images.map(({ version }) => version)])
+  const found: Reference[] = []
+  for await (const record of repository.versions(image.package)) {
+    const { subject, mediaType, references } = fieldsIn(record.meta)
+    if (typeof subject === 'string') found.push({ subject, referrer: record.version })
+    const isIndex = /index|list/.test(String(mediaType)) && Array.isArray(references)
+    if (isIndex && references.some((digest) => subjects.has(digest)))
+      found.push(...((await attestationsIn(repository, record).catch(ignoreRefusal)) ?? []))
+  }
+  for (const [tag, referrer] of Object.entries(await repository.tags(image.package))) {
+    const [, hex] = /^sha256-([0-9a-f]{64})\.(?:att|sbom)$/.exec(tag) ?? []
+    if (hex !== undefined && referrer !== '') found.push({ subject: `sha256:${hex}`, referrer })
+  }
+  return [...new Map(found.filter(({ subject }) => subjects.has(subject)).map((one) => [one.referrer, one])).values()]
+}
+
+function annotationsOf({ annotations }: JsonObject): JsonObject {
+  return isObject(annotations) ? annotations : {}
+}
+
+/** `type`: a media type, or the address that names the type of a predicate. */
+function kindIn(type: unknown): BillKind | undefined {
+  if (typeof type !== 'string') return undefined
+  return /cyclonedx/i.test(type) ? 'cyclonedx' : /spdx/i.test(type) ? 'spdx' : undefined
+}
+
+function attach(image: VersionRecord, document: Uint8Array, kind: BillKind): ClientRequest[] {
+  const { mediaType, size } = readEntry(image.meta)
+  const config = Buffer.from('{}')
+  const described = (type: string, bytes: Uint8Array) => ({
+    mediaType: type,
+    digest: digestOf(bytes),
+    size: bytes.length,
+  })
+  const title = { 'org.opencontainers.image.title': `sbom.${kind === 'spdx' ? 'spdx' : 'cdx'}.json` }
+  const manifest = Buffer.from(
+    JSON.stringify({
+      schemaVersion: 2,
+      mediaType: IMAGE,
+      artifactType: MEDIA_TYPES[kind],
+      config: described('application/vnd.oci.empty.v1+json', config),
+      layers: [{ ...described(MEDIA_TYPES[kind], document), annotations: title }],
+      subject: { mediaType, digest: image.version, size },
+    }),
+  )
+  const sent = (bytes: Uint8Array) => ({ body: singleChunk(bytes), length: bytes.length })
+  const base = `/v2/${image.package}`
+  const uploads = [config, document].map(
+    (bytes): ClientRequest => ({
+      method: 'POST',
+      path: `${base}/blobs/uploads/`,
+      query: `digest=${digestOf(bytes)}`,
+      ...sent(bytes),
+    }),
+  )
+  const path = `${base}/manifests/${digestOf(manifest)}`
+  return [...uploads, { method: 'PUT', path, headers: { 'content-type': IMAGE }, ...sent(manifest) }]
+}

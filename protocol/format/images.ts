@@ -1,0 +1,32 @@
+/** What bills of materials need of a format whose versions are images: their parts, and the documents that refer to them. */
+import type { FileRecord, VersionRecord } from '../records.js'
+import type { Repository } from '../repository.js'
+import type { BillKind } from './attachment.js'
+import type { ClientRequest } from './bare-file.js'
+
+export interface ImageSupport {
+  /** Throws `invalid`, and `unavailable` if the manifest is not here. */
+  partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts>
+  /** The bills that clients have pushed for an image, and for the images of an index. */
+  billsOf(repository: Repository, image: VersionRecord): Promise<ReferringBill[]>
+  /** The requests with which a client would push a bill. The same document leads to the same manifest. */
+  attach(image: VersionRecord, document: Uint8Array, kind: BillKind): ClientRequest[]
+}
+
+export interface ImageParts {
+  /** The layers that are file systems, the lowest first. */
+  layers: { digest: string; path: string }[]
+  /** The images of an index, as versions of the same package. */
+  images: { version: string; platform: string | undefined }[]
+}
+
+export interface ReferringBill {
+  kind: BillKind
+  file: FileRecord
+  /** The version that the bill is about. */
+  subject: string
+  /** The version that holds the bill. */
+  referrer: string
+  /** The file is an in-toto statement about the image, perhaps with a signature around it. */
+  isAttestation: boolean
+}
