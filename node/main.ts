@@ -322,7 +322,7 @@ async function compose(
   // Port for clients
   const rescue = rescueHandler({ node: self.node, name: self.name, fleet: self.fleet, replica, nowMs: Date.now })
   const engine = await chooseEngine(settings.httpEngine, preferredEngine(settings))
-  const health = nodeHealth({ self, version, replica, link, mesh, pending, publishes, engine })
+  const health = nodeHealth({ self, version, replica, link, mesh, pending, publishes, engine, lists: advisories.lists })
   const rest = restApi({
     doctor: nodeDoctor(settings, health),
     state,

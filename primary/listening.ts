@@ -5,6 +5,7 @@
 
 import { type ConsoleSite, UNATTENDED } from '../admin/site.js'
 import type { Gate } from '../protocol/access/gate.js'
+import { withOwnApiPath } from '../protocol/api/foreign-paths.js'
 import { type AppHandler, type AppOptions, clientPort, createApp } from '../protocol/app/app.js'
 import { inBuildStep } from '../protocol/builds.js'
 import { RegistryError } from '../protocol/errors.js'
@@ -23,7 +24,6 @@ import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import { ORIGIN_HEADER, POSITION_HEADER } from '../protocol/wire/identity.js'
 import { isLogIn } from './api/auth.js'
-import { BUILD_INFO_PATH, isBuildInfo } from './api/builds.js'
 import type { PrimaryKeys } from './database/log/keys.js'
 import type { Signer } from './database/log/signer.js'
 import type { Fleet } from './fleet/fleet.js'
@@ -142,7 +142,7 @@ function webInterfaces(parts: ListenParts): AppHandler {
   const { api, gate, signedIn } = parts
   const shown = pagesOf(parts)
   return (sent) => {
-    const request = isBuildInfo(sent) ? withRequestView(sent, { path: BUILD_INFO_PATH }) : sent
+    const request = withOwnApiPath(sent, parts.state)
     if (request.path.startsWith('/api/v1/')) {
       const principal = isLogIn(request) ? gate.anonymous : signedIn(request)
       return withPrincipal(principal, (known) => api(request, inBuildStep(known, request)))

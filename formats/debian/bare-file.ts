@@ -8,11 +8,12 @@ export const COMPONENT = 'main'
 export const bareFiles: BareFileSupport = {
   endings: ['.deb', '.ddeb'],
   fields: [
-    { name: 'suite', label: 'Suite', hint: `Default: ${SUITE}` },
+    { name: 'suite', label: 'Suite', hint: `Default: the setting default_suite, or ${SUITE}` },
     { name: 'component', label: 'Component', hint: `Default: ${COMPONENT}` },
   ],
   async *requests(file) {
-    const place = placeOf(file.field('suite') ?? SUITE, file.field('component') ?? COMPONENT)
+    const suite = file.field('suite') ?? file.repository.record.settings?.default_suite ?? SUITE
+    const place = placeOf(String(suite), file.field('component') ?? COMPONENT)
     yield sendWhole('PUT', `/pool/${place}/upload`, file)
   },
 }

@@ -12,4 +12,7 @@ export const bareFiles: BareFileSupport = {
     const whole = path === '' || path.endsWith('/') ? path + file.name : path
     yield { ...sendWhole('PUT', `/${encodePath(whole)}`, file), publishes: { package: whole, version: '' } }
   },
+  component: (field, name) => ({
+    fields: { path: `${(field('directory') ?? '').replace(/\/+$/, '')}/${field('filename') ?? name}` },
+  }),
 }

@@ -24,6 +24,11 @@ export const bareFiles: BareFileSupport = {
       label: 'Coordinates',
       hint: 'group:artifact:version. Not needed for a POM and what is uploaded with it, a bundle, or a jar that Maven built',
     },
+    {
+      name: 'classifier',
+      label: 'Classifier',
+      hint: 'Such as sources. Not needed if it is in the file name, after the version',
+    },
   ],
   async *requests(file) {
     if (file.name.endsWith('.pom')) {
@@ -38,7 +43,8 @@ export const bareFiles: BareFileSupport = {
     const packed = await packedPom(file, entries)
     const at = typed ?? packed?.at
     if (!at) throw invalid(`${file.name} does not tell its coordinates: enter them, or upload its POM with it`)
-    const rest = restOf(file.name, at)
+    const classifier = file.field('classifier')
+    const rest = (classifier ? `-${classifier}` : '') + restOf(file.name, at)
     yield { ...sendWhole('PUT', `/${encodePath(stemOf(at) + rest)}`, file), publishes: versionOf(at) }
     if (splitRest(rest).classifier === '' && !(await hasPom(file, at)))
       yield sendPom(at, packed && sameCoordinates(packed.at, at) ? packed.bytes : generatedPom(at, rest))
@@ -50,6 +56,17 @@ export const bareFiles: BareFileSupport = {
     if (!at) return undefined
     const { group, artifact, version } = at
     return { prefix: `${artifact}-${version}`, fields: { coordinates: `${group}:${artifact}:${version}` } }
+  },
+  component: (field, name) => {
+    const coordinates = ['groupId', 'artifactId', 'version'].map((one) => field(one) ?? '')
+    const [classifier, extension = /\.((?:tar\.)?[^.]+)$/.exec(name)?.[1] ?? ''] = [
+      field('classifier'),
+      field('extension'),
+    ]
+    return {
+      name: `file.${extension}`,
+      fields: { classifier: classifier ?? '', ...(coordinates.join('') && { coordinates: coordinates.join(':') }) },
+    }
   },
 }
 

@@ -5,6 +5,7 @@ import { formats } from '../../formats/index.js'
 import type { Gate } from '../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../protocol/advisories/known.js'
 import { type Doctor, doctorEndpoint } from '../../protocol/api/doctor.js'
+import { withOwnApiPath } from '../../protocol/api/foreign-paths.js'
 import { endpointMatcher } from '../../protocol/api/match.js'
 import { openApiEndpoint } from '../../protocol/api/openapi.js'
 import { proofEndpoints } from '../../protocol/api/proofs.js'
@@ -61,7 +62,8 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     const principal = credentials === undefined ? gate.anonymous : await gate.authenticate(credentials, request.remote)
     return api(request, principal) ?? forwarding(request)
   }
-  const handler: AppHandler = (request) => {
+  const handler: AppHandler = (sent) => {
+    const request = withOwnApiPath(sent, state)
     // User provisioning (SCIM) reads and writes at the primary.
     if (request.path.startsWith('/scim/')) return forwarding(request)
     if (!request.path.startsWith('/api/v1/')) return undefined

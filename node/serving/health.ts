@@ -1,4 +1,5 @@
 /** What a node reports at /health and /ready. */
+import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
 import type { AppOptions } from '../../protocol/app/app.js'
 import type { ChosenEngine } from '../../protocol/http/engine/choice.js'
 import type { Pending } from '../lease/pending.js'
@@ -20,11 +21,21 @@ export interface NodeHealthParts {
   pending: Pending
   publishes: Publishing
   engine: ChosenEngine
+  lists: Pick<AdvisoryLists, 'behind'>
 }
 
 export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 'ready' | 'impaired'> {
   const { self, version, replica, link, mesh, pending, publishes, engine } = parts
   const { state } = replica
+  let wasReady = false
+  const ready = async () => {
+    // A node that has only just started would serve malware. Later lists replace those that it has while it serves.
+    const lacksLists = !wasReady && link.reachable && parts.lists.behind > 0
+    const missing =
+      unready(replica, link.reachable) ?? (lacksLists ? 'this node is still fetching advisories' : undefined)
+    wasReady ||= missing === undefined
+    return missing
+  }
   return {
     health: () => ({
       part: 'node',
@@ -46,7 +57,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       http_engine: engine.engine.name,
       http_engine_reason: engine.reason,
     }),
-    ready: async () => unready(replica, link.reachable),
+    ready,
     impaired: () => replica.refusal && `${replica.refusal}: this node serves what it holds, and takes in nothing new`,
   }
 }

@@ -18,7 +18,6 @@ import {
 } from '../../protocol/api/shapes/builds.js'
 import { CatalogueView, type ViewParts } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { HttpRequest } from '../../protocol/http/request.js'
 import type { Principal } from '../../protocol/ports.js'
 import { buildInfo, reportOf } from '../builds/build-info.js'
 import type { OpenBuilds } from '../builds/open.js'
@@ -28,16 +27,10 @@ import type { ReportedFileParts } from '../builds/reported-files.js'
 
 export type BuildEndpointParts = ReportedFileParts & ViewParts & { builds: Pick<OpenBuilds, 'table'> }
 
-export const BUILD_INFO_PATH = `${API}/build-info`
 const MAX_BUILD_INFO_BYTES = 32 * 1024 * 1024
 const BUILDS_OF_VERSION = 10
 const ID = /^\d{1,15}$/
 const numberedQuery = z.strictObject({ limit, after: afterNumber })
-
-/** Whether a client of Artifactory sends its build-info, to the address that it has always used. */
-export function isBuildInfo({ method, path }: HttpRequest): boolean {
-  return method === 'PUT' && /^(?:\/artifactory)?\/api\/build\/?$/.test(path)
-}
 
 export function buildEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
   return [...reportEndpoints(parts), ...readEndpoints(parts), versionEndpoint(parts)]
@@ -74,7 +67,7 @@ function reportEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
     endpoint({
       name: 'builds.record_info',
       method: 'PUT',
-      path: BUILD_INFO_PATH,
+      path: `${API}/build-info`,
       summary: "Records a build from Artifactory's build-info. It is also taken at /artifactory/api/build",
       access: 'authenticated',
       body: 'stream',

@@ -8,6 +8,7 @@ import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API } from '../../protocol/api/reads.js'
 import { publishedShape, uploadShape } from '../../protocol/api/shapes.js'
 import { RegistryError } from '../../protocol/errors.js'
+import type { BareFileSupport } from '../../protocol/format/bare-file.js'
 import type { Principal, Upload } from '../../protocol/ports.js'
 import type { HashName, RepositoryRecord, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
@@ -18,6 +19,7 @@ import {
   notPublishable,
   publishBareFile,
 } from '../packages/repositories/bare-files.js'
+import { readComponentForm } from './component-form.js'
 
 /** In bytes. An operator can set a lower limit (`CAIRN_MAX_UPLOAD_BYTES`). */
 const FILE_LIMIT = 1024 ** 4
@@ -37,10 +39,14 @@ const fields = z.record(z.string().max(64), z.string().max(4096)).meta({
 
 export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
   const complete = lru<StoredBlob>(COMPLETE_UPLOADS, COMPLETE_UPLOAD_MS)
+  const supportOf = (repository: RepositoryRecord): BareFileSupport => {
+    const support = options.formats.find((format) => format.name === repository.format)?.bareFiles
+    if (!support) throw notPublishable(repository)
+    return support
+  }
   /** `name`: of the file, if it is known. A file of another kind is refused before its bytes are sent. */
   const targetOf = (repository: RepositoryRecord, principal: Principal, name?: string): PublishTarget => {
-    const { formats, open } = options
-    const { target } = open(repository, principal)
+    const { target } = options.open(repository, principal)
     if (!target)
       throw new RegistryError(
         'unsupported',
@@ -49,9 +55,8 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
           code: 'not_writable',
         },
       )
-    const support = formats.find((format) => format.name === repository.format)?.bareFiles
-    if (!support) throw notPublishable(repository)
-    if (name !== undefined) checkName(name, support.endings)
+    const { endings } = supportOf(repository)
+    if (name !== undefined) checkName(name, endings)
     return target
   }
   /** Computed on arrival, so that the file need not be read or written again for them. */
@@ -77,6 +82,27 @@ export function uploadEndpoints(options: BareFilesOptions): ApiEndpoint[] {
         const stored = await target.receive(body, { limit: FILE_LIMIT, hashes: hashesOf(repository), signal, ...size })
         const received = { name, stored, fields: query as Record<string, string> }
         return publishedJson(await publishBareFile(options, { repository, principal, request }, received))
+      },
+    }),
+    endpoint({
+      name: 'uploads.component',
+      method: 'POST',
+      path: `${API}/repositories/{key}/components`,
+      summary:
+        "Publishes the files of a form of Nexus's components API. Also at /service/rest/v1/components?repository=",
+      ...own,
+      body: 'stream',
+      reply: 'empty',
+      handle: async ({ repository, principal, request }) => {
+        const target = targetOf(repository, principal)
+        const writing = { limit: FILE_LIMIT, hashes: hashesOf(repository), signal: request.signal }
+        const files = await readComponentForm(request, supportOf(repository), (bytes) => target.receive(bytes, writing))
+        let told: Record<string, string> | undefined
+        for (const file of files) {
+          const received = { ...file, fields: { ...told, ...file.fields } }
+          const { companions } = await publishBareFile(options, { repository, principal, request }, received)
+          told ??= companions?.fields
+        }
       },
     }),
     endpoint({

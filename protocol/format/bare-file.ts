@@ -56,6 +56,11 @@ export interface BareFileSupport {
    * when several files are uploaded at once, in the order of `endings`.
    */
   companions?(file: BareFile): Promise<{ prefix: string; fields: Record<string, string> } | undefined>
+  /**
+   * The name and the fields of a file in a form of Nexus's components API. `field`: a value of the form that is about this file or about
+   * all. Default: its own name, and no fields.
+   */
+  component?(field: BareFile['field'], name: string): { name?: string; fields?: Record<string, string> }
 }
 
 /** A request that sends the file as it is. */

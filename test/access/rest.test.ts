@@ -47,6 +47,7 @@ const ASKS: Record<string, Asks> = {
   'artifacts.restore': { repository: 'write' },
   'artifacts.update': { repository: 'write' },
   'uploads.put': { repository: 'publish' },
+  'uploads.component': { repository: 'publish' },
   'uploads.begin': { repository: 'publish' },
   'uploads.get': { repository: 'publish' },
   'uploads.append': { repository: 'publish' },

@@ -32,6 +32,8 @@ export interface ReceivedFile {
   /** With the hashes of its format, so that the file is written only once. */
   stored: StoredBlob
   fields: Readonly<Record<string, string>>
+  /** The publisher has said what kind of file it is, so its name may have any ending. */
+  isAnyKind?: boolean
 }
 
 export interface PublishedName {
@@ -64,7 +66,7 @@ export async function publishBareFile(
   const { name, stored, fields } = received
   const support = options.formats.find((format) => format.name === record.format)?.bareFiles
   if (!support) throw notPublishable(record)
-  checkName(name, support.endings)
+  if (!received.isAnyKind) checkName(name, support.endings)
   const repository = options.registry.writable(record, principal)
   const base = `/repository/${record.key}`
   const file: BareFile = {

@@ -223,6 +223,7 @@ export class UpstreamClient {
     const startMs = this.#nowMs()
     const { counts } = this.#host(url).notes
     let bytes = 0
+    let isWhole = false
     try {
       for await (const chunk of body) {
         bytes += chunk.length
@@ -231,12 +232,13 @@ export class UpstreamClient {
         const ms = this.#nowMs() - startMs
         if (ms > this.#idleMs && (bytes * 1000) / ms < MIN_BYTES_PER_SECOND) throw tooSlow(url)
       }
-      leave()
+      isWhole = true
     } catch (cause) {
       if (cause instanceof RegistryError) throw cause
       throw new RegistryError('upstream', `The upstream ${url.host} broke off`, { cause, code: 'upstream_broke_off' })
     } finally {
-      cancel()
+      if (isWhole) leave()
+      else cancel()
     }
   }
 
