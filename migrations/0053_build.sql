@@ -60,3 +60,7 @@ create table build_output (
 create index build_output_build on build_output (build);
 create index build_output_step on build_output (step) where build is null;
 create index build_output_digest on build_output (digest);
+
+-- Who uses what (primary/who-uses/): a question reads the first rows of each repository, however many there are.
+create index ingredient_place on ingredient (key, kind, wanted, scope);
+drop index ingredient_key;

@@ -6,6 +6,7 @@ import type { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { readText, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal, table } from '../terminal.js'
+import { outputsText } from './build.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
@@ -79,6 +80,15 @@ function usesText(uses: Uses): string {
       label(one),
       one.repository,
       `${one.needs} ${one.range}`,
+    ]),
+    list(['INDIRECT DEPENDENT', 'REPOSITORY', 'THROUGH'], uses.indirect_dependents, (one) => [
+      label(one),
+      one.repository,
+      [...one.through.map(label), one.needs].join(' > '),
+    ]),
+    list(['BUILD', 'NAME', 'NUMBER', 'STARTED', 'TOOK IN', 'GAVE OUT'], uses.builds, (one) => [
+      ...[one.id, one.name, one.number, one.started_at],
+      ...[one.took.map(label).join(' '), outputsText(one.outputs, one.output_versions)],
     ]),
     list(['LOCK FILE', 'NAMES', 'OWNER', 'PROJECT'], uses.lock_files, (one) => [
       one.name,

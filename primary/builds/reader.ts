@@ -122,20 +122,25 @@ export class BuildReader {
     const { pool, metadata, gate } = this.#parts
     const principal = this.#principal
     const projects = metadata.accessAll('project').filter((project) => gate.seesProject(principal, project))
-    const scopes = metadata.repositories().filter((record) => gate.sees(principal, record))
+    const scopes = metadata.repositories().flatMap((record) => (gate.sees(principal, record) ? record.scope : []))
+    const { name: user, createdAt } = principal.user ?? {}
+    const values: unknown[] = [gate.mayAudit(principal), user, createdAt, projects.map(({ key }) => key)]
+    const parameter = (value: unknown) => `$${values.push(value)}`
+    const took = inputs && `${parameter(inputs)}::bigint[]`
+    // Plans do not depend on values here, so a filter that is not given must not be in the query.
+    const conditions = [
+      `(${IS_OWN} or exists (select from build_output where build = build.id and scope = any(${parameter(scopes)}) offset 0))`,
+      ids && `id = any(${parameter(ids)})`,
+      took && `id = any(array(select id from build where inputs && ${took}))`,
+      name && `strpos(lower(facts ->> 'name'), lower(${parameter(name)})) > 0`,
+      commit && `starts_with(facts ->> 'commit', ${parameter(commit)})`,
+      after && `id < ${parameter(after)}`,
+    ]
     const { rows } = await pool.query<Omit<SeenBuild, 'outputs'>>(
       `select id, owner, facts, verified, issuer, steps, left_out as "leftOut", created_at as "createdAt", ${IS_OWN} as "isOwn",
-         array(select one from unnest(case when $7::bigint[] is not null then inputs end) as one where one = any($7)) as took
-       from build
-       where (${IS_OWN} or exists (select from build_output where build = build.id and scope = any($5)))
-         and ($6::bigint[] is null or id = any($6)) and ($7::bigint[] is null or inputs && $7)
-         and ($8::text is null or strpos(lower(facts ->> 'name'), lower($8)) > 0)
-         and ($9::text is null or starts_with(facts ->> 'commit', $9)) and ($10::bigint is null or id < $10)
-       order by id desc limit $11`,
-      [
-        ...[gate.mayAudit(principal), principal.user?.name, principal.user?.createdAt, projects.map(({ key }) => key)],
-        ...[scopes.map(({ scope }) => scope), ids, inputs, name, commit, after, limit],
-      ],
+         ${took ? `array(select unnest(inputs) intersect select unnest(${took}))` : 'array[]::bigint[]'} as took
+       from build where ${conditions.filter(Boolean).join(' and ')} order by id desc limit ${parameter(limit)}`,
+      values,
     )
     return rows
   }

@@ -99,35 +99,47 @@ export async function forgetScopes(db: Queries, scopes: readonly string[]): Prom
     await db.query(`delete from ${table} where scope = any($1)`, [scopes])
 }
 
-export interface IngredientFilter {
-  kind: IngredientKind
-  /** Pairs of `key` and `wanted`. */
-  wanted: readonly { key: string; wanted: string }[]
-  /** Rows come in this order of repositories. */
-  scopes: readonly string[]
-  limit: number
-}
+/** A version or requirement with which a package occurs in a repository. */
+export type Occurrence = Pick<Ingredient, 'key' | 'kind' | 'wanted' | 'scope'>
 
-export async function readIngredients(db: Queries, filter: IngredientFilter): Promise<Ingredient[]> {
-  const { kind, wanted, scopes, limit } = filter
-  if (wanted.length === 0 || scopes.length === 0) return []
+const PLACE = 'key, kind, wanted, scope'
+
+/** Reads at most `limit` rows, and stops there. They come in the order of the repositories in `wanted`, then by name. */
+export async function readIngredients(
+  db: Queries,
+  wanted: readonly Occurrence[],
+  limit: number,
+): Promise<Ingredient[]> {
+  if (wanted.length === 0) return []
   const { rows } = await db.query<Omit<Ingredient, 'details'> & { details: string }>(
-    `select found.* from unnest($1::text[], $2::text[]) as t(k, w)
-     cross join lateral (select * from ingredient where key = k and kind = $3 and wanted = w offset 0) as found
-     where scope = any($4) order by array_position($4, scope), package, version limit $5`,
-    [wanted.map(({ key }) => key), wanted.map((one) => one.wanted), kind, scopes, limit],
+    `select * from (
+       select found.* from unnest($1::text[], $2::text[], $3::text[], $4::text[]) as t(k, i, w, s) cross join lateral (
+         select * from ingredient where key = k and kind = i and wanted = w and scope = s offset 0) as found
+       limit $5) as first
+     order by array_position($6::text[], scope), package, version`,
+    [
+      ...(['key', 'kind', 'wanted', 'scope'] as const).map((column) => wanted.map((one) => one[column])),
+      limit,
+      [...new Set(wanted.map(({ scope }) => scope))],
+    ],
   )
   return rows.map((row) => ({ ...row, details: JSON.parse(row.details) as IngredientDetails }))
 }
 
-/** The versions and requirements with which some packages occur. */
-export async function wantedOf(
-  db: Queries,
-  keys: readonly string[],
-): Promise<Pick<Ingredient, 'key' | 'kind' | 'wanted'>[]> {
-  const { rows } = await db.query<Pick<Ingredient, 'key' | 'kind' | 'wanted'>>(
-    'select distinct key, kind, wanted from ingredient where key = any($1)',
-    [keys],
+/** Jumps through the index from one occurrence to the next. `distinct` would read every row of a package that everything needs. */
+export async function occurrencesOf(db: Queries, keys: readonly string[], kind: IngredientKind): Promise<Occurrence[]> {
+  if (keys.length === 0) return []
+  const next = (from: string) =>
+    `select ${PLACE} from ingredient where (${PLACE}) > (${from}) order by ${PLACE} limit 1`
+  const { rows } = await db.query<Occurrence>(
+    `with recursive found as (
+       select next.* from unnest($1::text[]) as k cross join lateral (${next(`k, $2, '', ''`)}) as next
+       where next.key = k and next.kind = $2
+       union all
+       select next.* from found cross join lateral (${next('found.key, found.kind, found.wanted, found.scope')}) as next
+       where next.key = found.key and next.kind = found.kind)
+     table found`,
+    [keys, kind],
   )
   return rows
 }

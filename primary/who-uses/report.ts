@@ -9,15 +9,19 @@ import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records.js'
 import type { Registry } from '../../protocol/serving/registry.js'
+import { BuildReader } from '../builds/reader.js'
 import type { HoldingsSurvey } from '../fleet/holdings-survey.js'
 import type { Nodes } from '../fleet/nodes.js'
 import type { Downloads } from '../packages/repositories/downloads.js'
 import { concernedBy, isBlockedIn } from './blocks.js'
 import { type CountedScopes, downloadersOf, heldUses, nodesWith } from './held-uses.js'
+import { findIndirect } from './indirect.js'
 import type { Ingredients } from './ingredients.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
+import type { UseSight } from './sight.js'
 import type { UseQuestion } from './suspects.js'
-import { type FoundUse, findUsers, type UseSight } from './users.js'
+import { type FoundUse, findUsers } from './users.js'
+import { usingBuilds } from './using-builds.js'
 
 export interface UseReportParts {
   pool: pg.Pool
@@ -56,20 +60,25 @@ export async function reportUses(
   const scopesOf = countedScopes(parts, (record) => gate.mayLookBelow(principal, record, '') === true)
   const uses = await heldUses(pool, found.is, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
-  const [copies, nodes, downloaders, unread] = await Promise.all([
+  const [copies, nodes, downloaders, unread, indirect, builds] = await Promise.all([
     nodesWith(parts.holdings, uses),
     parts.nodes.list(),
     isRecorded ? downloadersOf(pool, found.is, scopesOf, limit + 1) : undefined,
     unreadImages(pool, sight),
+    findIndirect(pool, found.needs, sight, limit),
+    usingBuilds(new BuildReader(parts, principal), question.suspects, found.is, limit + 1),
   ])
-  const users = [...found.contains, ...found.needs]
+  const users = [...found.contains, ...found.needs, ...indirect.found]
   const projects = [...users.map(({ repository }) => repository.project), ...found.lockFiles.map((one) => one.project)]
-  const formats = [...found.is, ...users, ...found.lockFiles].map(({ suspect }) => suspect)
+  const formats = [
+    ...[...found.is, ...users, ...found.lockFiles].map(({ suspect }) => suspect.format.name),
+    ...builds.flatMap(({ took }) => took.map(({ format }) => format)),
+  ]
   const isNamed = question.advisories.length > 0 || question.suspects.length === 1
   const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)
   return {
     advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),
-    formats: [...new Set((isNamed ? question.suspects : formats).map(({ format }) => format.name))],
+    formats: [...new Set(isNamed ? question.suspects.map(({ format }) => format.name) : formats)],
     held: await inTurn(found.is, async (use, i) => ({
       ...versionJson(use),
       refusal: await refusalOf(parts, use),
@@ -85,6 +94,14 @@ export async function reportUses(
       ...versionJson(use),
       ...{ needs: use.suspect.name, range: use.wanted, kind: use.details.place ?? '' },
     })),
+    indirect_dependents: indirect.found.map((use) => ({
+      ...versionJson(use),
+      range: use.wanted,
+      kind: use.details.place ?? '',
+      through: use.through.map(({ details }) => details.shown),
+      needs: use.suspect.name,
+    })),
+    builds: builds.slice(0, limit),
     lock_files: found.lockFiles.map((file) => ({
       ...lockFileJson(metadata, file),
       names: { format: file.suspect.format.name, package: file.suspect.name, version: file.version },
@@ -97,7 +114,7 @@ export async function reportUses(
         return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
       }) ?? null,
     blocked_in: inspected.filter((record) => isBlockedIn(record, question)).map(({ key }) => key),
-    has_more: found.hasMore || (downloaders?.length ?? 0) > limit,
+    has_more: found.hasMore || indirect.hasMore || builds.length > limit || (downloaders?.length ?? 0) > limit,
     is_complete: isComplete,
   }
 }

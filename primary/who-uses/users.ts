@@ -2,17 +2,10 @@
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../protocol/records.js'
 import { admits } from '../../protocol/rules/requirement.js'
-import { type Ingredient, type IngredientKind, readIngredients, wantedOf } from './ingredient-table.js'
+import { type Ingredient, type IngredientKind, occurrencesOf } from './ingredient-table.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
+import { readSeen, type UseSight } from './sight.js'
 import type { Suspect, UseQuestion } from './suspects.js'
-
-/** What the person who asks may see. */
-export interface UseSight {
-  /** Local and remote repositories, in the order of the answer. `isWhole`: everything in it may be seen. */
-  repositories: readonly { record: RepositoryRecord; isWhole: boolean }[]
-  seesFile(record: RepositoryRecord, path: string): boolean
-  seesLockFile(file: SavedLockFile): boolean
-}
 
 export interface FoundUse extends Ingredient {
   repository: RepositoryRecord
@@ -32,8 +25,6 @@ export interface UserSearchParts {
   lockFiles: Pick<SavedLockFiles, 'naming'>
 }
 
-/** Rows that are looked at beyond the limit, because some of them may be hidden or belong to another release. */
-const MOST_ROWS = 50_000
 /** Versions that each requirement is tried with. */
 const MOST_TRIED = 200
 
@@ -44,36 +35,33 @@ export async function findUsers(
   limit: number,
 ): Promise<FoundUsers> {
   const byKey = new Map(suspects.map((suspect) => [suspect.key, suspect]))
-  const [occurring, locked] = await Promise.all([
-    wantedOf(pool, [...byKey.keys()]),
-    lockFiles.naming([...byKey.keys()]),
-  ])
+  const keys = [...byKey.keys()]
   let hasMore = false
 
   /** `judge`: undefined for a row that is not meant, otherwise whether it certainly is. */
   const read = async (
     kind: IngredientKind,
     judge: (suspect: Suspect, row: Pick<Ingredient, 'wanted'> & Partial<Ingredient>) => boolean | undefined,
-  ) => {
-    const isMeant = (row: Pick<Ingredient, 'key' | 'kind' | 'wanted'>) => {
-      const suspect = row.kind === kind ? byKey.get(row.key) : undefined
-      return suspect !== undefined && judge(suspect, row) !== undefined
-    }
-    const isFiltered = sight.repositories.some(({ isWhole }) => !isWhole) || suspects.some(isOfDistribution)
-    const most = limit + 1 + (isFiltered ? MOST_ROWS : 0)
-    const scopes = sight.repositories.map(({ record }) => record.scope)
-    const rows = await readIngredients(pool, { kind, wanted: occurring.filter(isMeant), scopes, limit: most })
-    const found = rows.flatMap((row) => {
-      const [suspect, seen] = [byKey.get(row.key), sight.repositories[scopes.indexOf(row.scope)]]
-      if (!suspect || !seen || !(seen.isWhole || sight.seesFile(seen.record, row.details.path))) return []
-      const isCertain = advisories.length > 0 && row.details.isUnadvised ? undefined : judge(suspect, row)
-      return isCertain === undefined ? [] : { ...row, repository: seen.record, suspect, isCertain }
+  ): Promise<FoundUse[]> => {
+    const meant = (await occurrencesOf(pool, keys, kind)).filter((one) => {
+      const suspect = byKey.get(one.key)
+      return suspect !== undefined && judge(suspect, one) !== undefined
     })
-    hasMore ||= found.length > limit || rows.length === most
-    return found.slice(0, limit)
+    const seen = await readSeen(pool, sight, meant, limit, (row, repository) => {
+      const suspect = byKey.get(row.key)
+      if (!suspect || (advisories.length > 0 && row.details.isUnadvised)) return undefined
+      const isCertain = judge(suspect, row)
+      return isCertain === undefined ? undefined : { ...row, repository, suspect, isCertain }
+    })
+    hasMore ||= seen.hasMore
+    return seen.found
   }
 
-  const [held, contained] = await Promise.all([read('is', isSuspected), read('contains', isSuspected)])
+  const [held, contained, locked] = await Promise.all([
+    read('is', isSuspected),
+    read('contains', isSuspected),
+    lockFiles.naming(keys),
+  ])
   const files = locked.flatMap((entry) => {
     const suspect = byKey.get(entry.key)
     const isCertain = suspect && sight.seesLockFile(entry) ? isSuspected(suspect, { wanted: entry.version }) : undefined
@@ -88,10 +76,6 @@ export async function findUsers(
     lockFiles: files.slice(0, limit),
     hasMore: hasMore || files.length > limit,
   }
-}
-
-function isOfDistribution({ format }: Suspect): boolean {
-  return format.advisories?.distribution !== undefined
 }
 
 function isSuspected(suspect: Suspect, { wanted, details }: Pick<Ingredient, 'wanted'> & Partial<Ingredient>) {

@@ -9,13 +9,14 @@ import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { inWords } from '../repositories/sections.js'
+import { buildLink, outputLinks } from './builds.js'
 
 type Uses = z.output<typeof whoUsesShape>
 type Version = Pick<Uses['held'][number], 'repository' | 'package' | 'version' | 'is_certain'>
 
 const PATH = '/admin/who-uses'
-/** Five lists of this length stay below the size that a page may have. */
-const SHOWN = 75
+/** Seven lists of this length stay below the size that a page may have. */
+const SHOWN = 50
 const EXAMPLES = html`<p class="note">Such as <code>left-pad@1.3.0</code>, <code>requests &lt;2.31</code> or <code>MAL-2026-1234</code>.</p>`
 
 const whoUses: AdminPage = {
@@ -65,7 +66,15 @@ async function savedLockFiles({ rest, query, path, nowMs }: PageContext): Promis
 }
 
 function answer(q: string, uses: Uses, context: PageContext): Content {
-  const { advisories, images, dependents, lock_files: lockFiles, projects } = uses
+  const {
+    advisories,
+    images,
+    dependents,
+    indirect_dependents: indirect,
+    builds,
+    lock_files: lockFiles,
+    projects,
+  } = uses
   const section = (title: string, content: Content) => html`<section><h2>${title}</h2>${content}</section>`
   return [
     advisories.map((one) => html`<p><strong>${one.id}</strong> (${one.severity}): ${one.summary}</p>`),
@@ -77,16 +86,29 @@ function answer(q: string, uses: Uses, context: PageContext): Content {
     section('In the repositories', heldTable(uses, context)),
     images.length > 0 && section('Images that contain it', imageTable(uses)),
     dependents.length > 0 && section('Packages that need it', dependentTable(uses)),
+    indirect.length > 0 && section('Packages that need it through others', indirectTable(uses)),
+    builds.length > 0 && section('Builds that took it in', buildTable(uses, context)),
     lockFiles.length > 0 && section('Lock files that name it', lockFileTable(uses, context)),
     context.audits && section('Who downloaded it', downloaderTable(uses, context)),
   ]
 }
 
-function summary({ held, images, dependents, lock_files: lockFiles, has_more: hasMore }: Uses): string {
+function summary(uses: Uses): string {
+  const {
+    held,
+    images,
+    dependents,
+    indirect_dependents: indirect,
+    builds,
+    lock_files: lockFiles,
+    has_more: hasMore,
+  } = uses
   const lists = [
     [held, 'stored version', 'stored versions'],
     [images, 'image', 'images'],
     [dependents, 'version that needs it', 'versions that need it'],
+    [indirect, 'that needs it through others', 'that need it through others'],
+    [builds, 'build', 'builds'],
     [lockFiles, 'lock file', 'lock files'],
   ] as const
   const found = lists.flatMap(([{ length }, one, many]) =>
@@ -163,6 +185,22 @@ function imageTable({ images }: Uses): Content {
 function dependentTable({ dependents }: Uses): Content {
   const rows = dependents.map((one) => row(versionLink(one), one.repository, `${one.needs} ${one.range}`, one.kind))
   return table(['Version', 'Repository', 'Needs', 'Kind'], rows, '')
+}
+
+function indirectTable({ indirect_dependents: dependents }: Uses): Content {
+  const rows = dependents.map((one) => {
+    const path = [...one.through.map((step) => `${step.package} ${step.version}`), one.needs]
+    return row(versionLink(one), one.repository, path.join(' → '), one.kind)
+  })
+  return table(['Indirect dependent', 'Repository', 'Through', 'Kind'], rows, '')
+}
+
+function buildTable({ builds }: Uses, { nowMs }: PageContext): Content {
+  const rows = builds.map((one) => {
+    const took = one.took.map((input, i) => html`${i > 0 && ', '}${versionLink(input)}`)
+    return row(buildLink(one), took, outputLinks(one), ago(one.started_at, nowMs))
+  })
+  return table(['Build', 'Took in', 'Gave out', 'Started'], rows, '')
 }
 
 function lockFileTable({ lock_files: files }: Uses, { nowMs }: PageContext): Content {

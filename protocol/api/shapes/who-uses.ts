@@ -2,11 +2,13 @@
 import { z } from 'zod'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
+import { usingBuildShape } from './builds.js'
 import { refusalShape } from './explanation.js'
 
 const version = z.object({ repository: z.string(), format: z.string(), package: z.string(), version: z.string() })
 const certain = z.boolean().meta({ description: 'False: the advisory or the requirement does not tell for sure' })
 const uses = z.object({ format: z.string(), package: z.string(), version: z.string() })
+const dependent = version.extend({ needs: z.string(), range: z.string(), kind: z.string(), is_certain: certain })
 
 export const lockFileShape = z
   .object({
@@ -45,9 +47,14 @@ export const whoUsesShape = z
       version.extend({ tags: z.array(z.string()), contains: uses, path: z.string(), is_certain: certain }),
     ),
     unread_images: z.int().meta({ description: 'Images whose layers are not here, not read yet, or cannot be read' }),
-    dependents: z.array(
-      version.extend({ needs: z.string(), range: z.string(), kind: z.string(), is_certain: certain }),
-    ),
+    dependents: z.array(dependent),
+    indirect_dependents: z
+      .array(dependent.extend({ through: z.array(uses.omit({ format: true })) }))
+      .default([])
+      .meta({
+        description: '`through` leads down to a direct dependent; `range` and `kind` are about its first entry',
+      }),
+    builds: z.array(usingBuildShape).default([]).meta({ description: 'Builds that took it in, the newest first' }),
     lock_files: z.array(lockFileShape.extend({ names: uses, is_certain: certain })),
     projects: z.array(z.string()),
     downloaders: z
