@@ -21,7 +21,7 @@ export interface NodeHealthParts {
   pending: Pending
   publishes: Publishing
   engine: ChosenEngine
-  lists: Pick<AdvisoryLists, 'behind'>
+  lists: Pick<AdvisoryLists, 'awaitsFirst'>
 }
 
 export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 'ready' | 'impaired'> {
@@ -29,8 +29,8 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
   const { state } = replica
   let wasReady = false
   const ready = async () => {
-    // A node that has only just started would serve malware. Later lists replace those that it has while it serves.
-    const lacksLists = !wasReady && link.reachable && parts.lists.behind > 0
+    // Without its lists, a new node would serve malware. A source that is added later does not take a running node out of service.
+    const lacksLists = !wasReady && parts.lists.awaitsFirst
     const missing =
       unready(replica, link.reachable) ?? (lacksLists ? 'this node is still fetching advisories' : undefined)
     wasReady ||= missing === undefined

@@ -151,6 +151,15 @@ describe('advisories in a fleet', () => {
     await becomes(/^403/, 'all', 'worm-food', '1.1.0')
   })
 
+  it('a node without copies of the lists refuses malware as soon as it is ready', async () => {
+    await fleet.stopNode(0)
+    for (const folder of ['advisories', 'cache']) await rm(join(fleet.dir, 'node-1', folder), { recursive: true })
+    await fleet.startNode(0)
+    await until(async () => (await fetch(`${node}/ready`)).ok)
+    assert.match(await downloadNpm(node, 'own', 'worm-food', '1.1.0'), /^403 .*MAL-0000-1/)
+    assert.equal(await downloadNpm(node, 'own', 'worm-food', '1.0.0'), '200')
+  })
+
   it('a node that restarts while it is cut off still refuses malware, also without its cache', async () => {
     await fleet.stopPrimary()
     await fleet.stopNode(0)

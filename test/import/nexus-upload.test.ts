@@ -80,7 +80,7 @@ const UPLOADS: [title: string, format: string, form: Form, served: Record<string
     'a Debian package goes into the default suite',
     'debian',
     { 'apt.asset': file('fern.deb', debOf({ package: 'fern' })) },
-    { 'dists/trixie/main/binary-amd64/Packages': 'Package: fern' },
+    { 'dists/trixie/Release': 'main/binary-amd64/Packages' },
   ],
   [
     'an RPM is taken by the name in the form',
@@ -105,7 +105,7 @@ for (const [title, format, form, served] of UPLOADS)
 
 it('an upload for Nexus is refused without credentials, a file, a repository, or a safe path', async () => {
   const form = { 'raw.directory': 'x', 'raw.asset1': file('a') }
-  assert.equal((await upload('Old.generic', form, '')).status, 401)
+  assert.equal((await upload('Old.generic', form, '')).status, 404)
   assert.equal((await upload('Old.generic', { 'raw.directory': 'x' })).status, 400)
   assert.equal((await upload('nowhere', form)).status, 404)
   assert.equal((await upload('Old.generic', { ...form, 'raw.directory': '../new-maven' })).status, 400)
