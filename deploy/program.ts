@@ -34,6 +34,7 @@ import { accessCommand, grantCommand, groupCommand, roleCommand } from './comman
 import { primaryCommand, upCommand } from './commands/run.js'
 import { runCommand } from './commands/run-client.js'
 import { safeguardsCommand } from './commands/safeguards.js'
+import { sbomCommand } from './commands/sbom.js'
 import { statusCommand } from './commands/status.js'
 import { storageCommand } from './commands/storage.js'
 import { tokenCommand } from './commands/token.js'
@@ -77,6 +78,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     heldCommand(terminal),
     whoUsesCommand(terminal),
     lockFileCommand(terminal),
+    sbomCommand(terminal),
     buildCommand(terminal),
     safeguardsCommand(terminal),
     advisoryCommand(terminal),

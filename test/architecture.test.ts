@@ -22,6 +22,7 @@ const FLOORS = [
     'api',
     'import',
     'backups',
+    'sbom',
     'who-uses',
     'builds',
     'messages',

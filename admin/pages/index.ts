@@ -22,6 +22,7 @@ import { contentsPages } from './packages/contents.js'
 import { copiesPages } from './packages/copies.js'
 import { homePages } from './packages/home.js'
 import { packagePages } from './packages/package.js'
+import { sbomPages } from './packages/sbom.js'
 import { searchPages } from './packages/search.js'
 import { whoUsesPages } from './packages/who-uses.js'
 import { whyPages } from './packages/why.js'
@@ -73,6 +74,7 @@ export const areas: readonly Area[] = [
       ...whyPages,
       ...advisoryPages,
       ...copiesPages,
+      ...sbomPages,
       ...whoUsesPages,
       ...buildPages,
     ],

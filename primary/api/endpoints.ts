@@ -46,6 +46,7 @@ import { removedEndpoint } from './removed.js'
 import { repositoryEndpoints } from './repositories.js'
 import { retentionEndpoints } from './retention.js'
 import { safeguardEndpoints } from './safeguards.js'
+import { sbomEndpoints } from './sbom.js'
 import { logKeyEndpoints, signingKeyEndpoints } from './signing-keys.js'
 import { subscriptionEndpoints } from './subscriptions.js'
 import { tokenEndpoints } from './tokens.js'
@@ -102,6 +103,7 @@ const PRIMARY_ENDPOINTS = [
   upstreamEndpoints,
   withheldEndpoint,
   whoUsesEndpoints,
+  sbomEndpoints,
   buildEndpoints,
   safeguardEndpoints,
   heldEndpoints,

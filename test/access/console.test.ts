@@ -156,6 +156,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     does: { remove: 'deletes a path', restore: 'writes a path' },
   },
   '/browse/{repository}/why/{name*}': { shows: 'sees a repository', does: {} },
+  '/browse/{repository}/sbom': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/files': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/files/{path*}': { shows: 'sees a repository', does: { remove: 'deletes a path' } },
   '/browse/{repository}/contents/{path*}': { shows: 'reads a repository', does: {} },

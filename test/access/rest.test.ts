@@ -40,6 +40,9 @@ const ASKS: Record<string, Asks> = {
   'folders.get': { repository: 'see' },
   'contents.get': { repository: 'read' },
   'lock_files.save': { repository: 'see' },
+  'sbom.attach': { repository: 'publish' },
+  // The handler demands the right to delete the bill's file.
+  'sbom.detach': { repository: 'see' },
   'places.find': { repository: 'see' },
   'copies.get': { repository: 'look' },
   'artifacts.put': { repository: 'write' },

@@ -27,6 +27,7 @@ const RULES = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22a', 'wcag22aa'
 /** Downloads, and pages about things that this test does not set up. */
 const ABSENT = [
   '/browse/{repository}/download/{path*}',
+  '/browse/{repository}/sbom',
   '/admin/identity-providers/{name}',
   '/admin/nodes/lock-files/{name}',
   '/admin/trust-rules/{name}',

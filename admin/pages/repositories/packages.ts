@@ -1,4 +1,5 @@
 /** A repository's own page: its packages, sorted over the whole repository, or its files if they belong to no packages. */
+
 import type { z } from 'zod'
 import { packageList } from '../../../protocol/api/shapes/packages.js'
 import { copyable } from '../../copy.js'
@@ -8,6 +9,7 @@ import { api, queryOf } from '../../rest.js'
 import { ago, type Column, listing, numbers, pager, row, table } from '../../table.js'
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
+import { repositoryBills } from '../packages/sbom.js'
 import { nameOf, unlessRefused } from '../packages/version.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { tellMeWhen } from '../people/notification-link.js'
@@ -64,7 +66,8 @@ export const repositoryPages: readonly AdminPage[] = [
         content: html`<div class="about">${about(known)}${copyable(known.url, 'Address of the repository')}</div>
 <p>${tellMeWhen(context, { repository: known.key })}</p>
 ${filter}
-${listing(isTree ? await folderContent(context, '') : await packages(known, isPlain, wanted, context))}`,
+${listing(isTree ? await folderContent(context, '') : await packages(known, isPlain, wanted, context))}
+${repositoryBills(context, known.key)}`,
       }
     },
   },

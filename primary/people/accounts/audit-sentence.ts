@@ -52,6 +52,8 @@ const PHRASES: Readonly<Record<string, string>> = {
   'providers.sync': 'synchronize the identity provider $2',
   'providers.update': 'change the identity provider $2',
   'lock_files.save': 'save a lock file for $2',
+  'sbom.attach': 'attach a bill of materials in $2',
+  'sbom.detach': 'detach a bill of materials in $2',
   'safeguards.update': 'change the safeguards',
   'who_uses.block': 'block {q} everywhere',
   'who_uses.unblock': 'unblock {q} everywhere',

@@ -1,0 +1,139 @@
+/** `cairn sbom …`: downloads bills of materials, and keeps those of other tools with versions. */
+import { createReadStream, createWriteStream } from 'node:fs'
+import { rename, rm } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { type Command, Option } from 'commander'
+import { RegistryError } from '../../protocol/errors.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { bodyBytes, readText, record } from '../client.js'
+import { usageError } from '../exit-code.js'
+import { type ClientFlags, connect, print, size, type Terminal, tableOf } from '../terminal.js'
+import { clientCommand } from './options.js'
+import { commandGroup } from './rest.js'
+
+interface VersionFlags extends ClientFlags {
+  platform?: string
+}
+
+interface GetFlags extends VersionFlags {
+  format: string
+  contents?: boolean
+  id?: string
+  output?: string
+}
+
+/** The arguments that name a version: repository, package, and version or tag. */
+type VersionWords = [string, string | undefined, string | undefined]
+
+const MOST_BYTES = 32 * 1024 * 1024
+
+export function sbomCommand(terminal: Terminal): Command {
+  return commandGroup('sbom', 'get and attach bills of materials (CycloneDX, SPDX)', terminal, [
+    aboutVersion(
+      clientCommand('get', 'print the bill of a version, an image or a repository; exit with 1 if it has gaps'),
+      '[package]',
+    )
+      .addOption(
+        new Option('--format <format>', 'CycloneDX 1.6 or SPDX 2.3')
+          .choices(['cyclonedx', 'spdx'])
+          .default('cyclonedx'),
+      )
+      .addOption(
+        new Option('--id <id>', 'an uploaded bill from `cairn sbom list`, in its own format').conflicts('format'),
+      )
+      .option('--contents', 'in the bill of a repository, list the packages of each image, too')
+      .option('-o, --output <file>', 'write to this file')
+      .action((key, name, version, flags: GetFlags) => get([key, name, version], flags, terminal)),
+    aboutVersion(clientCommand('list', 'list the bills of a version: those of Cairn, and uploaded ones')).action(
+      (key, name, version, flags: VersionFlags) => list([key, name, version], flags, terminal),
+    ),
+    aboutVersion(
+      clientCommand('attach', 'keep a bill with a version; an image gets a referrer').argument(
+        '<file>',
+        'CycloneDX or SPDX in JSON, at most 32 MiB',
+      ),
+    ).action((file: string, key, name, version, flags: VersionFlags) =>
+      attach(file, [key, name, version], flags, terminal),
+    ),
+    aboutVersion(
+      clientCommand('detach', 'remove an attached bill from a version that is no image').argument('<id>'),
+    ).action(async (id: string, key, name, version, flags: VersionFlags) => {
+      const client = await connect(flags, terminal)
+      await client.json('DELETE', addressOf([key, name, version], `sboms/${encodeURIComponent(id)}`, flags))
+      print(terminal, flags, { id, removed: true }, () => `Removed ${id}`)
+    }),
+  ])
+}
+
+function aboutVersion(command: Command, packageWord = '<package>'): Command {
+  return command
+    .argument('<repository>')
+    .argument(packageWord, 'the name of a package or an image, or the path of a plain file')
+    .argument('[version]', 'or a tag or digest; default: the newest')
+    .option('--platform <platform>', 'one image of an index, such as linux/arm64')
+}
+
+function addressOf([key, name = '', version]: VersionWords, rest: string, { platform }: VersionFlags): string {
+  const query = new URLSearchParams({ package: name, ...(version && { version }), ...(platform && { platform }) })
+  return `/api/v1/repositories/${encodeURIComponent(key)}/version/${rest}?${query}`
+}
+
+function addressOfBill(words: VersionWords, flags: GetFlags): string {
+  const [key, name] = words
+  const { id, format, platform, contents = false } = flags
+  if (name === undefined) {
+    if (id ?? platform) throw usageError('--id and --platform need a package')
+    return `/api/v1/repositories/${encodeURIComponent(key)}/sbom?format=${format}&contents=${contents}`
+  }
+  return id === undefined
+    ? `${addressOf(words, 'sbom', flags)}&format=${format}`
+    : addressOf(words, `sboms/${encodeURIComponent(id)}`, flags)
+}
+
+async function get(words: VersionWords, flags: GetFlags, terminal: Terminal): Promise<void> {
+  const address = addressOfBill(words, flags)
+  const reply = await (await connect(flags, terminal)).raw('GET', address)
+  const { output } = flags
+  if (output === undefined) await pipeline(bodyBytes(reply), terminal.out, { end: false })
+  else {
+    await save(bodyBytes(reply), resolve(terminal.folder, output))
+    print(terminal, flags, { file: output }, () => `Wrote ${output}`)
+  }
+  if (reply.headers.get('x-cairn-complete') === 'false')
+    throw new RegistryError('unsupported', 'The bill is incomplete; its end says what could not be read')
+}
+
+/** A broken connection leaves no half of a document. */
+async function save(bytes: AsyncIterable<Uint8Array>, path: string): Promise<void> {
+  const partial = `${path}.part`
+  try {
+    await pipeline(bytes, createWriteStream(partial))
+    await rename(partial, path)
+  } finally {
+    await rm(partial, { force: true })
+  }
+}
+
+async function list(words: VersionWords, flags: VersionFlags, terminal: Terminal): Promise<void> {
+  const items = await (await connect(flags, terminal)).all(addressOf(words, 'sboms', flags))
+  print(terminal, flags, items, () =>
+    tableOf(
+      { ID: 'id', ORIGIN: 'origin', FORMAT: 'format', SIZE: ({ bytes }) => size(bytes), ABOUT: 'subject' },
+      items,
+    ),
+  )
+}
+
+async function attach(file: string, words: VersionWords, flags: VersionFlags, terminal: Terminal): Promise<void> {
+  const tooLong = () => new RegistryError('too_large', `${file} is larger than ${size(MOST_BYTES)}`)
+  const body = await collect(createReadStream(resolve(terminal.folder, file)), MOST_BYTES, tooLong).catch(
+    (cause: unknown) => {
+      throw cause instanceof RegistryError ? cause : usageError(`${file} cannot be read`, cause)
+    },
+  )
+  const client = await connect(flags, terminal)
+  const reply = await client.raw('POST', addressOf(words, 'sboms', flags), { body })
+  const bill = record(JSON.parse(await readText(reply, 64 * 1024)))
+  print(terminal, flags, bill, () => `Attached ${bill.id} to ${`${bill.package} ${bill.version}`.trim()}`)
+}
