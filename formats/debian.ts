@@ -64,6 +64,7 @@ export const debian: Format = {
 
   bareFiles,
   imports: async () => (await import('./debian/imported.js')).imports,
+  signatures: async () => (await import('./debian/signatures.js')).signatures,
   clients,
   inventory: async () => (await import('./debian/inventory.js')).inventory,
 }

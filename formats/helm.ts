@@ -104,6 +104,7 @@ export const helm: Format = {
   environment,
   bareFiles,
   imports: async () => (await import('./helm/imported.js')).imports,
+  signatures: async () => (await import('./helm/signatures.js')).signatures,
   clients,
   layout: { place: layout.place },
   inventory: async () => (await import('./helm/inventory.js')).inventory,

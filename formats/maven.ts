@@ -57,6 +57,7 @@ export const maven: Format = {
   }),
   bareFiles,
   imports: async () => (await import('./maven/imported.js')).imports,
+  signatures: async () => (await import('./maven/signatures.js')).signatures,
   clients,
   layout,
 }

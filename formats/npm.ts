@@ -138,5 +138,6 @@ export const npm: Format = {
   }),
   bareFiles,
   imports: async () => (await import('./npm/imported.js')).imports,
+  signatures: async () => (await import('./npm/signatures.js')).signatures,
   clients,
 }

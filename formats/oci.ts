@@ -34,6 +34,7 @@ import { upstream } from './oci/upstream.js'
 
 /** Access is checked for the name of the image. */
 const OF_IMAGE = { subject: ({ name = '' }: Record<string, string>) => name } satisfies RouteOptions
+const FOR_SIGNERS = { ...OF_IMAGE, isForSigners: true } as const
 const DELETES = { ...OF_IMAGE, action: 'delete' } as const
 
 export const oci: Format = {
@@ -72,11 +73,11 @@ export const oci: Format = {
     write('DELETE', '/v2/:name*/blobs/uploads/:id', cancelUpload, OF_IMAGE),
     read('/v2/:name*/blobs/:digest', getBlob, OF_IMAGE),
     write('DELETE', '/v2/:name*/blobs/:digest', removeBlob, DELETES),
-    read('/v2/:name*/manifests/:reference', getManifest, OF_IMAGE),
+    read('/v2/:name*/manifests/:reference', getManifest, FOR_SIGNERS),
     write('PUT', '/v2/:name*/manifests/:reference', putManifest, OF_IMAGE),
     write('DELETE', '/v2/:name*/manifests/:reference', removeManifest, DELETES),
     read('/v2/:name*/tags/list', listTags, OF_IMAGE),
-    read('/v2/:name*/referrers/:digest', listReferrers, OF_IMAGE),
+    read('/v2/:name*/referrers/:digest', listReferrers, FOR_SIGNERS),
   ],
   error: errorReply,
   quotaStatus: 413,
@@ -97,6 +98,7 @@ export const oci: Format = {
   environment: ({ base, key }) => ({ variables: { CAIRN_IMAGES: `${new URL(base).host}/${key}` } }),
   bareFiles,
   imports: async () => (await import('./oci/imported.js')).imports,
+  signatures: async () => (await import('./oci/signatures.js')).signatures,
   clients,
   inventory: async () => (await import('./oci/inventory.js')).inventory,
   layout,

@@ -89,6 +89,7 @@ export const pypi: Format = {
   },
   bareFiles,
   imports: async () => (await import('./pypi/imported.js')).imports,
+  signatures: async () => (await import('./pypi/signatures.js')).signatures,
   clients,
   inventory: async () => (await import('./pypi/inventory.js')).inventory,
 }

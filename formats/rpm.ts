@@ -47,6 +47,7 @@ export const rpm: Format = {
   },
   bareFiles,
   imports: async () => (await import('./rpm/imported.js')).imports,
+  signatures: async () => (await import('./rpm/signatures.js')).signatures,
   clients,
   facts,
   installed,

@@ -20,6 +20,7 @@ import type { ExportLayout } from './format/layout.js'
 import type { ProvenanceSupport } from './format/provenance.js'
 import type { PackageUrlRules } from './format/purl.js'
 import type { FormatRoute } from './format/route.js'
+import type { SignatureSupport } from './format/signatures.js'
 import type { UpstreamProtocol } from './format/upstream.js'
 import type { Reply } from './http/reply.js'
 import type { HttpRequest } from './http/request.js'
@@ -110,6 +111,8 @@ export interface Format {
   readonly advisories?: AdvisorySupport
   /** How to read attestations that are stored with versions. Default: the format has none. */
   readonly provenance?: ProvenanceSupport
+  /** Loads the code that finds the signatures of a version. Default: its repositories cannot have a signature policy. */
+  signatures?(): Promise<SignatureSupport>
   /** False for records that are not versions of a package, such as a list that the format keeps. Default: all records are versions. */
   isVersion?(version: VersionKey): boolean
   /** False while a version that arrives file by file lacks a file that clients need. Default: every version is complete. */

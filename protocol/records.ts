@@ -4,6 +4,7 @@
  */
 import type { AdvisoryRecords, FindingsStep } from './advisories/records.js'
 import type { Workload } from './builds.js'
+import type { SignaturePolicy, TrustRootRecord } from './rules/signature-policy.js'
 
 /** SHA-256 as 64 lowercase hexadecimal digits. It names a blob. */
 export type Digest = string & { readonly sha256: unique symbol }
@@ -179,6 +180,8 @@ export interface RepositoryRecord {
   priorities?: number[]
   /** Restricts which versions may be used; undefined: no restrictions. */
   rules?: RepositoryRules
+  /** Who must have signed new versions; undefined: nobody. Not for virtual repositories. */
+  signatures?: SignaturePolicy
   /** What is removed after some time; undefined: nothing. */
   retention?: RetentionPolicy
   createdAt: string
@@ -477,6 +480,7 @@ export interface AccessRecords extends AdvisoryRecords {
   succession: SuccessionRecord
   escrow: EscrowRecord
   safeguards: SafeguardsRecord
+  trustRoot: TrustRootRecord
 }
 export type AccessKind = keyof AccessRecords
 

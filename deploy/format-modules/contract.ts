@@ -59,6 +59,7 @@ const FIELDS = {
   images: callable.optional(),
   purl: having({ type: text, name: callable, details: callable }).partial().optional(),
   provenance: having({ subjectOf: callable, read: callable }).optional(),
+  signatures: callable.optional(),
   isVersion: callable.optional(),
   isComplete: callable.optional(),
   withNotice: callable.optional(),

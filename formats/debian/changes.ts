@@ -1,7 +1,8 @@
-/** Parses the .changes file of an upload (deb-changes(5)). Its signature is not checked, since the token says who uploads. */
+/** Parses the .changes file of an upload (deb-changes(5)). Only a signature policy checks its signature. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest } from '../../protocol/records.js'
-import { Paragraph, unsigned } from './paragraph.js'
+import { unsigned } from '../text/clear-signed.js'
+import { Paragraph } from './paragraph.js'
 import { type Place, placeOf } from './place.js'
 
 export interface ListedFile {

@@ -9,10 +9,11 @@ import {
 } from '../../protocol/format/imported-file.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { encodePath } from '../generic/record.js'
+import { unsigned } from '../text/clear-signed.js'
 import { COMPONENT, SUITE } from './bare-file.js'
 import { parseSums } from './changes.js'
 import { packageIn } from './name.js'
-import { Paragraph, unsigned } from './paragraph.js'
+import { Paragraph } from './paragraph.js'
 import { placeOf } from './place.js'
 import { DSC_LIMIT } from './source.js'
 

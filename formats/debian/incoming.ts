@@ -7,7 +7,8 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
 import type { StoredBlob } from '../../protocol/records.js'
-import { collect } from '../../protocol/runtime/chunks.js'
+import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
+import { signedText } from '../text/clear-signed.js'
 import { type ListedFile, parseChanges } from './changes.js'
 import { fileName } from './control.js'
 import { DebReader } from './deb.js'
@@ -47,11 +48,20 @@ async function publishAll(call: IncomingCall, document: Uint8Array): Promise<Rep
   }
   for (const { package: name, version } of publications) call.requireAccess('write', filePath(name, version, ''))
   let isNew = false
-  for (const publication of publications) isNew = (await publish(call, publication)) || isNew
+  // A signed .changes file stays with each version, because it is the signature of its packages.
+  const signed = signedText(document) && (await call.target().receive(singleChunk(document), { limit: CHANGES_LIMIT }))
+  for (const publication of publications) isNew = (await publish(call, withChanges(publication, signed))) || isNew
   const names = publications.map(({ files: [first] }) => first?.path.replace(/.*\//, ''))
   return text(`${isNew ? 'Published' : 'Already published'}: ${names.join(', ')}\n`, isNew ? 201 : 200, {
     'cache-control': 'no-store',
   })
+}
+
+/** An upload may be signed again, so the file is named by its digest. */
+function withChanges(publication: Publication, signed: StoredBlob | undefined): Publication {
+  if (!signed) return publication
+  const path = filePath(publication.package, publication.version, `${signed.digest.slice(0, 16)}.changes`)
+  return { ...publication, files: [...publication.files, { ...signed, path }] }
 }
 
 async function checkReceived(call: IncomingCall, { name, size }: ListedFile): Promise<void> {

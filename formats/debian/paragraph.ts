@@ -15,7 +15,6 @@ export interface Field {
 const FIELD = /^([!"$-,.-9;-~][!-9;-~]*):[ \t]*(.*)$/s
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for
 const CONTROL = /[\0-\x08\x0b-\x1f\x7f]/
-const SIGNED = /^-----BEGIN PGP SIGNED MESSAGE-----\n(?:[^\n]+\n)*\n(.*?)\n(-----BEGIN PGP SIGNATURE-----\n.*)/s
 
 export class Paragraph {
   readonly fields: readonly Field[]
@@ -54,22 +53,6 @@ export class Paragraph {
   toString(): string {
     return this.fields.map(({ name, value }) => `${name}:${value.startsWith('\n') ? '' : ' '}${value}\n`).join('')
   }
-}
-
-/** The text inside an OpenPGP signature, or the whole text if there is none. The signature is not checked. */
-export function unsigned(bytes: Uint8Array): Uint8Array {
-  const text = Buffer.from(bytes).toString('latin1').replaceAll('\r\n', '\n')
-  const signed = SIGNED.exec(text)?.[1]
-  return signed === undefined ? bytes : Buffer.from(signed.replace(/^- /gm, ''), 'latin1')
-}
-
-/** The text in the form that was signed (RFC 9580, section 7.2), and its signatures; undefined: it is not signed. */
-export function signedText(bytes: Uint8Array): { content: Uint8Array; signatures: string } | undefined {
-  const text = Buffer.from(bytes).toString('latin1').replaceAll('\r\n', '\n')
-  const [, signed, signatures] = SIGNED.exec(text) ?? []
-  if (signed === undefined || signatures === undefined) return undefined
-  const lines = signed.split('\n').map((line) => line.replace(/^- /, '').replace(/[ \t]+$/, ''))
-  return { content: Buffer.from(lines.join('\r\n'), 'latin1'), signatures }
 }
 
 function parseField(line: string, what: string): Field {

@@ -63,9 +63,9 @@ async function change(
 function removal(known: VersionRecord, file: string, others: DebianEntry): Step[] {
   const { package: name, version } = known
   if (Object.keys(others).length === 0) return [{ kind: 'remove', package: name, version }]
-  // The files of a source package are all those that are no binary package.
+  // The files of a source package are all those that are no binary package and no signature of an upload.
   const gone = file.endsWith('.dsc')
-    ? known.files.filter(({ path }) => !path.endsWith('.deb') && !isAttachment({ path }))
+    ? known.files.filter(({ path }) => !/\.(?:deb|changes)$/.test(path) && !isAttachment({ path }))
     : [{ path: filePath(name, version, file) }]
   return [...gone.map(({ path }): Step => ({ kind: 'withdraw', package: name, version, path })), amend(known, others)]
 }

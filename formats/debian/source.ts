@@ -3,9 +3,10 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { HeldFile, StoredBlob } from '../../protocol/records.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { unsigned } from '../text/clear-signed.js'
 import { type ListedFile, parseSums } from './changes.js'
 import { canonicalName, checkName, checkVersion, filePath } from './name.js'
-import { Paragraph, unsigned } from './paragraph.js'
+import { Paragraph } from './paragraph.js'
 import type { Publication } from './publish.js'
 
 export const DSC_LIMIT = 1024 * 1024

@@ -8,12 +8,12 @@ import type { MergedPart, NamedList, SignedDocument, UpstreamIndexSupport } from
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { Digest, HashName } from '../../protocol/records.js'
 import { readBeginning } from '../archive/beginning.js'
+import { signedText } from '../text/clear-signed.js'
 import { sourceEntry } from './advisories.js'
 import { DebReader } from './deb.js'
 import { FLAT_SET, lastingPath } from './lists.js'
 import { canonicalName } from './name.js'
 import { readOffer } from './offer.js'
-import { signedText } from './paragraph.js'
 import { REPEATS_ALL } from './release.js'
 
 /** {package}_{version}_{architecture}.deb, {package}_{version}.dsc, {package}_{version}.orig.tar.xz … */

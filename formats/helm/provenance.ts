@@ -1,11 +1,12 @@
 /**
  * Provenance files (`helm package --sign`): the text of Chart.yaml and the digest of the archive, with an OpenPGP signature around them.
- * Clients verify the signature; here the file only has to be about the chart that it is stored with.
+ * A signature policy and clients verify the signature; here the file only has to be about the chart that it is stored with.
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { HeldFile } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { signedText } from '../text/clear-signed.js'
 import { isYamlObject, parseYaml } from '../text/yaml.js'
 import { type ChartMetadata, metadataOf } from './metadata.js'
 import type { ChartKey } from './name.js'
@@ -18,17 +19,19 @@ export interface Provenance {
   files: ReadonlyMap<string, string>
 }
 
-const SIGNED =
-  /^-----BEGIN PGP SIGNED MESSAGE-----\r?\n(?:\S[^\n]*\n)*\r?\n([\s\S]*?)\n\.\.\.\r?\n([\s\S]*?)\n-----BEGIN PGP SIGNATURE-----\r?\n/
-
 /** Throws `invalid`. */
 export function parseProvenance(bytes: Uint8Array): Provenance {
-  const text = Buffer.from(bytes).toString('utf8')
-  const [, about, sums] = SIGNED.exec(text) ?? []
+  return parseSignedText(signedText(bytes)?.content ?? new Uint8Array())
+}
+
+/** The text inside the signature. Throws `invalid`. */
+export function parseSignedText(signed: Uint8Array): Provenance {
+  const text = Buffer.from(signed).toString('utf8').replaceAll('\r\n', '\n')
+  const [, about, sums] = /^(.*?)\n\.\.\.\n(.*)$/s.exec(text) ?? []
   if (about === undefined || sums === undefined)
     throw invalid('is no provenance file: it has no signed text about a chart')
-  const chart = parseYaml(unescaped(about), 'The provenance file')
-  const digests = parseYaml(unescaped(sums), 'The provenance file')
+  const chart = parseYaml(about, 'The provenance file')
+  const digests = parseYaml(sums, 'The provenance file')
   const files = isYamlObject(digests) ? digests.files : undefined
   if (!isYamlObject(chart) || !isYamlObject(files)) throw invalid('does not name a chart and its archive')
   const named = Object.entries(files).flatMap(([name, sum]): [string, string][] => {
@@ -51,11 +54,6 @@ export function checkProvenance(
   const file = `${name}-${version}.tgz`
   if (!files.has(file)) throw invalid(`is not about ${file}`)
   if (files.get(file) !== archive.digest) throw invalid(`is about another ${file}, with other bytes`)
-}
-
-/** In signed text, lines that begin with a hyphen have another one before them (RFC 9580, section 7.2). */
-function unescaped(text: string): string {
-  return text.replace(/^- /gm, '')
 }
 
 function invalid(how: string): RegistryError {

@@ -14,7 +14,7 @@ import { PLUGIN, pluginSteps, readDescriptor } from './plugin.js'
 import type { Pom } from './pom.js'
 import { buildsOf } from './snapshot.js'
 
-const SIGNATURE = /\.(?:asc|sig|sigstore(?:\.json)?)$/
+export const SIGNATURE = /\.(?:asc|sig|sigstore(?:\.json)?)$/
 
 export async function recordFile(
   call: RouteCall<{ path: string }>,

@@ -1,14 +1,14 @@
 /** What the Sigstore bundle of a version tells about its tarball. */
 import type { ProvenanceSupport } from '../../protocol/format/provenance.js'
 import { isObject } from '../text/json.js'
-import { signerIn } from '../text/signer.js'
 import { parseBundle } from './provenance.js'
 
 const BUNDLE = '.sigstore'
 
 export const provenance: ProvenanceSupport = {
   subjectOf: (path) => (path.endsWith(BUNDLE) ? `${path.slice(0, -BUNDLE.length)}.tgz` : undefined),
-  read: (document, { file, package: name, version }) => {
+  read: async (document, { file, package: name, version }) => {
+    const { signerIn } = await import('../text/signer.js')
     try {
       parseBundle(document, name, version, file)
       return { ...signerIn(certificateIn(JSON.parse(document))), checked: 'file' }

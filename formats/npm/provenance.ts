@@ -1,7 +1,7 @@
 /**
  * The Sigstore bundle that `npm publish --provenance` sends. It is stored as a file of the version and served at GET
- * /-/npm/v1/attestations/{pkg}@{version}. The registry only checks that the bundle is about this exact tarball; clients verify the
- * signature with their own trusted roots. For packages of an upstream, the upstream is asked.
+ * /-/npm/v1/attestations/{pkg}@{version}. Here it only has to be about this exact tarball; its signature is for a signature policy and for
+ * clients to verify. For packages of an upstream, the upstream is asked.
  */
 
 import { RegistryError } from '../../protocol/errors.js'
@@ -46,6 +46,10 @@ export function attestationsPath(name: string, version: string): string {
   return `-/npm/v1/attestations/${name}@${version}`
 }
 
+export function upstreamAttestationsPath(name: string, version: string): string {
+  return attestationsPath(name.replace('/', '%2f'), encodeURIComponent(version))
+}
+
 /** Splits 'name@version'. The name can begin with '@'. */
 export function parseSpec(spec: string): { name: string; version: string } {
   const at = spec.lastIndexOf('@')
@@ -70,7 +74,7 @@ export async function readAttestations(call: RouteCall<{ spec: string }>): Promi
 }
 
 async function attestationsElsewhere(call: RouteCall<unknown>, name: string, version: string): Promise<Reply> {
-  const path = `-/npm/v1/attestations/${name.replace('/', '%2f')}@${encodeURIComponent(version)}`
+  const path = upstreamAttestationsPath(name, version)
   const found = await call.consult([name], async (ask, told) =>
     told.length === 0 ? undefined : parseAnswer(await ask({ path })),
   )
@@ -94,7 +98,7 @@ function statementOf(bundle: string): { subject?: unknown; predicateType?: unkno
 }
 
 /** For example 'pkg:npm/%40scope/name@1.0.0'. */
-function isPurl(purl: unknown, name: string, version: string): boolean {
+export function isPurl(purl: unknown, name: string, version: string): boolean {
   return purl === `pkg:npm/${name.replace(/^@/, '%40')}@${version}` || purl === `pkg:npm/${name}@${version}`
 }
 

@@ -34,7 +34,7 @@ export interface ParsedManifest {
 export const MANIFEST_LIMIT = 8 * 1024 * 1024
 const IMAGES = ['application/vnd.oci.image.manifest.v1+json', 'application/vnd.docker.distribution.manifest.v2+json']
 export const INDEX = 'application/vnd.oci.image.index.v1+json'
-const INDEXES = [INDEX, 'application/vnd.docker.distribution.manifest.list.v2+json']
+export const INDEXES = [INDEX, 'application/vnd.docker.distribution.manifest.list.v2+json']
 /** All supported media types, for the Accept header. */
 export const MANIFESTS = [...IMAGES, ...INDEXES]
 const FOREIGN = /^application\/vnd\.(?:oci\.image\.layer\.nondistributable\.|docker\.image\.rootfs\.foreign\.)/

@@ -61,7 +61,7 @@ export const upstream: UpstreamProtocol = {
  * Registries from before version 1.1 of the specification do not support referrers. There, clients keep the list under a tag (section
  * "Referrers Tag Schema").
  */
-function questions(name: string, reference: string): DocumentRequest[] {
+export function questions(name: string, reference: string): DocumentRequest[] {
   const subject = reference.startsWith(REFERRERS) ? reference.slice(REFERRERS.length) : undefined
   if (subject === undefined)
     return isDigest(reference) || isTag(reference)

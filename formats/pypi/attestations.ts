@@ -1,7 +1,7 @@
 /**
  * Attestations of a distribution (PEP 740). They are sent with the upload, and stored next to the file as the document that clients
- * download. Each statement must be about this exact file and be signed with the key of the enclosed certificate. Clients, who have the keys
- * of the authorities, check the certificate's owner and the transparency log.
+ * download. Each statement must be about this exact file and be signed with the key of the enclosed certificate. A signature policy and
+ * clients check the certificate's owner and the transparency log.
  */
 import { type KeyObject, verify, X509Certificate } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
@@ -14,7 +14,7 @@ import { filePath, normalName, provenancePath } from './name.js'
 import { normalVersion } from './version.js'
 
 const MOST = 10
-const PAYLOAD_TYPE = 'application/vnd.in-toto+json'
+export const PAYLOAD_TYPE = 'application/vnd.in-toto+json'
 
 /** Builds the provenance document from the JSON text in the form. Throws `invalid`. */
 export function parseAttestations(text: string, file: string, stored: StoredBlob, uploader: string): Buffer {
@@ -61,7 +61,7 @@ export function checkAttestation(attestation: unknown, file: string, { digest }:
 }
 
 /** Older clients normalise the file name, and sort the tags of a wheel. */
-function isSameFile(subject: string, file: string): boolean {
+export function isSameFile(subject: string, file: string): boolean {
   return subject === file || normalFileName(subject) === normalFileName(file)
 }
 

@@ -1,7 +1,6 @@
 /** What the attestations of a distribution tell about it. */
 import type { ProvenanceSupport } from '../../protocol/format/provenance.js'
 import { isObject } from '../text/json.js'
-import { signerIn } from '../text/signer.js'
 import { checkAttestation } from './attestations.js'
 import { provenancePath } from './name.js'
 
@@ -9,7 +8,8 @@ const SUFFIX = provenancePath('')
 
 export const provenance: ProvenanceSupport = {
   subjectOf: (path) => (path.endsWith(SUFFIX) ? path.slice(0, -SUFFIX.length) : undefined),
-  read: (document, { file }) => {
+  read: async (document, { file }) => {
+    const { signerIn } = await import('../text/signer.js')
     try {
       const attestation = JSON.parse(document).attestation_bundles[0].attestations[0]
       checkAttestation(attestation, file.path.split('/').at(-1) ?? '', file)

@@ -23,6 +23,7 @@ const WIDTHS: ReadonlyMap<number, 1 | 2 | 4 | 8> = new Map([
   [4, 4],
   [5, 8],
 ])
+const BINARY = 7
 const STRINGS: ReadonlySet<number> = new Set([6, 8, 9])
 
 interface TagEntry {
@@ -69,6 +70,14 @@ export class RpmHeader {
 
   texts(tag: number): string[] {
     return this.#texts(tag, MAX_VALUES)
+  }
+
+  bytes(tag: number): Buffer | undefined {
+    const entry = this.#entries.get(tag)
+    if (!entry) return undefined
+    if (entry.type !== BINARY) throw invalidRpm(`has no bytes in its tag ${tag}`)
+    if (entry.offset + entry.count > this.#store.length) throw outside(tag)
+    return this.#store.subarray(entry.offset, entry.offset + entry.count)
   }
 
   number(tag: number): number | undefined {

@@ -7,10 +7,10 @@ import { createHash, type Hash } from 'node:crypto'
 import { headerSize, INTRO_BYTES, invalidRpm, RpmHeader } from './header.js'
 import { describePackage, type RpmPackage } from './package.js'
 
-const LEAD_BYTES = 96
-const LEAD = Buffer.from('edabeedb', 'hex')
+export const LEAD_BYTES = 96
+export const LEAD = Buffer.from('edabeedb', 'hex')
 /** The signature header is padded to a multiple of this. */
-const ALIGNMENT = 8
+export const ALIGNMENT = 8
 
 const SignatureTag = { LongSize: 270, Sha256: 273, Size: 1000 } as const
 const Tag = { PayloadDigest: 5092, PayloadDigestAlgorithm: 5093 } as const
@@ -118,7 +118,7 @@ export class RpmReader {
   }
 }
 
-function payloadDigest(header: RpmHeader): string | undefined {
+export function payloadDigest(header: RpmHeader): string | undefined {
   const isSha256 = (header.number(Tag.PayloadDigestAlgorithm) ?? SHA256) === SHA256
   return isSha256 ? header.text(Tag.PayloadDigest) || undefined : undefined
 }

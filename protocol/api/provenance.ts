@@ -27,7 +27,7 @@ export async function provenanceOf(
     return await Promise.all(
       found.slice(0, MOST).map(async ({ document, file }) => {
         const text = String(await collect((await repository.open(document)).read(), MAX_BYTES))
-        const told = support.read(text, { file, package: name, version })
+        const told = await support.read(text, { file, package: name, version })
         return { path: file.path, signer: null, repository: null, commit: null, ...told }
       }),
     )

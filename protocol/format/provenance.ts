@@ -21,5 +21,5 @@ export interface ProvenanceSupport {
   /** The path of the file that an attestation at `path` is about. undefined: there is no attestation at such a path. */
   subjectOf(path: string): string | undefined
   /** Never throws, whatever the document contains. */
-  read(document: string, about: { file: HeldFile; package: string; version: string }): Provenance
+  read(document: string, about: { file: HeldFile; package: string; version: string }): Provenance | Promise<Provenance>
 }

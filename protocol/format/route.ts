@@ -111,6 +111,8 @@ export interface FormatRoute {
   readonly asksUpstreams?: boolean | ((request: HttpRequest) => boolean) | undefined
   /** The request is based on a list that the client has read, so the handler does not see held versions. Other write routes do. */
   readonly seesAsReader?: boolean | undefined
+  /** A client reads this to sign a version. Publishers therefore get it for held versions, where a policy demands signatures. */
+  readonly isForSigners?: boolean | undefined
   /** The handler understands X-Checksum-Deploy. Other routes answer it with 404, so that the client sends the bytes. */
   readonly takesChecksum?: boolean | undefined
   handle(call: RouteCall): Promise<Reply>
@@ -126,6 +128,7 @@ export interface RouteOptions {
   whole?: boolean
   lists?: boolean
   seesAsReader?: boolean
+  isForSigners?: boolean
   takesChecksum?: boolean
   asksUpstreams?: FormatRoute['asksUpstreams']
 }

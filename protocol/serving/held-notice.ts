@@ -42,6 +42,16 @@ export function asksForOwnPart({ about }: RegistryError, call: PublisherCall, { 
   return whole !== undefined && whole !== about?.package && isProbe(call)
 }
 
+/** A version that waits for its signature cannot be signed without its manifest. Its layers stay withheld. */
+export function asksAsSigner(
+  { code, about }: RegistryError,
+  call: Pick<RouteCall, 'may'>,
+  { record, route }: RequestTarget,
+): boolean {
+  const isAwaited = code === 'held' && record.type === 'local' && record.signatures?.mode === 'enforce'
+  return isAwaited && route?.isForSigners === true && about !== undefined && call.may('write', about.package)
+}
+
 function isProbe(call: PublisherCall): boolean {
   return call.request.method === 'HEAD' && call.allowedPrefixes('write').length > 0
 }

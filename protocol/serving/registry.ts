@@ -29,7 +29,7 @@ import { type FindForClient, RepositoryCall } from './calling.js'
 import { type CountFor, counting } from './counting.js'
 import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
-import { asksForOwnPart, forPublishers, withHeldNotice } from './held-notice.js'
+import { asksAsSigner, asksForOwnPart, forPublishers, withHeldNotice } from './held-notice.js'
 import { HotReplies } from './hot.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import { type RequestTarget, Resolver } from './resolver.js'
@@ -245,7 +245,11 @@ export class Registry {
       reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     } catch (error) {
       if (!isReviewRefusal(error)) throw error
-      if (!route || !asksForOwnPart(error, call, target)) throw await forPublishers(error, call, target, metadata)
+      const isSigner = asksAsSigner(error, call, target)
+      // Nodes do not get the bytes of held versions.
+      if (isSigner && this.#options.primary) return this.#forwarding.send(request)
+      if (!route || !(isSigner || asksForOwnPart(error, call, target)))
+        throw await forPublishers(error, call, target, metadata)
       return route.handle(this.#call(request, address, target, principal, true))
     }
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)

@@ -15,6 +15,7 @@ import type { Repositories } from '../repositories/repositories.js'
 import { admitArrival } from './arrivals.js'
 import type { CandidateParts } from './candidate.js'
 import type { AdmissionContext } from './context.js'
+import { withFollowers } from './followers.js'
 import { ValidatorPanel } from './panel.js'
 import { admitPublish } from './publishes.js'
 import { storedCandidates } from './stored.js'
@@ -46,6 +47,8 @@ export class Admission implements Ledger, ValidatorHost {
   readonly #reading: CandidateParts
   readonly #locks = new VersionLocks()
   readonly #listeners: (() => Promise<void>)[] = []
+  readonly #own: Validator[] = []
+  #supplied: readonly Validator[] = []
   #panel: ValidatorPanel
   #opened: AdmittingRepositories | undefined
 
@@ -63,8 +66,15 @@ export class Admission implements Ledger, ValidatorHost {
   }
 
   setValidators(validators: readonly Validator[]): void {
-    this.#panel = new ValidatorPanel(validators, this.#reading, this.#parts.ending)
+    this.#supplied = validators
+    this.#panel = new ValidatorPanel([...this.#own, ...validators], this.#reading, this.#parts.ending)
     this.#prepare(this.#parts.metadata.repositories())
+  }
+
+  /** Adds validators of Cairn's own, which stay. */
+  addValidators(validators: readonly Validator[]): void {
+    this.#own.push(...validators)
+    this.setValidators(this.#supplied)
   }
 
   storedCandidates(repository: RepositoryRecord): AsyncIterable<AdmissionCandidate> {
@@ -113,7 +123,11 @@ export class Admission implements Ledger, ValidatorHost {
 
   async #admit(record: RepositoryRecord, proposal: Proposal): Promise<Position> {
     const context = this.contextOf(await this.#withReviews(record))
-    if (record.type === 'local') return admitPublish(context, proposal)
+    return withFollowers(context, proposal, (followed) => this.#route(context, followed), this.#parts.onError)
+  }
+
+  #route(context: AdmissionContext, proposal: Proposal): Promise<Position> {
+    if (context.repository.type === 'local') return admitPublish(context, proposal)
     const { upstream } = context.format
     const [step] = proposal.steps
     if (step?.kind === 'hold') return admitArrival(context, proposal, step)

@@ -71,7 +71,7 @@ async function manifestOf(
   return { package: name, version, files: files.includes(file) ? files : [...files, file], meta, publishedAt }
 }
 
-/** undefined: the file may be used. A release covers the other files of its version, unless a validator refuses one. */
+/** undefined: the file may be used. A reviewer's release covers the other files of its version, unless a validator refuses one. */
 async function judge(
   { repository, format, panel, recorded, now }: AdmissionContext,
   manifest: Manifest,
@@ -94,7 +94,7 @@ async function judge(
   })
   const decided = { since: now(), by: 'upstream', arrived: [file] }
   if (refusals.length > 0) return { state: 'rejected', reasons: refusals, ...decided }
-  if (released?.arrived.every(({ path }) => path !== file.path)) return undefined
+  if (released?.arrived.every(({ path }) => path !== file.path) && !panel.reconsiders(released.by)) return undefined
   const isNew = storedFiles(manifest.files).length === 1
   const reasons = repository.rules?.holdsNew && isNew ? [AWAITS_RELEASE, ...holds] : holds
   return reasons.length === 0 ? undefined : { state: 'held', reasons, ...decided }

@@ -4,6 +4,7 @@ import type { Format } from '../../../protocol/format.js'
 import type { Blobs } from '../../../protocol/ports.js'
 import type { HeldFile, Manifest, Package, RepositoryRecord } from '../../../protocol/records.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import type { PackageView } from './package-view.js'
 import { type AdmissionCandidate, MAX_READ_BYTES } from './validator.js'
 import { includesFile, shownAs, storedFiles } from './versions.js'
 
@@ -21,6 +22,10 @@ export interface CandidateDraft {
   arrived: readonly HeldFile[]
   tags: readonly string[]
   publisher: string
+  /** Default: the package as it is recorded. */
+  view?: PackageView | undefined
+  /** Default: the files that have arrived. */
+  undecided?: readonly HeldFile[]
 }
 
 /** Attestations that are read for one version. */
@@ -53,6 +58,7 @@ export async function candidateOf(draft: CandidateDraft, parts: CandidateParts):
       sha256: file.digest,
       isNew: includesFile(arrived, file),
     })),
+    records: { manifest, view: draft.view, undecided: draft.undecided ?? arrived },
     read: async (path, most, signal) => {
       const file = fileAt(path)
       if (!file) return undefined
@@ -89,10 +95,8 @@ async function provenanceOf(
   return Promise.all(
     attested.slice(-MOST_ATTESTATIONS).map(async ({ document, file }) => {
       const text = String(await collect((await blobs.open(document, repository.scope)).read(), MAX_READ_BYTES))
-      return {
-        path: file.path,
-        ...provenance.read(text, { file, package: manifest.package, version: manifest.version }),
-      }
+      const about = { file, package: manifest.package, version: manifest.version }
+      return { path: file.path, ...(await provenance.read(text, about)) }
     }),
   )
 }

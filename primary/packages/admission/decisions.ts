@@ -4,6 +4,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
 import type { Manifest, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import { withholds } from '../../../protocol/rules/review.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { AdmissionContext } from './context.js'
 import { oneLine } from './panel.js'
@@ -137,6 +138,15 @@ async function isRestorable({ blobs }: AdmissionContext, before: Manifest, now: 
     await blobs.write(blobs.unverified(expected.digest), { limit: expected.size, expected })
   }
   return true
+}
+
+/** Whether a version that this one consists of is withheld. */
+export async function needsHeld(
+  { metadata, repository }: AdmissionContext,
+  { package: name, review }: ReviewedVersion,
+): Promise<boolean> {
+  const parts = await Promise.all((review.needs ?? []).map((part) => metadata.version(repository.scope, name, part)))
+  return parts.some((part) => withholds(part?.review))
 }
 
 export function notHeld({ repository }: AdmissionContext, key: VersionKey): RegistryError {

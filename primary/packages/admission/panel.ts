@@ -15,6 +15,8 @@ export interface PanelVerdict {
 /** The reason of a repository that holds every new version. */
 export const AWAITS_RELEASE: ReviewReason = { reason: 'every new version waits until it is released' }
 
+export const NEEDS_HELD: ReviewReason = { reason: 'it needs a version that is held' }
+
 const MAX_REASON_CHARACTERS = 800
 /** A publish that loses against another writer of its package is proposed again at once. */
 const RETRY = { max: 1000, ttl: 5000 }
@@ -54,6 +56,21 @@ export class ValidatorPanel {
         answer.verdict === verdict ? [{ validator: answer.validator, reason: oneLine(answer.reason) }] : [],
       )
     return { refusals: reasons('refuse'), holds: reasons('hold') }
+  }
+
+  /** Why a version that is admitted already may not get more tags. */
+  async askAboutTags(draft: CandidateDraft): Promise<ReviewReason[]> {
+    const refusals: ReviewReason[] = []
+    for (const one of this.of(draft.repository)) {
+      const reason = await one.refusesTags?.(await candidateOf(draft, this.#parts))
+      if (reason !== undefined) refusals.push({ validator: one.name, reason: oneLine(reason) })
+    }
+    return refusals
+  }
+
+  /** Whether the validator of this name ends its holds by itself. */
+  reconsiders(name: string | undefined): boolean {
+    return this.#validators.some((one) => one.name === name && one.afterCommit !== undefined)
   }
 
   /** Keeps a verdict for the next attempt of a publish that met a conflict. */

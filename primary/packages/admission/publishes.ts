@@ -23,7 +23,8 @@ import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { CandidateDraft } from './candidate.js'
 import type { AdmissionContext } from './context.js'
-import { AWAITS_RELEASE, type PanelVerdict } from './panel.js'
+import { type PackageView, packageView } from './package-view.js'
+import { AWAITS_RELEASE, NEEDS_HELD, type PanelVerdict } from './panel.js'
 import { freeingSteps, partsIn, withholdingSteps, withNewPartsWithheld } from './parts.js'
 import { listingSteps, withListingHeld } from './revisions.js'
 import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
@@ -49,6 +50,7 @@ class PublishAdmission {
   #steps: Step[]
   readonly #asked: [CandidateDraft, PanelVerdict][] = []
   readonly #parts: VersionKey[]
+  readonly #views = new Map<string, PackageView>()
   #withheld: { name: string; review: VersionReview; notice: string } | undefined
 
   constructor(context: AdmissionContext, proposal: Proposal) {
@@ -62,6 +64,8 @@ class PublishAdmission {
   async run(versions: readonly VersionKey[]): Promise<Position> {
     const { locks, panel } = this.#context
     await this.#preview()
+    for (const { package: name } of versions)
+      this.#views.set(name, packageView(this.#context, name, { after: this.#after, versions }))
     for (const key of versions) await this.#admit(key)
     try {
       return await locks.run(this.#proposal.scope, this.#parts, () => this.#commit())
@@ -114,6 +118,7 @@ class PublishAdmission {
     const tags = [...new Set([...(earlier?.tags ?? []), ...tagsIn(this.#steps, key)])]
     const judged = isChanged ? await this.#judge({ before, after, arrived, isReplaced, tags }) : earlier
     if (!judged) {
+      if (!isChanged && tags.length > 0) await this.#checkTags(after, tags)
       this.#steps = [...this.#steps, ...(await listingSteps(this.#context, key))]
       return
     }
@@ -140,9 +145,9 @@ class PublishAdmission {
     if (earlier?.state === 'rejected' && !mayRefuse) return earlier
     if (earlier?.state === 'rejected')
       throw refused(reviewRefusal(repository.key, shownAs(format, after), earlier).reason)
-    const notes = await this.#after.before(rowKey('package', repository.scope, after.package))
-    const publisher = repository.type === 'local' ? by : ''
-    const draft = { repository, format, manifest: after, notes, arrived, tags, publisher }
+    const waiting = [...(earlier?.arrived ?? []).filter((file) => includesFile(after.files, file)), ...arrived]
+    const undecided = isReplaced ? storedFiles(after.files) : waiting
+    const draft = { ...(await this.#draftOf(after, tags)), arrived, undecided }
     const verdict = await panel.ask(draft)
     this.#asked.push([draft, verdict])
     const { refusals, holds } = verdict
@@ -155,7 +160,6 @@ class PublishAdmission {
     if (reasons.length === 0) return undefined
     const usable = before?.review ? before.review.before : before && this.#isWhole(before) ? before : undefined
     const former = usable && marked({ first: 0, ...usable })
-    const waiting = [...(earlier?.arrived ?? []).filter((file) => includesFile(after.files, file)), ...arrived]
     const held = {
       reasons,
       since: earlier?.since ?? now(),
@@ -165,6 +169,21 @@ class PublishAdmission {
       allowed: earlier?.allowed ?? [],
     }
     return { state: 'held', ...held, ...(former ? { before: former } : {}) }
+  }
+
+  async #draftOf(manifest: VersionRecord, tags: string[]): Promise<CandidateDraft> {
+    const { repository, format } = this.#context
+    const notes = await this.#after.before(rowKey('package', repository.scope, manifest.package))
+    const publisher = repository.type === 'local' ? this.#proposal.by : ''
+    const view = this.#views.get(manifest.package)
+    return { repository, format, manifest, notes, arrived: [], tags, publisher, view }
+  }
+
+  async #checkTags(version: VersionRecord, tags: string[]): Promise<void> {
+    const reasons = this.#proposal.returned
+      ? []
+      : await this.#context.panel.askAboutTags(await this.#draftOf(version, tags))
+    if (reasons.length > 0) throw await this.#refuse(undefined, version, reasons)
   }
 
   /** The files that an unfinished version has so far go with the refusal. */
@@ -214,8 +233,6 @@ interface ChangedVersion extends Pick<VersionReview, 'arrived'> {
   isReplaced: boolean
   tags: string[]
 }
-
-const NEEDS_HELD: ReviewReason = { reason: 'it needs a version that is held' }
 
 function namesMark(step: Step): boolean {
   if (step.kind === 'withdraw') return step.path === REVIEW_PATH

@@ -1,9 +1,9 @@
-/** The versions that a repository has already, as candidates. No upstream is asked for them. */
-import type { HeldFile, Manifest } from '../../../protocol/records.js'
+/** The versions that a repository has already, with the files that are stored of them. No upstream is asked. */
+import type { HeldFile, Manifest, VersionKey, VersionRecord } from '../../../protocol/records.js'
 import { type CandidateParts, candidateOf } from './candidate.js'
 import type { AdmissionContext } from './context.js'
 import type { AdmissionCandidate } from './validator.js'
-import { isAdmitted, storedFiles } from './versions.js'
+import { includesFile, isAdmitted, storedFiles } from './versions.js'
 
 const PAGE = 1000
 
@@ -11,15 +11,41 @@ export async function* storedCandidates(
   context: AdmissionContext,
   parts: CandidateParts,
 ): AsyncGenerator<AdmissionCandidate> {
-  const { repository, format, metadata, recorded } = context
+  const { repository, format, recorded } = context
   const here = recorded.held()
-  const isListed = repository.type === 'remote' && format.upstream?.listing && !format.upstream.lookup
-  for await (const manifest of isListed ? fetchedVersions(context) : metadata.allVersions(repository.scope)) {
+  for await (const manifest of storedManifests(context)) {
     const arrived = storedFiles(manifest.files)
-    if (arrived.length === 0 || !isAdmitted(format, manifest)) continue
     const notes = await here.package(manifest.package).catch(() => undefined)
     yield await candidateOf({ repository, format, manifest, notes, arrived, tags: [], publisher: '' }, parts)
   }
+}
+
+export async function* storedManifests(context: AdmissionContext): AsyncGenerator<Manifest> {
+  const { repository, format, metadata } = context
+  for await (const manifest of isListed(context) ? fetchedVersions(context) : metadata.allVersions(repository.scope))
+    if (storedFiles(manifest.files).length > 0 && isAdmitted(format, manifest)) yield manifest
+}
+
+/** One version, with the files that wait in its review. `paths`: files of an upstream that its listing may not name. */
+export async function storedVersion(
+  context: AdmissionContext,
+  { package: name, version }: VersionKey,
+  paths: readonly string[],
+): Promise<VersionRecord | undefined> {
+  const { repository, metadata, recorded } = context
+  const own = await metadata.version(repository.scope, name, version)
+  if (!isListed(context)) return own && storedFiles(own.files).length > 0 ? own : undefined
+  const listed = await recorded.recorded(name, version)
+  const named = new Set([...(listed?.files.map(({ path }) => path) ?? []), ...paths])
+  const found = await Promise.all([...named].map((path) => metadata.file(repository.scope, path)))
+  const fetched = found.flatMap((file) => (file?.package === name && file.version === version ? [file] : []))
+  const files = [...fetched, ...(own?.review?.arrived.filter((file) => !includesFile(fetched, file)) ?? [])]
+  if (files.length === 0) return undefined
+  return { package: name, version, publishedAt: '', first: 0, ...own, meta: listed?.meta ?? '', files }
+}
+
+function isListed({ repository, format: { upstream } }: AdmissionContext): boolean {
+  return repository.type === 'remote' && upstream?.listing !== undefined && !upstream.lookup
 }
 
 /** Versions in listings have no records of their own, but their files have. A version whose paths are far apart may come in parts. */

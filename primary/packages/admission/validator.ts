@@ -5,7 +5,8 @@
 import type { ArchiveListing, EntryBeginning } from '../../../protocol/api/contents.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
 import type { Provenance } from '../../../protocol/format/provenance.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { HeldFile, Manifest, RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { PackageView } from './package-view.js'
 
 export interface Validator {
   /** Shown before its sentences. */
@@ -16,6 +17,16 @@ export interface Validator {
   appliesTo(repository: RepositoryRecord): boolean
   /** If it throws, the request fails, nothing is recorded, and the next request asks again. */
   validate(candidate: AdmissionCandidate, signal: AbortSignal): Promise<ValidatorVerdict>
+  /** Why a version that is admitted already may not get the candidate's tags. Default: it may. */
+  refusesTags?(candidate: AdmissionCandidate): Promise<string | undefined>
+  /** Runs before the client gets its reply, and may end holds (second-look.ts). If it throws, the commit stands. */
+  afterCommit?(repository: RepositoryRecord, versions: readonly CommittedVersion[]): Promise<void>
+}
+
+/** A version that a proposal has changed, with the tags and files that it got. */
+export interface CommittedVersion extends VersionKey {
+  tags: readonly string[]
+  paths: readonly string[]
 }
 
 /** `reason`: one sentence for the publisher, or for reviewers. */
@@ -40,6 +51,14 @@ export interface AdmissionCandidate {
   provenance: readonly (Provenance & { path: string })[]
   /** The artifact first. For a version of an upstream: the files that have been fetched so far. */
   files: readonly CandidateFile[]
+  /** For Cairn's own validators. Plugins do not get it. */
+  records: {
+    manifest: Manifest
+    /** Its package after the proposal; undefined: as it is recorded. */
+    view: PackageView | undefined
+    /** The files that nobody could download from this version yet. */
+    undecided: readonly HeldFile[]
+  }
   /** The first bytes of a file, at most `most` and at most `MAX_READ_BYTES`. undefined: the candidate has no such file. */
   read(path: string, most: number, signal: AbortSignal): Promise<EntryBeginning | undefined>
   /** undefined: there is no such file, or it is no archive. Throws `invalid` for a broken archive. */
@@ -61,7 +80,7 @@ export const MAX_READ_BYTES = 4 * 1024 * 1024
 
 /** What the supplier of validators uses. It is `admission` of the primary's open repositories. */
 export interface ValidatorHost {
-  /** Replaces all validators. Call it before the primary listens, and whenever one is added, removed or configured. */
+  /** Replaces all validators except Cairn's own. Call it before the primary listens, and whenever one is added, removed or configured. */
   setValidators(validators: readonly Validator[]): void
   /** The versions that are stored in a local or remote repository, by package name, for trying a validator without effect. */
   storedCandidates(repository: RepositoryRecord): AsyncIterable<AdmissionCandidate>

@@ -4,9 +4,9 @@
  */
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Step, VersionKey } from '../../../protocol/records.js'
-import { withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
-import { decide, findUnderReview, type ReviewedVersion, reject, releaseSteps } from './decisions.js'
+import { decide, findUnderReview, needsHeld, type ReviewedVersion, reject, releaseSteps } from './decisions.js'
+import { AWAITS_RELEASE } from './panel.js'
 
 export interface WebhookAnswer extends VersionKey {
   webhook: string
@@ -46,13 +46,9 @@ async function allowSteps(context: AdmissionContext, version: ReviewedVersion, a
       reason: `allowed by ${answer.asked.join(', ')}`,
     })
   if (allowed.length === review.allowed?.length) return []
-  return [{ kind: 'add', package: version.package, version: version.version, files: [markOf({ ...review, allowed })] }]
-}
-
-async function needsHeld(
-  { metadata, repository }: AdmissionContext,
-  { package: name, review }: ReviewedVersion,
-): Promise<boolean> {
-  const parts = await Promise.all((review.needs ?? []).map((part) => metadata.version(repository.scope, name, part)))
-  return parts.some((part) => withholds(part?.review))
+  // A validator that ends its own hold, as when a signature arrives, then releases the version.
+  const others = review.reasons.filter(({ reason }) => reason !== AWAITS_RELEASE.reason)
+  const isLast = isAllowed && others.length > 0 && others.every(({ validator }) => context.panel.reconsiders(validator))
+  const mark = markOf({ ...review, allowed, reasons: isLast ? others : review.reasons })
+  return [{ kind: 'add', package: version.package, version: version.version, files: [mark] }]
 }

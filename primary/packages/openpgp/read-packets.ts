@@ -6,11 +6,11 @@ export interface Packet {
   body: Buffer
 }
 
-const BLOCK = /^-----BEGIN PGP ([A-Z ]+)-----\r?\n([\s\S]*?)^-----END PGP \1-----/gm
-
 /** The contents of all armoured blocks of a kind. Throws `invalid` if there are none. */
 export function unarmour(text: string, kind: 'PUBLIC KEY BLOCK' | 'SIGNATURE'): Buffer {
-  const blocks = [...text.matchAll(BLOCK)].flatMap(([, found, content = '']) => (found === kind ? [content] : []))
+  const [, ...begun] = text.split(new RegExp(`^-----BEGIN PGP ${kind}-----\\r?\\n`, 'm'))
+  const end = `\n-----END PGP ${kind}-----`
+  const blocks = begun.flatMap((rest) => (rest.includes(end) ? [rest.slice(0, rest.indexOf(end))] : []))
   if (blocks.length === 0) throw malformed(`There is no PGP ${kind.toLowerCase()}`)
   return Buffer.concat(
     blocks.map((block) => {
@@ -64,7 +64,7 @@ function oldLengthAt(bytes: Buffer, at: number, type: number): [size: number, le
   return [size, numberAt(bytes, at, size)]
 }
 
-function numberAt(bytes: Buffer, at: number, size: number): number {
+export function numberAt(bytes: Buffer, at: number, size: number): number {
   if (at + size > bytes.length) throw malformed('The OpenPGP data is incomplete')
   return bytes.readUIntBE(at, size)
 }

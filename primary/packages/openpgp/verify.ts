@@ -1,39 +1,39 @@
-/**
- * Checks signatures of upstreams with keys that an administrator has trusted: version 4 with SHA-2, and RSA or Ed25519, as distributions use
- * them. Dates of expiry and revocations are not regarded, since the administrator decides which keys count.
- */
-import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto'
-import { lengthAt, malformed, multiPrecisionAt, packetsIn, unarmour } from './read-packets.js'
+/** Checks OpenPGP signatures with trusted keys: version 4, and version 3 as older RPM packages have it, with SHA-2. */
+import { createHash, createVerify, verify } from 'node:crypto'
+import { PacketTag, uint32 } from './packets.js'
+import { KeyAlgorithm, type TrustedKey } from './public-keys.js'
+import { lengthAt, malformed, multiPrecisionAt, numberAt, packetsIn, unarmour } from './read-packets.js'
 
-const Tag = { Signature: 2, PublicKey: 6, PublicSubkey: 14 } as const
 const HASHES = new Map([
   [8, 'sha256'],
   [9, 'sha384'],
   [10, 'sha512'],
 ])
 const SIGNED_TYPES = { binary: 0, text: 1 } as const
-const [RSA, RSA_SIGN, EDDSA, ED25519] = [1, 3, 22, 27]
-const VERSION = 4
 const [ISSUER, ISSUER_FINGERPRINT] = [16, 33]
-const LEAST_RSA_BYTES = 2048 / 8
+/** Bytes of each of the two numbers of a signature, by curve. */
+const NUMBER_BYTES: Record<string, number> = { prime256v1: 32, secp384r1: 48, secp521r1: 66 }
+const MOST_SIGNATURES = 16
 
-interface TrustedKey {
-  /** The last eight bytes of the fingerprint, in hexadecimal. */
-  id: string
-  algorithm: number
-  key: KeyObject
+type SignedType = keyof typeof SIGNED_TYPES
+
+interface SignaturePacket {
+  type: number | undefined
+  algorithm: number | undefined
+  /** undefined: too weak, or unknown. */
+  hash: string | undefined
+  /** The ids of the keys that it names. */
+  issuers: string[]
+  /** Hashed after the content. */
+  trailer: Buffer
+  fields: Buffer
 }
 
-/** Public keys in ASCII armour. Throws `invalid` if none of them can check a signature. */
-export function parseKeys(armoured: string): TrustedKey[] {
-  const keys: TrustedKey[] = []
-  for (const { tag, body } of packetsIn(unarmour(armoured, 'PUBLIC KEY BLOCK'))) {
-    const key = tag === Tag.PublicKey || tag === Tag.PublicSubkey ? trustedKey(body) : undefined
-    if (key) keys.push(key)
-  }
-  if (keys.length === 0)
-    throw malformed('None of these keys can be used: they have to be RSA (2048 bits or more) or Ed25519')
-  return keys
+/** Takes the signed content piece by piece. */
+interface SignatureCheck {
+  key: TrustedKey
+  update(chunk: Uint8Array): unknown
+  isGood(): boolean
 }
 
 /** Whether one of the keys made one of the signatures, which are in ASCII armour. */
@@ -41,78 +41,104 @@ export function isSignedBy(
   keys: readonly TrustedKey[],
   content: Uint8Array,
   signatures: string,
-  type: keyof typeof SIGNED_TYPES,
+  type: SignedType,
 ): boolean {
-  for (const { tag, body } of packetsIn(unarmour(signatures, 'SIGNATURE')))
-    if (tag === Tag.Signature && isValid(keys, content, body, SIGNED_TYPES[type])) return true
-  return false
+  const checks = checksOf(keys, signaturesIn(unarmour(signatures, 'SIGNATURE')), type)
+  for (const check of checks) check.update(content)
+  return checks.some((check) => check.isGood())
 }
 
-function trustedKey(body: Buffer): TrustedKey | undefined {
-  if (body[0] !== VERSION) return undefined
-  const length = Buffer.from([body.length >> 8, body.length & 0xff])
-  const fingerprint = createHash('sha1')
-    .update(Buffer.from([0x99]))
-    .update(length)
-    .update(body)
-    .digest('hex')
-  const algorithm = body[5] ?? 0
-  const key = keyObject(algorithm, body.subarray(6))
-  return key && { id: fingerprint.slice(-16), algorithm, key }
+/** The key that made one of the signatures, which may be in ASCII armour. Throws `invalid` with the reason if there is none. */
+export async function signingKeyOf(
+  keys: readonly TrustedKey[],
+  content: () => AsyncIterable<Uint8Array>,
+  packets: Buffer,
+  type: SignedType,
+): Promise<TrustedKey> {
+  const isBinary = ((packets[0] ?? 0) & 0x80) !== 0
+  const signatures = signaturesIn(isBinary ? packets : unarmour(packets.toString('latin1'), 'SIGNATURE'))
+  const checks = checksOf(keys, signatures, type)
+  if (checks.length === 0) throw malformed(whyUnchecked(keys, signatures))
+  for await (const chunk of content()) for (const check of checks) check.update(chunk)
+  const good = checks.find((check) => check.isGood())
+  if (good) return good.key
+  throw malformed('The signature is about other bytes')
 }
 
-function keyObject(algorithm: number, fields: Buffer): KeyObject | undefined {
-  if (algorithm === RSA || algorithm === RSA_SIGN) {
-    const [n, next] = multiPrecisionAt(fields, 0)
-    const [e] = multiPrecisionAt(fields, next)
-    if (n.length < LEAST_RSA_BYTES) return undefined
-    return createPublicKey({
-      key: { kty: 'RSA', n: n.toString('base64url'), e: e.toString('base64url') },
-      format: 'jwk',
-    })
+function whyUnchecked(keys: readonly TrustedKey[], signatures: readonly SignaturePacket[]): string {
+  const [id] = signatures.flatMap(({ issuers }) => issuers)
+  if (id === undefined) return 'There is no OpenPGP signature of version 3 or 4'
+  const own = signatures.find(({ issuers }) => keys.some((key) => issuers.includes(key.id)))
+  if (!own) return `The key ${id.toUpperCase()} is not trusted`
+  return own.hash ? 'The signature is of another type' : 'The signature needs SHA-256, SHA-384 or SHA-512 as its hash'
+}
+
+function checksOf(keys: readonly TrustedKey[], signatures: SignaturePacket[], type: SignedType): SignatureCheck[] {
+  return signatures.flatMap((signature) => {
+    const { hash, algorithm, issuers } = signature
+    if (hash === undefined || signature.type !== SIGNED_TYPES[type]) return []
+    const named = keys.filter((key) => key.algorithm === algorithm && issuers.includes(key.id))
+    return named.map((key) => checkOf(key, hash, signature))
+  })
+}
+
+function checkOf(trusted: TrustedKey, hash: string, { trailer, fields }: SignaturePacket): SignatureCheck {
+  const { key, algorithm } = trusted
+  if (key.asymmetricKeyType === 'ed25519') {
+    const digest = createHash(hash)
+    const signature = algorithm === KeyAlgorithm.Ed25519 ? fields.subarray(0, 64) : numberPair(fields, 32)
+    const isGood = () => verify(null, digest.update(trailer).digest(), key, signature)
+    return { key: trusted, update: (chunk) => digest.update(chunk), isGood }
   }
-  // The older form has the curve's identifier before the point, and a byte that marks its encoding.
-  const isCurve =
-    algorithm === EDDSA && fields.subarray(1, 1 + (fields[0] ?? 0)).toString('hex') === '2b06010401da470f01'
-  const point = isCurve
-    ? multiPrecisionAt(fields, 10)[0].subarray(1)
-    : algorithm === ED25519
-      ? fields.subarray(0, 32)
-      : undefined
-  return (
-    point && createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x: point.toString('base64url') }, format: 'jwk' })
-  )
+  const { modulusLength, namedCurve = '' } = key.asymmetricKeyDetails ?? {}
+  const signature = modulusLength
+    ? padded(multiPrecisionAt(fields, 0)[0], modulusLength / 8)
+    : numberPair(fields, NUMBER_BYTES[namedCurve] ?? 0)
+  const verifier = createVerify(hash)
+  const isGood = () => verifier.update(trailer).verify({ key, dsaEncoding: 'ieee-p1363' }, signature)
+  return { key: trusted, update: (chunk) => verifier.update(chunk), isGood }
 }
 
-function isValid(keys: readonly TrustedKey[], content: Uint8Array, signature: Buffer, type: number): boolean {
-  const [version, signedType, algorithm, hashId] = signature
-  const hash = HASHES.get(hashId ?? 0)
-  if (version !== VERSION || signedType !== type || hash === undefined) return false
-  const hashedEnd = 6 + signature.readUInt16BE(4)
-  const unhashedEnd = hashedEnd + 2 + signature.readUInt16BE(hashedEnd)
-  const issuers = [
-    ...issuersIn(signature.subarray(6, hashedEnd)),
-    ...issuersIn(signature.subarray(hashedEnd + 2, unhashedEnd)),
-  ]
-  const head = signature.subarray(0, hashedEnd)
-  const trailer = Buffer.alloc(6)
-  trailer.writeUInt16BE((VERSION << 8) | 0xff)
-  trailer.writeUInt32BE(head.length, 2)
-  const signed = Buffer.concat([content, head, trailer])
-  // After two bytes of the digest, which only help to find errors early.
-  const fields = signature.subarray(unhashedEnd + 2)
-  return keys.some((key) => key.algorithm === algorithm && issuers.includes(key.id) && fits(key, hash, signed, fields))
-}
-
-function fits({ algorithm, key }: TrustedKey, hash: string, signed: Buffer, fields: Buffer): boolean {
-  if (key.asymmetricKeyType === 'rsa') {
-    const bytes = (key.asymmetricKeyDetails?.modulusLength ?? 0) / 8
-    return verify(hash, signed, key, padded(multiPrecisionAt(fields, 0)[0], bytes))
+function signaturesIn(bytes: Buffer): SignaturePacket[] {
+  const found: SignaturePacket[] = []
+  for (const { tag, body } of packetsIn(bytes)) {
+    if (tag === PacketTag.Signature && body[0] === 3) found.push(version3(body))
+    if (tag === PacketTag.Signature && body[0] === 4) found.push(version4(body))
+    if (found.length === MOST_SIGNATURES) break
   }
-  const digest = createHash(hash).update(signed).digest()
-  if (algorithm === ED25519) return verify(null, digest, key, fields.subarray(0, 64))
+  return found
+}
+
+/** In both versions, two bytes of the digest stand before the fields. They only help to find errors early. */
+function version3(body: Buffer): SignaturePacket {
+  return {
+    type: body[2],
+    algorithm: body[15],
+    hash: HASHES.get(body[16] ?? 0),
+    issuers: [body.toString('hex', 7, 15)],
+    trailer: body.subarray(2, 7),
+    fields: body.subarray(19),
+  }
+}
+
+function version4(body: Buffer): SignaturePacket {
+  const hashedEnd = 6 + numberAt(body, 4, 2)
+  const unhashedEnd = hashedEnd + 2 + numberAt(body, hashedEnd, 2)
+  return {
+    type: body[1],
+    algorithm: body[2],
+    hash: HASHES.get(body[3] ?? 0),
+    issuers: [...issuersIn(body.subarray(6, hashedEnd)), ...issuersIn(body.subarray(hashedEnd + 2, unhashedEnd))],
+    trailer: Buffer.concat([body.subarray(0, hashedEnd), Buffer.from([4, 0xff]), uint32(hashedEnd)]),
+    fields: body.subarray(unhashedEnd + 2),
+  }
+}
+
+function numberPair(fields: Buffer, bytes: number): Buffer {
   const [r, next] = multiPrecisionAt(fields, 0)
-  return verify(null, digest, key, Buffer.concat([padded(r, 32), padded(multiPrecisionAt(fields, next)[0], 32)]))
+  const pair = Buffer.concat([padded(r, bytes), padded(multiPrecisionAt(fields, next)[0], bytes)])
+  if (pair.length !== 2 * bytes) throw malformed('The OpenPGP signature is damaged')
+  return pair
 }
 
 /** Numbers lose their leading zeros in OpenPGP. */
@@ -120,7 +146,6 @@ function padded(number: Buffer, bytes: number): Buffer {
   return Buffer.concat([Buffer.alloc(Math.max(0, Math.ceil(bytes) - number.length)), number])
 }
 
-/** The ids of the keys that a signature names. */
 function* issuersIn(subpackets: Buffer): Generator<string, void, undefined> {
   for (let at = 0; at < subpackets.length; ) {
     const [size, length] = lengthAt(subpackets, at)

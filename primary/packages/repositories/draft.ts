@@ -61,6 +61,7 @@ export type RepositoryChanges = Partial<
   project?: string | null | undefined
   rules?: RepositoryRules | null | undefined
   retention?: RetentionPolicy | null | undefined
+  signatures?: RepositoryRecord['signatures'] | null
 }
 
 /** The kinds of repositories that this program offers. */

@@ -24,6 +24,8 @@ import type { Admission } from '../admission/admission.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import { openIndexer } from '../index-sets/open.js'
 import { PostgresSigningKeys } from '../index-sets/signing-keys.js'
+import { openSignatures } from '../signatures/open.js'
+import type { SignatureVerdicts } from '../signatures/verdicts.js'
 import type { PrimaryUpstreams } from '../upstream/open.js'
 import { Downloaders } from './downloaders.js'
 import { type DownloadSums, Downloads } from './downloads.js'
@@ -42,6 +44,8 @@ export interface OpenRepositories {
   registry: Registry
   /** Decides which versions get in. */
   admission: Admission
+  /** Says whether a version is signed as a policy demands. */
+  signatures: SignatureVerdicts
   downloads: Downloads
   traffic: FleetTraffic
   indexer: Indexer
@@ -120,6 +124,15 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     buildIndexes: (record, set) => indexer.include(record, set),
   })
   admission.start({ repositories, recorded: (record) => registry.recorded(record) })
+  const signatures = openSignatures({
+    admission,
+    jobs,
+    pool,
+    metadata: state,
+    blobs: storage.blobs,
+    origin: upstreams.origin,
+    now: parts.now,
+  })
   const signingKeys = new PostgresSigningKeys(pool, storage.sealingKey, () => Date.parse(parts.now()))
   const indexer: Indexer = openIndexer({
     state,
@@ -136,7 +149,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     for (const scope of await signingKeys.deleteEnded()) await indexer.signAgain(scope)
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
-  return { repositories, registry, admission, downloads, traffic, indexer, signingKeys, open }
+  return { repositories, registry, admission, signatures, downloads, traffic, indexer, signingKeys, open }
 }
 
 /** Opens local and remote repositories. */

@@ -145,12 +145,15 @@ export class Repositories {
         maxStalenessSeconds: bound,
         rules: ruled,
         retention: retained,
+        signatures: signed,
         settings,
         project: owner,
         ...rest
       } = this.#existing(key)
       const chosen = changes.rules === undefined ? ruled : (changes.rules ?? undefined)
-      const rules = chosen?.holdsNew || hasReviews(this.#existing(key)) ? withReviews(chosen) : chosen
+      const signatures = changes.signatures === undefined ? signed : (changes.signatures ?? undefined)
+      if (signatures?.mode === 'enforce' && signed?.mode !== 'enforce') this.#refuseLeased(rest)
+      const rules = chosen?.holdsNew || signatures || hasReviews(this.#existing(key)) ? withReviews(chosen) : chosen
       if (rules?.holdsNew && !ruled?.holdsNew) this.#refuseLeased(rest)
       const retention = changes.retention === undefined ? retained : (changes.retention ?? undefined)
       const upstream = changes.upstream === undefined ? undefined : checkUpstream(changes.upstream)
@@ -175,6 +178,7 @@ export class Repositories {
         ...this.#settings(rest, changes.settings, settings),
         ...(rules === undefined ? {} : { rules }),
         ...(retention === undefined ? {} : { retention }),
+        ...(signatures === undefined ? {} : { signatures }),
       }
       const record = this.#named(described, changes)
       if (this.#options.formats.includes(record.format)) {

@@ -2,18 +2,21 @@
  * Upstreams as the origin of the primary's remote repositories. Everything that arrives is checked, stored and committed before a client
  * has all of it; what is unchanged makes no entry in the log. The format decides which documents of the upstream are read.
  */
+import type { DocumentRequest } from '../../../protocol/format/upstream.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Arrival } from '../../../protocol/kinds/arrival.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata, OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
-import { urlsElsewhere } from './addresses.js'
+import { fileUrl, urlsElsewhere } from './addresses.js'
+import { readDocument } from './document.js'
 import { type Documents, documentOf } from './documents.js'
 import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
 import { checkListing, type ListingCheck } from './listing.js'
 import { lookUp } from './lookup.js'
+import { GONE, requireFound } from './reply.js'
 import { UpstreamRequests, type UpstreamRequestsParts } from './requests.js'
 import { SideDocuments } from './side-documents.js'
 import { WholeDocuments } from './whole-documents.js'
@@ -72,6 +75,27 @@ export class UpstreamOrigin implements RepositoryOrigin {
     const arrival = await this.#files.fetch(repository, wanted)
     if (this.#parts.isJudged?.(repository, wanted.package)) await arrival?.done
     return arrival
+  }
+
+  /** Reads a document about a package, or one of its files, and records nothing. undefined: the upstream has none. */
+  async read(
+    repository: RepositoryRecord,
+    name: string,
+    { path, headers, optional, isFile }: DocumentRequest & { isFile?: true },
+    limit: number,
+  ): Promise<Buffer | undefined> {
+    const base = this.#requests.baseOf(repository)
+    const url = isFile
+      ? fileUrl(base, path, await documentOf(this.#parts.documents, repository, name))
+      : new URL(`./${path}`, base)
+    const reply = await this.#requests.get(repository, {
+      subject: name,
+      url,
+      headers: { 'accept-encoding': 'identity', ...headers },
+    })
+    if (GONE.has(reply.status) || (optional && reply.status >= 400)) return void reply.cancel()
+    requireFound(reply)
+    return readDocument(reply, limit)
   }
 
   async #checkPackage(repository: RepositoryRecord, name: string): Promise<OriginCheck> {

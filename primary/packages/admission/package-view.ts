@@ -1,0 +1,49 @@
+/** The records of one package with its held versions: as they are, or as they will be after a proposal. */
+import type { ChangeBatch } from '../../../protocol/metadata/batch.js'
+import { unmarked } from '../../../protocol/metadata/review-mark.js'
+import { type RowKey, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
+import type { HeldFile, Manifest, VersionKey } from '../../../protocol/records.js'
+import type { AdmissionContext } from './context.js'
+
+export interface PackageView {
+  /** They are read once. */
+  versions(): Promise<readonly Manifest[]>
+  tag(tag: string): Promise<string | undefined>
+  file(path: string): Promise<HeldFile | undefined>
+}
+
+export interface ProposedRows {
+  after: Pick<ChangeBatch, 'before'>
+  /** The versions that the proposal changes. */
+  versions: readonly VersionKey[]
+}
+
+export function packageView(
+  { repository: { scope }, metadata, rows }: Pick<AdmissionContext, 'repository' | 'metadata' | 'rows'>,
+  name: string,
+  proposed?: ProposedRows,
+): PackageView {
+  const read = <T extends Table>(key: RowKey<T>): Promise<Tables[T] | undefined> | Tables[T] | undefined =>
+    proposed ? proposed.after.before(key) : rows.get(key)
+  const readVersions = async () => {
+    const all = new Map<string, Manifest>()
+    for await (const one of metadata.versions(scope, name)) all.set(one.version, one)
+    for (const { version } of proposed?.versions.filter((key) => key.package === name) ?? []) {
+      const row = await read(rowKey('version', scope, name, version))
+      if (row && !row.removedAt) all.set(version, unmarked(row))
+    }
+    return [...all.values()]
+  }
+  let versions: Promise<Manifest[]> | undefined
+  return {
+    versions: () => {
+      versions ??= readVersions()
+      return versions
+    },
+    tag: async (tag) => (await read(rowKey('tag', scope, name, tag)))?.version,
+    file: async (path) => {
+      const row = await read(rowKey('file', scope, path))
+      return row?.removedAt ? undefined : row
+    },
+  }
+}

@@ -1,0 +1,43 @@
+/** Lets a validator change its mind about a held version. The version is released when nothing else holds it. */
+import { RegistryError } from '../../../protocol/errors.js'
+import { markOf } from '../../../protocol/metadata/review-mark.js'
+import type { ReviewReason, Step } from '../../../protocol/records.js'
+import { reasonsOf } from '../../../protocol/rules/review.js'
+import type { AdmissionContext } from './context.js'
+import { decide, fingerprintOf, needsHeld, type ReviewedVersion, releaseSteps } from './decisions.js'
+import { NEEDS_HELD, oneLine } from './panel.js'
+
+export interface SecondLook {
+  validator: string
+  holds: boolean
+  /** Why it holds the version, or why it no longer does. */
+  reason: string
+}
+
+/** `seen`: the version as the validator saw it. Nothing happens if it has other files by now, or was decided about. */
+export async function reconsider(context: AdmissionContext, seen: ReviewedVersion, look: SecondLook): Promise<void> {
+  const decision = { by: look.validator, reason: look.reason, fingerprint: fingerprintOf(seen) }
+  const stepsFor = async (version: ReviewedVersion): Promise<Step[]> => {
+    const { review } = version
+    if (review.state !== 'held') return []
+    const reasons = await reasonsAfter(context, version, look)
+    if (reasons.length === 0) return releaseSteps(context, version, decision)
+    if (reasonsOf({ reasons }) === reasonsOf(review)) return []
+    return [
+      { kind: 'add', package: version.package, version: version.version, files: [markOf({ ...review, reasons })] },
+    ]
+  }
+  await decide(context, seen, decision, stepsFor).catch((error: unknown) => {
+    if (!(error instanceof RegistryError && ['changed', 'not_held'].includes(error.code))) throw error
+  })
+}
+
+async function reasonsAfter(
+  context: AdmissionContext,
+  version: ReviewedVersion,
+  { validator, holds, reason }: SecondLook,
+): Promise<ReviewReason[]> {
+  const others = version.review.reasons.filter((one) => one.validator !== validator && one.reason !== NEEDS_HELD.reason)
+  const isWaiting = others.every((one) => one.validator !== undefined) && (await needsHeld(context, version))
+  return [...(isWaiting ? [NEEDS_HELD] : []), ...others, ...(holds ? [{ validator, reason: oneLine(reason) }] : [])]
+}

@@ -1,0 +1,41 @@
+/** What verification finds out about a version. */
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Signature } from '../../../protocol/format/signatures.js'
+
+/** `unchecked`: there is no policy, or the version needs no signature. */
+export type VerdictState = 'verified' | 'missing' | 'failed' | 'unchecked'
+
+export interface SignatureVerdict {
+  state: VerdictState
+  sentence: string
+  files: FileVerdict[]
+}
+
+export interface FileVerdict {
+  path: string
+  sha256: string
+  state: Exclude<VerdictState, 'unchecked'>
+  sentence: string
+  signature?: VerifiedSignature
+  /** SHA-256 of the stored files whose signatures failed. */
+  failedIn?: string[]
+}
+
+export interface VerifiedSignature {
+  scheme: Signature['scheme']
+  /** A workflow, a person, a key or the subject of a certificate. */
+  signer: string
+  /** The signature is an attestation of the build. */
+  isProvenance: boolean
+  issuer?: string | undefined
+  source?: string | undefined
+  commit?: string | undefined
+  builder?: string | undefined
+  /** ISO 8601: when a transparency log or a timestamp authority saw the signature. */
+  loggedAt?: string | undefined
+}
+
+/** The error for a signature that does not count. Any other error means that verification could not be finished. */
+export function unverified(sentence: string): RegistryError {
+  return new RegistryError('invalid', sentence, { code: 'signature_invalid' })
+}

@@ -1,0 +1,36 @@
+/** Who must have signed the versions of a repository. Only the primary verifies; nodes see its decisions as reviews. */
+
+export interface SignaturePolicy {
+  /** `report`: results are stored, and every version gets in. */
+  mode: 'enforce' | 'report'
+  /** Only an attestation of the build counts, not a plain signature. */
+  needsProvenance: boolean
+  /** One of them is enough. */
+  signers: TrustedSigner[]
+  /** Globs for the names of packages that need no signature. */
+  exempt: string[]
+}
+
+/** Either `issuer` or `key` is set. A signature must fit all fields. */
+export interface TrustedSigner {
+  /** A glob for the packages that it may sign; undefined: all. */
+  packages?: string
+  /** Patterns for the identity provider, the source repository and the workflow or person (primary/packages/signatures/pattern.ts). */
+  issuer?: string
+  source?: string
+  builder?: string
+  /** Public keys in PEM or in OpenPGP's armour, or the certificates of authorities in PEM. */
+  key?: string
+  /** With authorities: parts of the distinguished name that the signer's certificate must have, or '*'. */
+  subject?: string
+}
+
+/** The authorities and logs of Sigstore that the registry trusts. An access record, which nodes store without reading it. */
+export interface TrustRootRecord {
+  id: 'sigstore'
+  /** The text of trusted_root.json. */
+  document: string
+  /** ISO 8601. */
+  at: string
+  by: string
+}
