@@ -21,20 +21,19 @@ export interface NodeHealthParts {
   pending: Pending
   publishes: Publishing
   engine: ChosenEngine
-  lists: Pick<AdvisoryLists, 'awaitsFirst'>
+  lists: Pick<AdvisoryLists, 'behind'>
 }
 
 export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 'ready' | 'impaired'> {
   const { self, version, replica, link, mesh, pending, publishes, engine } = parts
   const { state } = replica
-  let wasReady = false
+  let hasHadLists = false
   const ready = async () => {
-    // Without its lists, a new node would serve malware. A source that is added later does not take a running node out of service.
-    const lacksLists = !wasReady && parts.lists.awaitsFirst
-    const missing =
-      unready(replica, link.reachable) ?? (lacksLists ? 'this node is still fetching advisories' : undefined)
-    wasReady ||= missing === undefined
-    return missing
+    const missing = unready(replica, link.reachable)
+    if (missing !== undefined) return missing
+    // Without its lists, a new node would offer malware in its indexes. A running node serves while later lists arrive.
+    hasHadLists ||= parts.lists.behind === 0
+    return hasHadLists || !link.reachable ? undefined : 'this node is still fetching advisories'
   }
   return {
     health: () => ({

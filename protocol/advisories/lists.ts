@@ -81,11 +81,6 @@ export class AdvisoryLists {
     return this.#outdated().length
   }
 
-  /** Whether the first list of a source is being read. False after an attempt has failed. */
-  get awaitsFirst(): boolean {
-    return this.#outdated().some(({ id }) => !this.#held.has(id) && !this.#failed.has(id))
-  }
-
   /** The table of a source, if it is the one with this digest. */
   table(source: string, digest: Digest): AdvisoryTable | undefined {
     const held = this.#held.get(source)

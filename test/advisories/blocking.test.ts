@@ -155,6 +155,7 @@ describe('advisories in a fleet', () => {
     await fleet.stopNode(0)
     for (const folder of ['advisories', 'cache']) await rm(join(fleet.dir, 'node-1', folder), { recursive: true })
     await fleet.startNode(0)
+    await until(async () => (await (await fetch(`${node}/health`)).text()).includes('"primary":"reachable"'))
     await until(async () => (await fetch(`${node}/ready`)).ok)
     assert.match(await downloadNpm(node, 'own', 'worm-food', '1.1.0'), /^403 .*MAL-0000-1/)
     assert.equal(await downloadNpm(node, 'own', 'worm-food', '1.0.0'), '200')
