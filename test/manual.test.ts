@@ -183,19 +183,9 @@ describe('the manual', () => {
     )
   })
 
-  it('names, for every promise, test files in which it is a title', () => {
-    const rows = tableBelow('test/README.md', 'Promises')
-    assert.deepEqual(
-      rows.map(([promise]) => promise),
-      Object.values(PROMISES),
-    )
-    const untested = rows.flatMap(([promise = '', cell = '']) => {
-      const paths = [...cell.matchAll(/`([^`]+)`/g)].map(([, path = '']) => path)
-      assert.notEqual(paths.length, 0, promise)
-      return paths
-        .filter((path) => !readFileSync(join(root, path), 'utf8').includes(promise))
-        .map((path) => `${path}: ${promise}`)
-    })
+  it('is right that each promise is the title of a test', () => {
+    const tests = [...files('test', '.test.ts')].map((path) => readFileSync(join(root, path), 'utf8'))
+    const untested = Object.values(PROMISES).filter((promise) => !tests.some((text) => text.includes(promise)))
     assert.deepEqual(untested, [])
   })
 })

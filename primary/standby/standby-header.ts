@@ -2,11 +2,11 @@
  * The header with which a standby passes requests on to the active primary, at its port for nodes. It proves that a primary of this
  * registry sent the request, and describes the client's connection to the standby.
  */
-import { timingSafeEqual } from 'node:crypto'
 import { z } from 'zod'
 import { RegistryError } from '../../protocol/errors.js'
 import type { HttpHandler } from '../../protocol/http/dispatcher.js'
 import { type HttpRequest, withRequestView } from '../../protocol/http/request.js'
+import { isSameSecret } from '../../protocol/runtime/same-secret.js'
 import { derivedKey } from './shared-keys.js'
 
 export const STANDBY_HEADER = 'x-cairn-standby'
@@ -35,8 +35,7 @@ export function acceptStandbyRequests(secret: string, ports: Record<PortName, Ht
     const header = request.headers.get(STANDBY_HEADER)
     if (header === undefined) return ports.nodes(request)
     const { proof, port, ...view } = parse(header)
-    const given = Buffer.from(proof, 'base64url')
-    if (given.length !== expected.length || !timingSafeEqual(given, expected)) throw refused()
+    if (!isSameSecret(Buffer.from(proof, 'base64url'), expected)) throw refused()
     return ports[port](withRequestView(request, view))
   }
 }

@@ -4,11 +4,12 @@
  * look-up by the header's text and one by repository. All cached decisions are dropped when `configured` changes, and expiry is checked
  * every time.
  */
-import { timingSafeEqual } from 'node:crypto'
+
 import { RegistryError } from '../errors.js'
 import type { Access, Decision, Metadata, Principal } from '../ports.js'
 import type { Action, ProjectRecord, RepositoryRecord, TokenRecord, UserRecord } from '../records.js'
 import { lru } from '../runtime/lru.js'
+import { isSameSecret } from '../runtime/same-secret.js'
 import { type ClientCredentials, parseCredentials } from './credentials.js'
 import { ImportedTokens, loginName } from './imported.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
@@ -219,7 +220,7 @@ export class Gate implements Access {
     if (isMistyped(value)) return undefined
     const hash = tokenHash(value)
     const token = this.#metadata.access('token', tokenId(hash))
-    return token && sameHash(token.hash, hash) ? this.#holderOf(token, authorization, remote) : undefined
+    return token && isSameSecret(token.hash, hash) ? this.#holderOf(token, authorization, remote) : undefined
   }
 
   #holderOf(token: TokenRecord, authorization: string, remote: string | undefined): Principal {
@@ -333,11 +334,6 @@ const LOOKS: readonly Action[] = ['read', 'audit']
 /** Uses the absolute difference, so that a clock that jumped back does not stop recording for long. */
 function isDue({ notedMs }: KnownCredentials, nowMs: number): boolean {
   return Math.abs(nowMs - notedMs) >= NOTED_EVERY_MS
-}
-
-/** The hashes of random 256-bit values reveal nothing through timing, but the comparison takes constant time anyway. */
-function sameHash(a: string, b: string): boolean {
-  return a.length === b.length && timingSafeEqual(Buffer.from(a), Buffer.from(b))
 }
 
 /** An unreadable expiry date counts as expired. */

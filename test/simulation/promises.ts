@@ -1,4 +1,4 @@
-/** What Cairn promises, whatever fails. A simulated history that breaks a promise names it; `test/README.md` lists the tests of each. */
+/** What Cairn promises, whatever fails. A simulated history that breaks a promise names it, and each is the title of a test. */
 export const PROMISES = {
   1: 'every acknowledged publish is readable, byte for byte, after any single crash',
   2: 'no response body is completed whose digest was not verified against a committed record',

@@ -3,7 +3,7 @@
  * creates a new value, so that a cookie planted by someone else is never used. A session ends when it is idle or old, and
  * together with the user's other sessions.
  */
-import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import type pg from 'pg'
 import type { Visitor } from '../../../admin/console-accounts.js'
 import { refuseCrossSite } from '../../../protocol/access/refusal.js'
@@ -15,6 +15,7 @@ import { empty, type Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { UserRecord } from '../../../protocol/records.js'
+import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { isService } from './users.js'
 
@@ -128,9 +129,7 @@ export class ConsoleSessions {
    */
   demandOwn(request: HttpRequest, { session }: Visitor, token: string | undefined): void {
     refuseCrossSite(request)
-    const expected = Buffer.from(session?.csrf ?? '')
-    const given = Buffer.from(token ?? request.headers.get('x-csrf-token') ?? '')
-    if (expected.length === 0 || expected.length !== given.length || !timingSafeEqual(expected, given))
+    if (!session?.csrf || !isSameSecret(session.csrf, token ?? request.headers.get('x-csrf-token') ?? ''))
       throw new RegistryError('forbidden', 'This form does not belong to your session; reload the page', {
         code: 'csrf',
       })

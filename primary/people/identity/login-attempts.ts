@@ -2,11 +2,12 @@
  * A log-in that passes through a provider's page. Its state is kept in an encrypted cookie of the browser that started it, is
  * valid for ten minutes, and can be used once. It cannot be completed by another browser or through another provider.
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import { cookieOf } from '../../../protocol/http/cookie.js'
 import { safeRedirectPath } from '../../../protocol/http/origin.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
+import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { seal, unseal } from '../../database/sealing.js'
 import type { OneTimeValues } from './one-time-values.js'
 
@@ -68,7 +69,7 @@ export class LoginAttempts {
   async end(request: HttpRequest): Promise<LoginAttempt> {
     const trip = this.current(request)
     const states = new URLSearchParams(request.query).getAll('state')
-    if (!trip || states.length !== 1 || !equal(trip.state, states[0] ?? '')) throw notBegun()
+    if (!trip || states.length !== 1 || !isSameSecret(trip.state, states[0] ?? '')) throw notBegun()
     if (!(await this.complete(trip))) throw notBegun()
     return trip
   }
@@ -116,10 +117,6 @@ export class LoginAttempts {
 
 function secret(): string {
   return randomBytes(SECRET_BYTES).toString('base64url')
-}
-
-function equal(a: string, b: string): boolean {
-  return a.length === b.length && timingSafeEqual(Buffer.from(a), Buffer.from(b))
 }
 
 function notBegun(): RegistryError {
