@@ -16,6 +16,7 @@ import { mirror } from './rows/mirror.js'
 import { offline } from './rows/offline.js'
 import { packument } from './rows/packument.js'
 import { plugins } from './rows/plugins.js'
+import { promotion } from './rows/promotion.js'
 import { publishes } from './rows/publish.js'
 import { simulation } from './rows/simulation.js'
 import { startAndIdle } from './rows/start.js'
@@ -33,6 +34,7 @@ export const benches: readonly Bench[] = [
   plugins,
   advisories,
   whoUses,
+  promotion,
   fanout,
   mirror,
   startAndIdle,

@@ -27,6 +27,7 @@ import { notifyCommand } from './commands/notify.js'
 import { pluginCommand } from './commands/plugin.js'
 import { projectCommand } from './commands/project.js'
 import { recoveryCommand } from './commands/recovery.js'
+import { releaseCommand } from './commands/release.js'
 import { repoCommand } from './commands/repo.js'
 import { rescueCommand } from './commands/rescue.js'
 import { retentionCommand } from './commands/retention.js'
@@ -35,6 +36,7 @@ import { primaryCommand, upCommand } from './commands/run.js'
 import { runCommand } from './commands/run-client.js'
 import { safeguardsCommand } from './commands/safeguards.js'
 import { sbomCommand } from './commands/sbom.js'
+import { stageCommand } from './commands/stage.js'
 import { statusCommand } from './commands/status.js'
 import { storageCommand } from './commands/storage.js'
 import { tokenCommand } from './commands/token.js'
@@ -76,6 +78,8 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     importCommand(terminal),
     repoCommand(terminal),
     heldCommand(terminal),
+    stageCommand(terminal),
+    releaseCommand(terminal),
     whoUsesCommand(terminal),
     lockFileCommand(terminal),
     sbomCommand(terminal),

@@ -17,6 +17,7 @@ import { lock } from './cargo/lock.js'
 import { readMe, readUser } from './cargo/me.js'
 import { idOf } from './cargo/name.js'
 import { addOwners, readOwners, removeOwners } from './cargo/owners.js'
+import { promotion } from './cargo/promotion.js'
 import { publish } from './cargo/publish.js'
 import { search } from './cargo/search.js'
 import { readConfig, readIndex } from './cargo/sparse.js'
@@ -79,6 +80,7 @@ export const cargo: Format = {
     // A version alone stands for all that are compatible with it.
     admits: (range, version) => admitsSemver(range.replace(/(^|,\s*)(\d[^*,]*)(?=,|$)/g, '$1^$2'), version),
   },
+  promotion,
   facts,
   installed,
   advisories: { ecosystems: ['crates'] },

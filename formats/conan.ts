@@ -17,6 +17,7 @@ import { facts } from './conan/facts.js'
 import { readFile, readFiles } from './conan/files.js'
 import { lock } from './conan/lock.js'
 import { parsePath } from './conan/path.js'
+import { promotion } from './conan/promotion.js'
 import { putFile } from './conan/put.js'
 import {
   folderOf,
@@ -100,6 +101,7 @@ export const conan: Format = {
       return reference && textOf(reference)
     },
   },
+  promotion,
   facts,
   advisories: { ecosystems: ['ConanCenter'] },
   purl: { name: (recipe) => recipe.replace(/^([^/]+)\/([^/]+)\/.*$/, '$2/$1') },

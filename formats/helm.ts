@@ -25,6 +25,7 @@ import { compareVersions } from './helm/version.js'
 import { layout } from './oci/export-layout.js'
 import { errorReply } from './oci/failure.js'
 import { isBlobs } from './oci/name.js'
+import { promotion } from './oci/promotion.js'
 import { removedWith } from './oci/remove-manifest.js'
 import { parts, retainable } from './oci/retainable.js'
 import { SETTINGS, upkeep } from './oci/upkeep.js'
@@ -86,6 +87,7 @@ export const helm: Format = {
   restoredWith: restoredWithChart,
   retainable,
   parts,
+  promotion,
   facts,
   isVersion: ({ package: name }) => !isBlobs(name),
   upkeep,

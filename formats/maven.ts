@@ -16,6 +16,7 @@ import { installed } from './maven/installed.js'
 import { folderOf } from './maven/layout.js'
 import { lock } from './maven/lock.js'
 import { SETTINGS } from './maven/policy.js'
+import { promotion } from './maven/promotion.js'
 import { put } from './maven/put.js'
 import { remove, removedWith, restoredWith } from './maven/remove.js'
 import { upkeep } from './maven/upkeep.js'
@@ -43,6 +44,7 @@ export const maven: Format = {
   settings: SETTINGS,
   upkeep,
   grammar: { path: folderOf, compare: compareVersions },
+  promotion,
   facts,
   installed,
   advisories: { ecosystems: ['Maven'] },

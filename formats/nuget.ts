@@ -2,6 +2,7 @@
  * NuGet registries: version 3 of the protocol, as nuget, dotnet and Visual Studio use it, and the parts of version 2 that Chocolatey and
  * PowerShellGet need. A version's record holds its catalog entry. Packages are stored at /{id}/{version}/{id}.{version}.nupkg.
  */
+
 import { TOKEN_PREFIX } from '../protocol/access/token.js'
 import { type FormatRoute, read, write } from '../protocol/format/route.js'
 import type { Format } from '../protocol/format.js'
@@ -16,6 +17,7 @@ import { installed } from './nuget/installed.js'
 import { relist, unlist } from './nuget/listed.js'
 import { lock } from './nuget/lock.js'
 import { idOf } from './nuget/name.js'
+import { promotion } from './nuget/promotion.js'
 import { push } from './nuget/push.js'
 import { autocomplete, search } from './nuget/query.js'
 import { readLeaf, readPage, readRegistration } from './nuget/registration.js'
@@ -97,6 +99,7 @@ export const nuget: Format = {
   withNotice: (reply, line) => ({ ...reply, headers: { ...reply.headers, 'x-nuget-warning': line } }),
   upstream,
   grammar: { name: idOf, compare: compareVersions, licence: licenceOf },
+  promotion,
   facts,
   installed,
   advisories: { ecosystems: ['NuGet'] },

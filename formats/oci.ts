@@ -19,6 +19,7 @@ import { getManifest } from './oci/get-manifest.js'
 import { lock } from './oci/lock.js'
 import { isBlobs } from './oci/name.js'
 import { ping, pingRepository } from './oci/ping.js'
+import { promotion } from './oci/promotion.js'
 import { putManifest } from './oci/put-manifest.js'
 import { listReferrers } from './oci/referrers.js'
 import { removedWith, removeManifest } from './oci/remove-manifest.js'
@@ -87,6 +88,7 @@ export const oci: Format = {
   restoredWith,
   retainable,
   parts,
+  promotion,
   facts,
   images: async () => (await import('./oci/bills.js')).images,
   // The type has no namespaces.

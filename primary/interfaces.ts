@@ -33,6 +33,7 @@ import type { ExpiringCredentials } from './people/accounts/expiring.js'
 import type { AccessControl } from './people/open.js'
 import { openScim } from './people/scim/scim.js'
 import type { OpenPlugins } from './plugins/open.js'
+import type { OpenReleases } from './releases/open.js'
 import type { PrimaryStorage } from './storage/open.js'
 import { diskForecast } from './storage/usage/disk-forecast.js'
 import { packagesOf } from './storage/usage/known-packages.js'
@@ -62,6 +63,7 @@ export interface InterfacesParts {
   backups: BackupWatch
   repositoryRestores: RepositoryRestores
   retentions: Retentions
+  releases: OpenReleases
   advisories: Advisories
   whoUses: WhoUses
   builds: OpenBuilds

@@ -41,6 +41,7 @@ import { upstreamOptions } from './packages/upstream/options.js'
 import { ExpiringCredentials } from './people/accounts/expiring.js'
 import { type AccessControl, openAccessControl } from './people/open.js'
 import { openPlugins } from './plugins/open.js'
+import { openReleases } from './releases/open.js'
 import { type ActiveRole, standBy } from './standby/standby.js'
 import { moveJob } from './storage/content/move-job.js'
 import { openStorage, type PrimaryStorage } from './storage/open.js'
@@ -174,8 +175,16 @@ async function compose(
 
   // The fleet, and what nodes can give back after a loss.
   const fleet = await openFleet(settings, { storage, access, upstreams, repositories, snapshots, webhooks, log, life })
-  const retentions = openRetentions(settings, { storage, repositories, fleet, jobs })
   const whoUses = openWhoUses(settings, { storage, gate: access.gate, repositories, advisories, fleet, outside, life })
+  const releases = openReleases({
+    storage,
+    gate: access.gate,
+    repositories,
+    lists: knownAdvisories.lists,
+    findIngredients: () => whoUses.ingredients.catchUp(),
+    now,
+  })
+  const retentions = openRetentions(settings, { storage, repositories, fleet, jobs, keptIn: releases.keptIn })
   const escrow = new Escrow({ pool, ledger, metadata: state, keys: keysDir, nowMs: Date.now })
   life.regularly(() => escrow.refresh(), ESCROW_MS, 'what changed was not sealed to the recovery key')
   const missing = { pool, blobs, pieceRequests, metadata: state }
@@ -212,6 +221,7 @@ async function compose(
     backups,
     repositoryRestores,
     retentions,
+    releases,
     advisories,
     webhooks,
     subscriptions,

@@ -17,6 +17,7 @@ import type { IndexSetSupport } from './format/index-set.js'
 import type { InstalledFile, InstalledProgram } from './format/installed.js'
 import type { Inventory } from './format/inventory.js'
 import type { ExportLayout } from './format/layout.js'
+import type { PromotionSupport } from './format/promotion.js'
 import type { ProvenanceSupport } from './format/provenance.js'
 import type { PackageUrlRules } from './format/purl.js'
 import type { FormatRoute } from './format/route.js'
@@ -138,6 +139,8 @@ export interface Format {
    * contents go with those of another package. Default: every version by itself, together with `removedWith`.
    */
   retainable?(repository: PackageRecords, name: string): Promise<RetainablePackage | undefined>
+  /** What goes with a version to another repository. Default: its own record. */
+  readonly promotion?: PromotionSupport
 
   /** Formats without it cannot have remote repositories. */
   readonly upstream?: UpstreamProtocol

@@ -52,6 +52,17 @@ export interface Ledger {
   recount?(): Promise<void>
 }
 
+/** The primary's ledger, which can also change several scopes at once. */
+export interface GroupLedger {
+  /**
+   * Accepts all proposals or none, at consecutive places of the log and with one time. Nodes apply them in one step (log/groups.ts). Each
+   * proposal is judged by the result of those before it. Returns the position of the last step.
+   */
+  commitGroup(proposals: readonly Proposal[]): Promise<Position>
+  /** Throws what `commitGroup` would, and writes nothing. */
+  tryGroup(proposals: readonly Proposal[]): Promise<void>
+}
+
 /** A step as the log records it. `now` is used unless a node accepted the step earlier under a lease. */
 export function changeOf(step: Step, { scope, by, returned, imported }: Proposal, now: string): Change {
   if (imported) return { ...step, scope, at: now, by, imported }

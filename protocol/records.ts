@@ -2,8 +2,10 @@
  * Records that the primary and its nodes share. A version's index entry (`meta`) is kept as the format's JSON text, byte for byte.
  * Everything that happens is a Change; rows hold the resulting state.
  */
+
 import type { AdvisoryRecords, FindingsStep } from './advisories/records.js'
 import type { Workload } from './builds.js'
+import type { ReleaseContentsStep, ReleaseRecords } from './releases/records.js'
 import type { SignaturePolicy, TrustRootRecord } from './rules/signature-policy.js'
 
 /** SHA-256 as 64 lowercase hexadecimal digits. It names a blob. */
@@ -467,7 +469,7 @@ export interface SafeguardsRecord {
   downloaderDays: number
 }
 
-export interface AccessRecords extends AdvisoryRecords {
+export interface AccessRecords extends AdvisoryRecords, ReleaseRecords {
   user: UserRecord
   token: TokenRecord
   grant: GrantRecord
@@ -502,6 +504,7 @@ export type Step =
   | { kind: 'repository'; key: string; record: RepositoryRecord | null }
   | { [K in AccessKind]: { kind: 'access'; subject: K; id: string; record: AccessRecords[K] | null } }[AccessKind]
   | FindingsStep
+  | ReleaseContentsStep
 
 /** Identifies a proposal that a node accepted under a lease. Numbers only grow. */
 export interface LeasedProposal {
@@ -516,7 +519,15 @@ export interface ImportOrigin {
 }
 
 /** One step in the history of a scope, as hashed into the log. `at`: ISO 8601; `by`: name of the principal. */
-export type Change = Step & { scope: string; at: string; by: string; lease?: LeasedProposal; imported?: ImportOrigin }
+export type Change = Step & {
+  scope: string
+  at: string
+  by: string
+  lease?: LeasedProposal
+  imported?: ImportOrigin
+  /** Log number of the last change of the group that this one belongs to (log/groups.ts). */
+  groupEnd?: number
+}
 
 /** The scope that holds access records and the configuration of repositories. */
 export const FLEET = 'fleet'

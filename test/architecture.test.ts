@@ -23,6 +23,7 @@ const FLOORS = [
     'import',
     'backups',
     'sbom',
+    'releases',
     'who-uses',
     'builds',
     'messages',

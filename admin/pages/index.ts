@@ -35,6 +35,9 @@ import { rightPages } from './people/rights.js'
 import { rolePages } from './people/roles.js'
 import { tokenPages } from './people/tokens.js'
 import { userPages } from './people/users.js'
+import { releaseListPages } from './releases/list.js'
+import { releasePages } from './releases/release.js'
+import { stagePages } from './releases/stages.js'
 import { connectPages } from './repositories/connect.js'
 import { filePages } from './repositories/files.js'
 import { repositoryListPages } from './repositories/list.js'
@@ -76,6 +79,8 @@ export const areas: readonly Area[] = [
       ...copiesPages,
       ...sbomPages,
       ...whoUsesPages,
+      ...releaseListPages,
+      ...releasePages,
       ...buildPages,
     ],
   },
@@ -96,6 +101,7 @@ export const areas: readonly Area[] = [
       ...repositoryAccessPages,
       ...settingsPages,
       ...projectPages,
+      ...stagePages,
       ...upstreamPages,
       ...importPages,
     ],

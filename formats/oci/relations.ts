@@ -45,6 +45,15 @@ export class Relations {
     return new Relations(manifests)
   }
 
+  has(digest: string): boolean {
+    return this.#manifests.has(digest)
+  }
+
+  /** The manifests that say something about this one. */
+  referrers(digest: string): readonly string[] {
+    return this.#about.get(digest) ?? []
+  }
+
   tags(digest: string): readonly string[] {
     return this.#manifests.get(digest)?.tags ?? []
   }

@@ -15,6 +15,7 @@ import { join } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
 import { PENDING } from '../../protocol/leases/lease.js'
 import { ChangeBatch } from '../../protocol/metadata/batch.js'
+import { Overlay } from '../../protocol/metadata/overlay.js'
 import { type Rows, type RowWrite, rowKey } from '../../protocol/metadata/rows.js'
 import type { Change, Digest } from '../../protocol/records.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
@@ -23,7 +24,6 @@ import type { Database, DatabaseOperation, Disk, OwnBlobs } from '../disk/disk.j
 import { machineDisk } from '../disk/machine-disk.js'
 import { openAlone } from '../replica/database.js'
 import { seal, unseal } from '../replica/level-rows.js'
-import { Overlay } from './overlay.js'
 
 /** `signed` is set for a copy of a peer's change, and holds the peer's signature. */
 export type PendingEntry = LeaseEntry & { signed?: SignedJson }

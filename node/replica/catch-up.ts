@@ -1,8 +1,9 @@
 /**
  * Brings the replica to the newest checkpoint that it has heard of: fetches the missing ranges of the log from several sources in parallel
- * and applies them in order. A new node starts from the beginning; an interrupted one continues where it stopped.
+ * and applies them in order. A new node starts from the beginning; an interrupted one continues where it stopped. Ranges that end within a
+ * group of changes wait in memory for the rest of the group.
  */
-import type { KnownLog } from '../../protocol/log/range.js'
+import { type KnownLog, ProvedRange } from '../../protocol/log/range.js'
 import { MAX_RANGE } from '../../protocol/wire/range.js'
 import type { FetchedRange, RangeFetch } from './range-fetch.js'
 import type { Replica } from './replica.js'
@@ -27,9 +28,13 @@ export async function catchUp(
   const pieces = new Pieces({ epoch, length, root }, replica.head.number, (log, start, end) =>
     ranges.fetch(log, start, end, stop.signal),
   )
+  let waiting: ProvedRange[] = []
   try {
     for (let piece = pieces.next(); piece && replica.head.number < length; piece = pieces.next())
-      for (const { range, note } of await piece) await replica.extend(range, target.note, note)
+      for (const { range, note } of await piece) {
+        await replica.extend(ProvedRange.join(waiting, range), target.note, note)
+        waiting = [...waiting, range].filter(({ end }) => end > replica.head.number)
+      }
   } finally {
     signal.removeEventListener('abort', end)
     stop.abort()

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import type { EpochBeginning } from '../../protocol/log/beginning.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import { decodeChange, type LogItem, leafOf } from '../../protocol/log/entry.js'
+import { wholeRuns } from '../../protocol/log/groups.js'
 import { Frontier } from '../../protocol/log/merkle.js'
 import type { SnapshotRow } from '../../protocol/log/snapshot.js'
 import { LogTree } from '../../protocol/log/tree.js'
@@ -77,7 +78,7 @@ interface ReplayEnd extends Position {
 }
 
 const REPLAY_PAGE = 5000
-/** Number of entries in a step. */
+/** Number of entries in a step, unless it would end within a group. */
 const STEP = 128
 const NO_ROWS: Rows = {
   get: async () => undefined,
@@ -208,9 +209,8 @@ export class Records {
     let before: Step | undefined
     let written = Promise.resolve()
     try {
-      for (let at = 0; at < items.length; at += STEP) {
-        const end = at + STEP
-        const own = { items: items.slice(at, end), leaves: leaves.slice(at, end), epoch }
+      for (const { start, end } of wholeRuns(items, STEP)) {
+        const own = { items: items.slice(start, end), leaves: leaves.slice(start, end), epoch }
         const isLast = end >= items.length
         const step = await this.#prepare({ ...own, notes: isLast ? notes : [], sync: isLast && sync }, before)
         await written

@@ -8,6 +8,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
 import { type LogItem, leafOf } from '../../protocol/log/entry.js'
+import { wholeLength } from '../../protocol/log/groups.js'
 import type { LogKeys } from '../../protocol/log/keys.js'
 import type { Frontier } from '../../protocol/log/merkle.js'
 import type { ProvableLog } from '../../protocol/log/prover.js'
@@ -191,6 +192,7 @@ export class Replica {
 
   /**
    * Appends entries that are proved to belong to the log that the primary signed with `note`, as far as they follow those that are held.
+   * A group of changes that goes on after the range is left out.
    * `within`: a checkpoint in the middle, which is kept for peers that ask later. Throws `corrupt` like `receive`.
    */
   extend(range: ProvedRange, note: string, within?: string): Promise<BatchResult> {
@@ -407,7 +409,11 @@ export class Replica {
         signed,
         `The signed log of length ${log.length} does not contain this node's log of length ${number}`,
       )
-    const leaves = range.leaves.slice(number - start)
+    const isWhole = end === log.length
+    const fresh = range.items.slice(number - start)
+    const items = isWhole ? fresh : fresh.slice(0, wholeLength(fresh))
+    if (items.length === 0) return 'behind'
+    const leaves = range.leaves.slice(number - start, number - start + items.length)
     const inner = this.#belief.readAny(within)
     const roots = rootsOf(this.#records.frontier, leaves, [
       ...this.#belief.landmarks,
@@ -415,15 +421,8 @@ export class Replica {
     ])
     const notes = inner?.checkpoint.epoch === checkpoint.epoch ? await this.#kept(inner, roots) : []
     await this.#belief.refuseUncontained(signed, roots)
-    const isWhole = end === log.length
     if (isWhole) notes.push({ number: end, note })
-    await this.#records.applyMany({
-      items: range.items.slice(number - start),
-      leaves,
-      epoch: checkpoint.epoch,
-      notes,
-      sync: isWhole,
-    })
+    await this.#records.applyMany({ items, leaves, epoch: checkpoint.epoch, notes, sync: isWhole })
     if (isWhole) await this.#arrive(signed, false)
     else this.#wake()
     return 'applied'

@@ -42,12 +42,14 @@ import { pluginEndpoints } from './plugins.js'
 import { projectEndpoints } from './projects.js'
 import { providerEndpoints } from './providers.js'
 import { recoveryEndpoints } from './recovery.js'
+import { releaseEndpoints } from './releases.js'
 import { removedEndpoint } from './removed.js'
 import { repositoryEndpoints } from './repositories.js'
 import { retentionEndpoints } from './retention.js'
 import { safeguardEndpoints } from './safeguards.js'
 import { sbomEndpoints } from './sbom.js'
 import { logKeyEndpoints, signingKeyEndpoints } from './signing-keys.js'
+import { stageEndpoints } from './stages.js'
 import { subscriptionEndpoints } from './subscriptions.js'
 import { tokenEndpoints } from './tokens.js'
 import { trustEndpoints } from './trust.js'
@@ -107,6 +109,8 @@ const PRIMARY_ENDPOINTS = [
   buildEndpoints,
   safeguardEndpoints,
   heldEndpoints,
+  stageEndpoints,
+  releaseEndpoints,
   advisoryEndpoints,
   advisorySourceEndpoints,
   advisoryPolicyEndpoints,

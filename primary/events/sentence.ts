@@ -23,6 +23,10 @@ const SENTENCES: Readonly<Record<EventType | 'test', (data: EventData, text: (va
     version
       ? `${by} set the tag ${text(tag)} of ${text(name)} in ${repository} to ${text(short(String(version)))}`
       : `${by} removed the tag ${text(tag)} of ${text(name)} from ${repository}`,
+  'release.created': ({ by, release, stage }, text) => `${by} created the release ${text(release)} in ${stage}`,
+  'release.approved': ({ by, release, stage }, text) => `${by} approved the release ${text(release)} for ${stage}`,
+  'release.promoted': ({ by, release, stage }, text) => `${by} promoted the release ${text(release)} to ${stage}`,
+  'release.rolled_back': ({ by, release, stage }, text) => `${by} rolled back the release ${text(release)} in ${stage}`,
   'repository.created': ({ by, repository }) => `${by} created the repository ${repository}`,
   'repository.changed': ({ by, repository }) => `${by} changed the repository ${repository}`,
   'repository.removed': ({ by, repository }) => `${by} removed the repository ${repository}`,

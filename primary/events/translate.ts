@@ -45,7 +45,7 @@ async function ofPackage(
   later: readonly Change[],
   { formats, repository: find }: TranslationParts,
 ): Promise<Draft[]> {
-  if (change.scope === FLEET) return []
+  if (change.scope === FLEET) return ofRelease(change)
   // Reviewers are told what waits for them, even if an import has brought it.
   if (change.imported?.quiet && !('note' in change && change.note)) return []
   const repository = await find(change.scope)
@@ -69,6 +69,13 @@ async function ofPackage(
   // What remote repositories record are copies of what others published. A decision changes no files.
   if (repository.type !== 'local' || (note && note.outcome !== 'held')) return reviewed
   return [...ofStep(change, later, { format, isShown, about }), ...reviewed]
+}
+
+/** A release spans several repositories, so its events belong to none. */
+function ofRelease(change: Change): Draft[] {
+  if (change.kind !== 'access' || change.subject !== 'release' || !change.record) return []
+  const { id, release, stage, from, versions, by } = change.record
+  return [{ type: `release.${id}`, subject: release, data: { release, stage, from, version_count: versions, by } }]
 }
 
 interface Describing {

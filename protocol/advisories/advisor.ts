@@ -26,6 +26,8 @@ export interface AdvisorParts {
   lists: AdvisoryLists
   metadata: Pick<Metadata, 'access' | 'accessAll' | 'configured'>
   nowMs: () => number
+  /** Default: that of the registry. */
+  policy?: AdvisoryPolicyRecord
 }
 
 /** An advisory that affects a version, or may. */
@@ -157,7 +159,7 @@ export class Advisor implements ReasonSource {
     const known = this.#known
     const isCurrent = known?.configured === metadata.configured && known.revision === lists.revision
     if (isCurrent && (known.exceptions.length === 0 || nowMs() < known.untilMs)) return known
-    const policy = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+    const policy = this.#parts.policy ?? metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
     const { key } = this.#record
     const exceptions = metadata
       .accessAll('advisoryException')

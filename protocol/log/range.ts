@@ -46,6 +46,22 @@ export class ProvedRange {
     if (Buffer.compare(rootOf(leaves, start, log, proof), log.root) !== 0) throw notPart()
     return new ProvedRange({ log, start, items, leaves, before: leftOf(start, items.length, log.length, proof) })
   }
+
+  /** `earlier`: consecutive ranges of the same log that end where `last` begins. */
+  static join(earlier: readonly ProvedRange[], last: ProvedRange): ProvedRange {
+    const [first] = earlier
+    if (!first) return last
+    const all = [...earlier, last]
+    if (earlier.some(({ end }, i) => end !== all[i + 1]?.start)) throw new Error('the ranges are not consecutive')
+    const { log, start, before } = first
+    return new ProvedRange({
+      log,
+      start,
+      before,
+      items: all.flatMap(({ items }) => items),
+      leaves: all.flatMap(({ leaves }) => leaves),
+    })
+  }
 }
 
 function rootOf(leaves: readonly Uint8Array[], start: number, { length }: KnownLog, proof: Uint8Array): Uint8Array {

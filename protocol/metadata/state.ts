@@ -55,6 +55,11 @@ export class MetadataState implements Metadata {
     return state
   }
 
+  /** For reading packages only: it knows no repositories and no access records. */
+  static ofPackages(rows: Rows, head: Position): MetadataState {
+    return new MetadataState(rows, head)
+  }
+
   /** Switches to other rows, for example those of a rebuilt replica. */
   async replace(rows: Rows, head: Position): Promise<void> {
     const repositories: Tables['repository'][] = []

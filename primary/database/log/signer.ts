@@ -6,9 +6,11 @@
  * An announcement costs a commit here and a sync at every node, however few entries it has. While packages pour in, announcements therefore
  * follow each other up to 200 ms apart. Changes to rights and settings, and changes that somebody waits for, are never put off.
  */
+
 import type pg from 'pg'
 import type { Checkpoint } from '../../../protocol/log/checkpoint.js'
 import type { LogItem } from '../../../protocol/log/entry.js'
+import { openGroupEnd } from '../../../protocol/log/groups.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
 import { FLEET } from '../../../protocol/records.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
@@ -157,7 +159,7 @@ export class Signer {
     for (let isMore = true; isMore; ) {
       const items = await this.#next()
       const end = await this.#signNext(items)
-      isMore = items.length === READ_PAGE
+      isMore = items.length >= READ_PAGE
       if (!isMore && this.#mayWait()) this.#schedule()
       else await this.#announce(end)
     }
@@ -228,8 +230,19 @@ export class Signer {
     const { size } = this.#frontier
     this.#unsigned = this.#unsigned.filter(({ item }) => item.number > size)
     if (this.#unsigned[0]?.item.number === size + 1) return [...this.#unsigned]
-    return readLog(this.#pool, size, READ_PAGE)
+    return readWholeGroups(this.#pool, size, READ_PAGE)
   }
+}
+
+/** Like `readLog`, but goes beyond the limit rather than end within a group of changes. */
+export async function readWholeGroups(
+  pool: Pick<pg.Pool, 'query'>,
+  after: number,
+  limit: number,
+): Promise<SignedBatch['items']> {
+  const page = await readLog(pool, after, limit)
+  const [last, end] = [after + page.length, openGroupEnd(page.map(({ item }) => item))]
+  return end === undefined ? page : page.concat(await readLog(pool, last, end - last))
 }
 
 /** The entries after a position, in order. */

@@ -4,7 +4,7 @@
  * Proposals that arrive together form a batch. The rows that they need are in memory (recent-rows.ts), or one query reads them with the head
  * of the log. reduce.ts decides, and one statement appends, provided that the head has not moved; otherwise the batch is judged again. So
  * there are no locks while this process works, and several processes can write. A refused proposal does not affect the others, and nothing
- * is acknowledged before the commit.
+ * is acknowledged before the commit. A group of proposals is a batch of its own, which one refusal ends.
  *
  * If the reply to a commit is lost, the commit may have happened. The ledger then asks until the database answers, so that this process
  * knows what it wrote, a revocation for instance.
@@ -17,7 +17,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as delay, setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
-import { changeOf, type Ledger, type Proposal } from '../../../protocol/ledger.js'
+import { changeOf, type GroupLedger, type Ledger, type Proposal } from '../../../protocol/ledger.js'
 import { decodeChange, encodeChange, type LogEntry, leafOf, SALT_BYTES } from '../../../protocol/log/entry.js'
 import { addedBytes, addedFiles, ChangeBatch } from '../../../protocol/metadata/batch.js'
 import {
@@ -35,7 +35,7 @@ import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from '../
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import { type Change, FLEET, type Position, type Step, type StoredBlob } from '../../../protocol/records.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
-import { readLog } from '../log/signer.js'
+import { readWholeGroups } from '../log/signer.js'
 import { isBefore } from '../log/tail.js'
 import { append, BatchUsage } from './append.js'
 import { unavailable } from './pool.js'
@@ -54,7 +54,10 @@ const BEHIND_RETRY_S = 60
 const LOG_PAGE = 1000
 
 interface QueuedProposal {
-  proposal: Proposal
+  /** One, unless they are a group. */
+  proposals: readonly Proposal[]
+  /** `trial`: a group that is judged and not written. */
+  kind: 'single' | 'group' | 'trial'
   resolve(position: Position): void
   reject(error: unknown): void
 }
@@ -67,7 +70,12 @@ interface BatchOutcome {
 
 interface Accepted {
   waiting: QueuedProposal
-  group: { change: Change; number: number }[]
+  changes: NumberedChange[]
+}
+
+interface NumberedChange {
+  change: Change
+  number: number
 }
 
 export interface Committed extends LogEntry {
@@ -90,7 +98,7 @@ export interface RepeatedBytes {
   heldBytes(scope: string, files: readonly Pick<StoredBlob, 'digest' | 'size'>[]): Promise<number>
 }
 
-export class PostgresLedger implements Ledger {
+export class PostgresLedger implements Ledger, GroupLedger {
   readonly #pool: pg.Pool
   readonly #state: MetadataState
   readonly #now: () => string
@@ -141,10 +149,22 @@ export class PostgresLedger implements Ledger {
   }
 
   commit(proposal: Proposal): Promise<Position> {
+    return this.#enqueue([proposal], 'single')
+  }
+
+  commitGroup(proposals: readonly Proposal[]): Promise<Position> {
+    return this.#enqueue(proposals, 'group')
+  }
+
+  async tryGroup(proposals: readonly Proposal[]): Promise<void> {
+    await this.#enqueue(proposals, 'trial')
+  }
+
+  #enqueue(proposals: readonly Proposal[], kind: QueuedProposal['kind']): Promise<Position> {
     if (this.#queue.length >= MAX_WAITING)
       throw new RegistryError('unavailable', 'Too many writes are waiting', { retryAfter: 1 })
     return new Promise((resolve, reject) => {
-      this.#queue.push({ proposal, resolve, reject })
+      this.#queue.push({ proposals, kind, resolve, reject })
       this.#running ??= this.#drain()
     })
   }
@@ -193,8 +213,12 @@ export class PostgresLedger implements Ledger {
 
   /** A proposal that changes a repository, a lease or a key ends its batch, since later proposals are judged by the result. */
   #take(): QueuedProposal[] {
-    const last = this.#queue.findIndex(({ proposal }) => proposal.steps.some(configures))
-    return this.#queue.splice(0, last < 0 ? MAX_BATCH : Math.min(MAX_BATCH, last + 1))
+    const last = this.#queue.findIndex(
+      ({ proposals: [first], kind }) => kind !== 'single' || first?.steps.some(configures),
+    )
+    if (last < 0) return this.#queue.splice(0, MAX_BATCH)
+    const count = this.#queue[last]?.kind === 'single' ? last + 1 : Math.max(1, last)
+    return this.#queue.splice(0, Math.min(MAX_BATCH, count))
   }
 
   async #write(taken: QueuedProposal[]): Promise<void> {
@@ -205,8 +229,8 @@ export class PostgresLedger implements Ledger {
     try {
       const { accepted, refused, entries } = await this.#transact(client, taken)
       if (entries.length > 0) this.#publish(entries)
-      for (const { waiting, group } of accepted)
-        waiting.resolve({ epoch: this.#state.head.epoch, number: group.at(-1)?.number ?? 0 })
+      for (const { waiting, changes } of accepted)
+        waiting.resolve({ epoch: this.#state.head.epoch, number: changes.at(-1)?.number ?? 0 })
       for (const { waiting, error } of refused) waiting.reject(error)
     } catch (error) {
       broken = error instanceof Error ? error : new Error(String(error))
@@ -221,7 +245,7 @@ export class PostgresLedger implements Ledger {
   async #transact(client: pg.PoolClient, taken: QueuedProposal[]): Promise<BatchOutcome> {
     // Waits for an earlier transaction of this process that may still be running.
     if (this.#inDoubt) await client.query('select from head for update')
-    const keys = taken.flatMap(({ proposal }) => keysOf(proposal))
+    const keys = taken.flatMap(({ proposals }) => proposals.flatMap(keysOf))
     const known = this.#inDoubt ? undefined : this.#recent.all(keys)
     if (known) {
       const outcome = await this.#attempt(client, taken, keys, { head: this.#state.head, found: known })
@@ -257,17 +281,23 @@ export class PostgresLedger implements Ledger {
     const usage = new BatchUsage(client)
     let number = head.number
     for (const waiting of taken) {
-      const group = this.#number(waiting.proposal, await stepsToLog(waiting.proposal, batch, rows), number)
+      const at = this.#now()
+      const changes: NumberedChange[] = []
       try {
-        batch.accept(await this.#judge(waiting.proposal, group, batch, usage))
-        accepted.push({ waiting, group })
-        number += group.length
+        for (const proposal of waiting.proposals) {
+          const own = numbered(proposal, await stepsToLog(proposal, batch, rows), number + changes.length, at)
+          batch.accept(await this.#judge(proposal, own, batch, usage))
+          for (const one of own) changes.push(one)
+        }
+        number += changes.length
+        if (waiting.kind === 'group') for (const { change } of changes) change.groupEnd = number
+        accepted.push({ waiting, changes: waiting.kind === 'trial' ? [] : changes })
       } catch (error) {
         if (!(error instanceof RegistryError)) throw error
         refused.push({ waiting, error })
       }
     }
-    const entries = seal(accepted.flatMap(({ group }) => group))
+    const entries = seal(accepted.flatMap(({ changes }) => changes))
     if (entries.length === 0) return { accepted, refused, entries }
     failpoint('before-commit')
     const appended = entries.map((entry) => ({ ...entry, scope: entry.change.scope, at: entry.change.at }))
@@ -283,17 +313,9 @@ export class PostgresLedger implements Ledger {
     return isBefore(head, this.#state.head) || (signed !== undefined && isBefore(head, signed))
   }
 
-  #number(proposal: Proposal, steps: readonly Step[], last: number): { change: Change; number: number }[] {
-    const at = this.#now()
-    return steps.map((step, i) => ({
-      number: last + 1 + i,
-      change: changeOf(step, proposal, at),
-    }))
-  }
-
   async #judge(
     proposal: Proposal,
-    group: { change: Change; number: number }[],
+    changes: NumberedChange[],
     batch: ChangeBatch,
     usage: BatchUsage,
   ): Promise<RowWrite[]> {
@@ -302,10 +324,10 @@ export class PostgresLedger implements Ledger {
       refuseIfChanged(proposal.unchanged, row?.last ?? 0)
     }
     await refuseIfAbsent(proposal, batch)
-    await refuseIfLeased(proposal, group, this.#state, batch)
+    await refuseIfLeased(proposal, changes, this.#state, batch)
     const repository = this.#state.scope(proposal.scope)
     if (!repository && proposal.scope !== FLEET) throw new RegistryError('missing', 'The repository was deleted')
-    const writes = await batch.add(group, overwriteRulesOf(proposal, repository))
+    const writes = await batch.add(changes, overwriteRulesOf(proposal, repository))
     const grows = await addedBytes(writes, batch)
     // Changes that a node has acknowledged under a lease are accepted even beyond the quota.
     for (const { quota, scopes, whose } of proposal.returned ? [] : quotasOf(repository, this.#state)) {
@@ -328,7 +350,7 @@ export class PostgresLedger implements Ledger {
   /** Applies entries that other processes have appended. */
   async #catchUp(client: pg.PoolClient, last: number): Promise<void> {
     while (this.#state.head.number < last) {
-      const items = await readLog(client, this.#state.head.number, LOG_PAGE)
+      const items = await readWholeGroups(client, this.#state.head.number, LOG_PAGE)
       const entries = items.flatMap(({ item, leaf }) =>
         'body' in item ? [{ ...item, leaf, change: decodeChange(item.body) }] : [],
       )
@@ -352,6 +374,10 @@ function behind({ number }: Position): RegistryError {
   return new RegistryError('unavailable', sentence, { retryAfter: BEHIND_RETRY_S, code: 'database_behind' })
 }
 
+function numbered(proposal: Proposal, steps: readonly Step[], last: number, at: string): NumberedChange[] {
+  return steps.map((step, i) => ({ number: last + 1 + i, change: changeOf(step, proposal, at) }))
+}
+
 function keysOf(proposal: Proposal): RowKey[] {
   return [...proposal.steps.flatMap((step) => requiredRows(changeOf(step, proposal, ''))), ...conditionKeys(proposal)]
 }
@@ -360,7 +386,7 @@ function configures(step: Step): boolean {
   return step.kind === 'repository' || (step.kind === 'access' && ['lease', 'succession'].includes(step.subject))
 }
 
-function seal(changes: { change: Change; number: number }[]): Committed[] {
+function seal(changes: NumberedChange[]): Committed[] {
   const salts = randomBytes(changes.length * SALT_BYTES)
   return changes.map(({ change, number }, i) => {
     const entry = { number, salt: salts.subarray(i * SALT_BYTES, (i + 1) * SALT_BYTES), body: encodeChange(change) }

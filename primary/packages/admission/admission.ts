@@ -81,9 +81,21 @@ export class Admission implements Ledger, ValidatorHost {
     return storedCandidates(this.contextOf(repository), this.#reading)
   }
 
+  /** The validator with this name, whatever repositories it is meant for. */
+  panelOf(name: string): ValidatorPanel | undefined {
+    return this.#panel.only(name)
+  }
+
   commit(proposal: Proposal): Promise<Position> {
     const record = this.#parts.metadata.scope(proposal.scope)
     return record && this.#isAdmitting(record) ? this.#admit(record, proposal) : this.#parts.ledger.commit(proposal)
+  }
+
+  /** Tells the validators of a proposal that they were asked about, and that went to the ledger by another way. */
+  async committed(proposal: Proposal): Promise<void> {
+    const { metadata, onError } = this.#parts
+    const record = metadata.scope(proposal.scope)
+    if (record) await withFollowers(this.contextOf(record), proposal, async () => metadata.head, onError)
   }
 
   usage(...scopes: string[]): Promise<number> {

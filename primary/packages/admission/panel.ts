@@ -42,6 +42,12 @@ export class ValidatorPanel {
     return applying
   }
 
+  /** A panel of one validator, which is asked about all repositories. undefined: there is none with this name. */
+  only(name: string): ValidatorPanel | undefined {
+    const found = this.#validators.find((one) => one.name === name)
+    return found && new ValidatorPanel([{ ...found, appliesTo: () => true }], this.#parts, this.#signal)
+  }
+
   async ask(draft: CandidateDraft): Promise<PanelVerdict> {
     const validators = this.of(draft.repository)
     if (validators.length === 0) return { refusals: [], holds: [] }

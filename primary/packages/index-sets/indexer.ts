@@ -4,7 +4,9 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
+import type { Proposal } from '../../../protocol/ledger.js'
 import { changedPackage } from '../../../protocol/metadata/reduce.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { Change, RepositoryRecord } from '../../../protocol/records.js'
 import type { RepositoryIndex } from './repository-index.js'
 
@@ -23,7 +25,7 @@ export interface IndexerOptions {
   memoryBytes?: number
 }
 
-type OneIndex = Pick<RepositoryIndex, 'build' | 'include' | 'bytes'>
+type OneIndex = Pick<RepositoryIndex, 'build' | 'include' | 'propose' | 'bytes'>
 
 interface IndexedRepository {
   record: RepositoryRecord
@@ -34,8 +36,10 @@ interface IndexedRepository {
   running: Promise<void> | undefined
   /** The build of this moment. Never rejects. */
   build: Promise<void> | undefined
-  /** Number of clients that wait for a set that nobody had read before. */
-  including: number
+  /** Number of callers that use the lists besides builds, such as clients that wait for a set that nobody had read before. */
+  users: number
+  /** Resolves when the index of the repository's previous configuration writes nothing any more. */
+  ready: Promise<unknown> | undefined
 }
 
 const EVERY_MS = 1000
@@ -48,6 +52,8 @@ export class Indexer {
   readonly #options: IndexerOptions
   /** Keyed by scope, the most recently built one last. */
   readonly #indexed = new Map<string, IndexedRepository>()
+  /** Resolves when the newest call of `propose` has ended. */
+  #proposing: Promise<unknown> | undefined
   readonly #stop = new AbortController()
 
   constructor(options: IndexerOptions) {
@@ -102,12 +108,41 @@ export class Indexer {
   async include(record: RepositoryRecord, set: string): Promise<boolean> {
     const indexed = this.#indexed.get(record.scope) ?? this.#open(record)
     if (!indexed || this.#stop.signal.aborted) return false
-    indexed.including++
+    indexed.users++
     try {
       return await indexed.index.include(set)
     } finally {
-      indexed.including--
+      indexed.users--
     }
+  }
+
+  /**
+   * Builds the indexes that a change will lead to, before it is committed. `commit` records them together with the change, so no machine
+   * ever has one without the other. `changed`: names of packages by scope. `proposed`: the records after the change. One call at a time.
+   */
+  propose<T>(
+    changed: ReadonlyMap<string, ReadonlySet<string>>,
+    proposed: Metadata,
+    commit: (sets: Proposal[]) => Promise<T>,
+  ): Promise<T> {
+    const concerned = new Map<IndexedRepository, string[]>()
+    for (const [scope, names] of changed)
+      for (const record of this.#options.covering(scope)) {
+        const indexed = this.#indexed.get(record.scope) ?? this.#open(record)
+        if (indexed) concerned.set(indexed, [...(concerned.get(indexed) ?? []), ...names])
+      }
+    const work = async ([first, ...others]: [IndexedRepository, string[]][], sets: Proposal[]): Promise<T> => {
+      if (!first) return commit(sets)
+      const [{ index, ready }, names] = first
+      await ready
+      return index.propose(names, proposed, (own) => work(others, [...sets, ...own]))
+    }
+    for (const indexed of concerned.keys()) indexed.users++
+    const done = work([...concerned], []).finally(() => {
+      for (const indexed of concerned.keys()) indexed.users--
+    })
+    this.#proposing = done.catch(() => undefined)
+    return done
   }
 
   /** Resolves when no build is running or due. */
@@ -129,25 +164,35 @@ export class Indexer {
     const before = this.#indexed.get(record.scope)
     this.#indexed.delete(record.scope)
     const indexed = this.#open(record)
-    if (indexed) this.#build(indexed, before?.running)
+    if (!indexed) return
+    indexed.ready = Promise.all([before?.running, this.#proposing])
+    this.#build(indexed)
   }
 
   #open(record: RepositoryRecord): IndexedRepository | undefined {
     const index = this.#options.open(record)
     if (!index) return undefined
-    const indexed = { record, index, changed: new Set<string>(), running: undefined, build: undefined, including: 0 }
+    const indexed: IndexedRepository = {
+      record,
+      index,
+      changed: new Set(),
+      running: undefined,
+      build: undefined,
+      users: 0,
+      ready: undefined,
+    }
     this.#indexed.set(record.scope, indexed)
     return indexed
   }
 
-  #build(indexed: IndexedRepository, after?: Promise<void>): void {
-    indexed.running ??= this.#run(indexed, after).finally(() => {
+  #build(indexed: IndexedRepository): void {
+    indexed.running ??= this.#run(indexed).finally(() => {
       indexed.running = undefined
     })
   }
 
-  async #run(indexed: IndexedRepository, after: Promise<void> | undefined): Promise<void> {
-    await after
+  async #run(indexed: IndexedRepository): Promise<void> {
+    await indexed.ready
     const { signal } = this.#stop
     const { everyMs = EVERY_MS } = this.#options
     let retryMs = FIRST_RETRY_MS
@@ -194,9 +239,9 @@ export class Indexer {
     this.#indexed.set(scope, latest)
     let bytes = 0
     for (const { index } of this.#indexed.values()) bytes += index.bytes
-    for (const [key, { index, running, including }] of this.#indexed) {
+    for (const [key, { index, running, users }] of this.#indexed) {
       if (bytes <= (this.#options.memoryBytes ?? MEMORY_BYTES)) return
-      if (running || including > 0) continue
+      if (running || users > 0) continue
       bytes -= index.bytes
       this.#indexed.delete(key)
     }

@@ -7,7 +7,7 @@ import type { RepositoryRecord } from '../../../protocol/records.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { Keyring } from '../openpgp/keyring.js'
 import { Indexer, type IndexerOptions } from './indexer.js'
-import { packagesOf } from './packages.js'
+import { packagesOf, proposedMember } from './packages.js'
 import { RepositoryIndex } from './repository-index.js'
 import type { SigningKeys } from './signing-keys.js'
 
@@ -41,6 +41,8 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
       // An index without packages would hide that of an upstream.
       support: remote.length > 0 && !merging ? { ...support, lists: () => [] } : support,
       hashes,
+      packagesIn: (metadata) =>
+        packagesOf(record, { metadata, members: members.map((one) => proposedMember(one, metadata, blobs)), merges }),
       merging:
         remote.length > 0 && merging && upstream?.indexSets
           ? {

@@ -1,5 +1,6 @@
 /** The packages that the indexes of a repository list: its own, or those of its members as the virtual repository shows them. */
 import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { type ReadableBlobs, RecordedRepository } from '../../../protocol/kinds/recorded.js'
 import { usableVersions } from '../../../protocol/kinds/usable.js'
 import { VirtualRepository } from '../../../protocol/kinds/virtual.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -51,6 +52,18 @@ export function packagesOf(record: RepositoryRecord, { metadata, members, merges
       for (const { record: member } of members) if (member.type === 'local') yield* metadata.names(member.scope)
     },
   }
+}
+
+/** A member with its rules, as it is in other records. Only local repositories differ there. */
+export function proposedMember(member: RepositoryMember, proposed: Metadata, blobs: ReadableBlobs): RepositoryMember {
+  const { record, repository: present } = member
+  if (record.type !== 'local') return member
+  class ProposedRepository extends RecordedRepository {
+    override async *versions(name: string): AsyncIterable<VersionRecord> {
+      for await (const version of super.versions(name)) if (!present.judge?.(version)) yield version
+    }
+  }
+  return { record, repository: new ProposedRepository(record, proposed, blobs) }
 }
 
 /** Groups versions that are ordered by package, and puts each group into order of publication. */

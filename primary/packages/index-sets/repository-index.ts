@@ -10,7 +10,7 @@ import {
   type StoredList,
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
-import type { Ledger } from '../../../protocol/ledger.js'
+import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import type { HashName, HeldFile, RepositoryRecord, StoredBlob, VersionRecord } from '../../../protocol/records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
@@ -26,6 +26,8 @@ export interface RepositoryIndexParts {
   /** Hashes of the files, in addition to SHA-256. */
   hashes?: readonly HashName[] | undefined
   packages: PackageSource
+  /** The packages as they are in other records. Default: as in `packages`. */
+  packagesIn?: (proposed: Metadata) => Pick<PackageSource, 'versions'>
   /** For a virtual repository whose indexes list packages of upstreams, too. */
   merging?: IndexMergingParts | undefined
   metadata: Pick<Metadata, 'version'>
@@ -51,7 +53,7 @@ export class RepositoryIndex {
   readonly #parts: RepositoryIndexParts
   readonly #lists = new Map<string, { text: ListText; stored: StoredList | undefined }>()
   /** Merges the indexes of upstreams. Such sets are built when somebody reads them for the first time. */
-  readonly #merging: IndexMerging | undefined
+  #merging: IndexMerging | undefined
   /** Names of the sets that are recorded. */
   readonly #recorded = new Set<string>()
   /** Names of the sets that the newest change may concern. */
@@ -61,7 +63,7 @@ export class RepositoryIndex {
 
   constructor(parts: RepositoryIndexParts) {
     this.#parts = parts
-    this.#merging = parts.merging && new IndexMerging(parts.merging, (body) => this.#write(body))
+    this.#forget()
   }
 
   /** Approximate memory use. */
@@ -101,18 +103,55 @@ export class RepositoryIndex {
     })
   }
 
-  async #read(changed: Iterable<string>): Promise<void> {
-    if (this.#isComplete) await this.#readChanged(changed)
+  /**
+   * Builds the sets as they will be after a change that is not committed yet, and passes them to `commit`, which records them together with
+   * that change. Nothing else is built meanwhile. `proposed`: the records after the change.
+   */
+  propose<T>(changed: Iterable<string>, proposed: Metadata, commit: (sets: Proposal[]) => Promise<T>): Promise<T> {
+    return this.#turn.run(async () => {
+      try {
+        await this.#read([])
+        await this.#read(changed, this.#parts.packagesIn?.(proposed))
+        const sets: Proposal[] = []
+        for (const set of this.#due) {
+          // An upstream that cannot be asked delays only the set that lists its packages, which is built after the commit.
+          const next = await this.#next(set).catch((error: unknown) => {
+            if (!this.#merging) throw error
+          })
+          if (next) sets.push(next)
+        }
+        return await commit(sets)
+      } catch (error) {
+        this.#forget()
+        throw error
+      }
+    })
+  }
+
+  /** The next build reads all packages again. */
+  #forget(): void {
+    const { merging } = this.#parts
+    this.#merging = merging && new IndexMerging(merging, (body) => this.#write(body))
+    this.#lists.clear()
+    this.#due.clear()
+    this.#isComplete = false
+  }
+
+  async #read(
+    changed: Iterable<string>,
+    packages: Pick<PackageSource, 'versions'> = this.#parts.packages,
+  ): Promise<void> {
+    if (this.#isComplete) await this.#readChanged(changed, packages)
     else await this.#readAll()
     this.#isComplete = true
     const paths = [...this.#lists.keys()]
     for (const path of this.#parts.support.alongside?.(paths, paths) ?? []) this.#list(path)
   }
 
-  async #readChanged(changed: Iterable<string>): Promise<void> {
+  async #readChanged(changed: Iterable<string>, packages: Pick<PackageSource, 'versions'>): Promise<void> {
     for (const name of changed) {
       if (isIndexSet(name)) this.#due.add(name)
-      else this.#set(name, await this.#parts.packages.versions(name))
+      else this.#set(name, await packages.versions(name))
       if (!isIndexSet(name) && this.#merging?.note(name)) for (const set of this.#recorded) this.#due.add(set)
     }
   }
@@ -158,7 +197,14 @@ export class RepositoryIndex {
   }
 
   async #publish(set: string): Promise<void> {
-    const { record, metadata, ledger, support, now } = this.#parts
+    const next = await this.#next(set)
+    if (next) await this.#parts.ledger.commit(next)
+    this.#due.delete(set)
+  }
+
+  /** Stores the files of the set's next generation, and returns the proposal that records it. undefined: the recorded one is current. */
+  async #next(set: string): Promise<Proposal | undefined> {
+    const { record, metadata, support, now } = this.#parts
     // Sets with packages of upstreams are built only if somebody reads them.
     const recorded = await metadata.version(record.scope, set, '')
     const contents =
@@ -167,17 +213,15 @@ export class RepositoryIndex {
         : await this.#contentsOf(set, notesOf(recorded?.meta).absent)
     const keys = await this.#parts.keys()
     const notes = contents && { ...contents.notes, signedBy: keys.fingerprints }
-    if (notes && !(recorded && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded)))) {
-      const lists = await contents.store()
-      const at = laterSecond(now(), recorded?.publishedAt)
-      const files = support.files(lists, { record, set, at, signer: keys.signer(at), upstreams: contents.upstreams })
-      const held: HeldFile[] = []
-      for (const file of files) held.push(await this.#hold(file))
-      const named = files.flatMap(({ path, isNamedByDigest }) => (isNamedByDigest ? [path] : []))
-      const manifest = nextGeneration({ set, recorded, files: held, named, notes, at })
-      await ledger.commit({ scope: record.scope, by: BY, redeploy: true, steps: [{ kind: 'publish', manifest }] })
-    }
-    this.#due.delete(set)
+    if (!notes || (recorded && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded)))) return undefined
+    const lists = await contents.store()
+    const at = laterSecond(now(), recorded?.publishedAt)
+    const files = support.files(lists, { record, set, at, signer: keys.signer(at), upstreams: contents.upstreams })
+    const held: HeldFile[] = []
+    for (const file of files) held.push(await this.#hold(file))
+    const named = files.flatMap(({ path, isNamedByDigest }) => (isNamedByDigest ? [path] : []))
+    const manifest = nextGeneration({ set, recorded, files: held, named, notes, at })
+    return { scope: record.scope, by: BY, redeploy: true, steps: [{ kind: 'publish', manifest }] }
   }
 
   /** undefined: there is nothing to list. */

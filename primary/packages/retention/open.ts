@@ -1,4 +1,5 @@
 /** The retention of a running primary, with its jobs. */
+
 import { formats } from '../../../formats/index.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { Jobs } from '../../jobs/jobs.js'
@@ -7,17 +8,19 @@ import type { OpenRepositories } from '../repositories/open.js'
 import { restorableMs } from '../repositories/store-maintenance.js'
 import { Retentions } from './retentions.js'
 import { type CountingNode, Uses } from './uses.js'
+import type { VictimsParts } from './victims.js'
 
 export interface OpenRetentionsParts {
   storage: Pick<PrimaryStorage, 'pool' | 'state' | 'blobs'>
   repositories: OpenRepositories
   fleet: { nodes: { list(): Promise<CountingNode[]> } }
   jobs: Jobs
+  keptIn: NonNullable<VictimsParts['keptIn']>
 }
 
 export function openRetentions(
   { restoreDays }: Pick<PrimarySettings, 'restoreDays'>,
-  { storage: { pool, state, blobs }, repositories, fleet, jobs }: OpenRetentionsParts,
+  { storage: { pool, state, blobs }, repositories, fleet, jobs, keptIn }: OpenRetentionsParts,
 ): Retentions {
   const { open, downloads, registry } = repositories
   const nowMs = Date.now
@@ -37,6 +40,7 @@ export function openRetentions(
     formats,
     open,
     uses,
+    keptIn,
     restoreDays,
     restoreMs,
     nowMs,

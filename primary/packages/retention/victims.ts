@@ -3,7 +3,7 @@
 import type pg from 'pg'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord, RetentionPolicy, Step } from '../../../protocol/records.js'
+import type { RepositoryRecord, RetentionPolicy, Step, VersionKey } from '../../../protocol/records.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { heldFiles, type LabelledVersion, Retention, retainable } from '../../../protocol/retention.js'
 import { withholds } from '../../../protocol/rules/review.js'
@@ -20,6 +20,8 @@ export interface VictimsParts {
   uses: Uses
   removals: Pick<Removals, 'of'>
   nowMs: () => number
+  /** Tells which versions releases need. Default: none. */
+  keptIn?: (repository: RepositoryRecord) => Promise<(version: VersionKey) => boolean>
   /** See `FreedBytesParts`. */
   seen?: FreedBytesParts['seen']
 }
@@ -122,7 +124,9 @@ export class Victims {
     if (chosen.size === 0) return nothing
     // What somebody restored stays: the rules would choose it again every day.
     const removed = await removals.of(this.#record.scope, name)
-    for (const one of [...chosen.keys()]) if (isRestored(one.record, removed)) chosen.delete(one)
+    const isKept = await this.#parts.keptIn?.(this.#record)
+    for (const one of [...chosen.keys()])
+      if (isRestored(one.record, removed) || isKept?.(one.record)) chosen.delete(one)
     if (chosen.size === 0) return nothing
     const versions = new Set([...chosen.keys()].map(({ record }) => record.version))
     const steps = await found.removal(versions)

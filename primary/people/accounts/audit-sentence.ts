@@ -58,6 +58,9 @@ const PHRASES: Readonly<Record<string, string>> = {
   'who_uses.block': 'block {q} everywhere',
   'who_uses.unblock': 'unblock {q} everywhere',
   'recovery.set': 'set the recovery key',
+  'releases.approve': 'approve the release $2 for {stage}',
+  'releases.promote': 'promote the release {release} to {stage}',
+  'releases.roll_back': 'roll back {release} in $2',
   'repositories.rotate_key': 'replace the signing key of $2',
   'retention.preview': 'preview retention rules for $2',
   'retention.restore': 'restore what retention had removed from $2',
@@ -102,7 +105,7 @@ export function auditSentence(row: AuditRow): string {
     const tags = typeof detail.tags === 'string' ? detail.tags.split(', ') : []
     return sentenceOf(action, { ...detail, by: who, tags })
   }
-  const phrase = phraseOf(row).trimEnd()
+  const phrase = `${detail.dry_run === true ? 'check whether to ' : ''}${phraseOf(row).trimEnd()}`
   if (outcome !== 'ok') return `${who} ${outcome === 'begun' ? 'began' : 'tried'} to ${phrase}`
   return `${who} ${phrase.replace(/^\w+/, (verb) => IRREGULAR[verb] ?? `${verb.replace(/e$/, '')}ed`)}`
 }

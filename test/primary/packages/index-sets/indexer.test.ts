@@ -143,7 +143,7 @@ const A_MINUTE = 60_000
 describe('the indexer', () => {
   const indexerOf = (build: (changed: Iterable<string>) => Promise<void>, everyMs = 20, errors: unknown[] = []) =>
     new Indexer({
-      open: () => ({ build, include: async () => true, bytes: 0 }),
+      open: () => ({ build, include: async () => true, propose: (_names, _records, commit) => commit([]), bytes: 0 }),
       repositories: () => [record],
       covering: () => [record],
       merging: () => [],

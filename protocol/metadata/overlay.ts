@@ -1,4 +1,4 @@
-/** Rows as they will be once the pending changes have returned to the primary: their writes are applied on top of the replica's rows. */
+/** Rows as they will be after changes that are not in the log yet: their writes are applied on top of the present rows. */
 import {
   compareKeys,
   isInScan,
@@ -8,7 +8,7 @@ import {
   type RowWrite,
   type Table,
   type Tables,
-} from '../../protocol/metadata/rows.js'
+} from './rows.js'
 
 export class Overlay implements Rows {
   readonly #base: () => Rows

@@ -1,0 +1,164 @@
+/** `cairn release …`: creates releases, promotes them from stage to stage, and takes them back. */
+import type { Command } from 'commander'
+import { RegistryError } from '../../protocol/errors.js'
+import { printable, record, records } from '../client.js'
+import { usageError } from '../exit-code.js'
+import { type ClientFlags, connect, type Fields, print, size, type Terminal, tableOf } from '../terminal.js'
+import { readTextFile } from './input-file.js'
+import { clientCommand } from './options.js'
+import { commandGroup, rest } from './rest.js'
+
+const VERSIONS = 'such as npm-dev/web@1.4.0, images-dev/shop:1.4, files-dev/docs/manual.pdf or pkg:npm/web@1.4.0'
+const TO = 'default: the stage that comes next'
+const DRY_RUN = 'say what would happen, and change nothing'
+
+export function releaseCommand(terminal: Terminal): Command {
+  return commandGroup(
+    'release',
+    'move versions of several formats from stage to stage as one, without copying them',
+    terminal,
+    [
+      createCommand(terminal),
+      promoteCommand(terminal),
+      rest('approve <name>', 'POST /releases/{name}/approvals', {
+        summary: 'approve a release for a stage',
+        options: { '--to <stage>': TO },
+        says: (release) => lines([`Approved ${release.name}`, ...records(release.next).flatMap(nextLines)]),
+      }),
+      rest('rollback <stage>', 'POST /stages/{stage}/rollback', {
+        summary: 'take the last promotion to a stage back: remove what it added, and return the tags that it moved',
+        options: { '--release <name>': 'take this release back instead', '--dry-run': DRY_RUN },
+        says: ({ release, stage, outcome, changes, remarks }) =>
+          lines([
+            `${outcome === 'possible' ? 'Would take' : 'Took'} ${release} out of ${stage}`,
+            ...changeLines(changes),
+            ...texts(remarks),
+          ]),
+      }),
+      rest('list', 'GET /releases', {
+        summary: 'list releases, the newest first',
+        options: { '--stage <name>': 'only those that are in this stage' },
+        most: 1000,
+        columns: {
+          RELEASE: 'name',
+          STAGES: 'stages',
+          VERSIONS: 'version_count',
+          SIZE: ({ bytes }) => size(bytes),
+          CREATED: 'created_at',
+          BY: 'created_by',
+        },
+      }),
+      rest('show <name>', 'GET /releases/{name}', {
+        summary: 'show the contents of a release, where it is, what the next stage asks for, and its history',
+        says: describe,
+      }),
+    ],
+  )
+}
+
+function createCommand(terminal: Terminal): Command {
+  return clientCommand(
+    'create',
+    'create a release from versions of one stage, with their tags; its contents never change',
+  )
+    .argument('<name>')
+    .argument('[versions...]', VERSIONS)
+    .option('--file <path>', 'a file with more versions, one on each line')
+    .option('--stage <name>', 'default: the stage of the named repositories')
+    .action(async (name: string, named: string[], flags: ClientFlags & { file?: string; stage?: string }) => {
+      const listed = flags.file === undefined ? [] : (await readTextFile(flags.file, terminal)).split('\n')
+      const versions = [...named, ...listed.map((line) => line.trim()).filter((line) => /^[^#]/.test(line))]
+      if (versions.length === 0) throw usageError(`Name the versions of the release, ${VERSIONS}`)
+      const client = await connect(flags, terminal)
+      const release = record(await client.json('POST', '/api/v1/releases', { name, stage: flags.stage, versions }))
+      print(terminal, flags, release, () => `${headline(release)}\n${contentsOf(release)}`)
+    })
+}
+
+function promoteCommand(terminal: Terminal): Command {
+  return clientCommand('promote', 'promote a release to a stage, all of it or nothing')
+    .argument('<release...>', `its name; or versions that become a release of their own, ${VERSIONS}`)
+    .option('--to <stage>', `${TO}. Scripts name it, so that a repeated command changes nothing`)
+    .option('--dry-run', DRY_RUN)
+    .action(async (named: string[], flags: ClientFlags & { to?: string; dryRun?: boolean }) => {
+      const what = named.length === 1 && !named[0]?.includes('/') ? { release: named[0] } : { versions: named }
+      const client = await connect(flags, terminal)
+      const reply = record(
+        await client.json('POST', '/api/v1/promotions', { ...what, to: flags.to, dry_run: flags.dryRun }),
+      )
+      const { release, stage, outcome } = reply
+      if (outcome === 'refused') {
+        print(terminal, flags, reply, () => lines(checkLines(reply)))
+        throw new RegistryError('conflict', `${release} cannot enter ${stage}`)
+      }
+      const said = {
+        promoted: `Promoted ${release} to ${stage}`,
+        possible: `${release} can enter ${stage}`,
+        already_there: `${release} is in ${stage} already`,
+      }[String(outcome)]
+      print(terminal, flags, reply, () =>
+        lines([said ?? String(outcome), ...checkLines(reply), ...changeLines(reply.changes)]),
+      )
+    })
+}
+
+function describe(release: Fields): string {
+  const next = lines(records(release.next).flatMap(nextLines))
+  const history = tableOf(
+    { WHEN: 'at', WHO: 'by', WHAT: ({ action }) => String(action).replace('_', ' '), STAGE: 'stage' },
+    release.history,
+  )
+  return [`${headline(release)}\n${contentsOf(release)}`, next, history].filter((part) => part !== '').join('\n\n')
+}
+
+function headline({ name, stages, bytes }: Fields): string {
+  return `${name} (${size(bytes)}) is in ${texts(stages).join(', ')}`
+}
+
+function contentsOf({ versions }: Fields): string {
+  return tableOf(
+    {
+      REPOSITORY: 'repository',
+      PACKAGE: 'package',
+      VERSION: 'version',
+      TAGS: 'tags',
+      SIZE: ({ bytes }) => size(bytes),
+    },
+    versions,
+  )
+}
+
+function nextLines(check: Fields): string[] {
+  const own = checkLines(check)
+  return own.length === 0 ? [`${check.stage} comes next, and has no conditions`] : [`For ${check.stage}:`, ...own]
+}
+
+function checkLines({ conditions, problems }: Fields): string[] {
+  return [
+    ...records(conditions).flatMap(({ state, sentence, details }) => [
+      `  ${String(state).padEnd(8)}${sentence}`,
+      ...texts(details).map((line) => `            ${line}`),
+    ]),
+    ...texts(problems).map((problem) => `  problem ${problem}`),
+  ]
+}
+
+function changeLines(changes: unknown): string[] {
+  return records(changes).map(({ repository, added, removed, tags_moved }) => {
+    const counts = [
+      added && `${added} added`,
+      removed && `${removed} removed`,
+      tags_moved && `${tags_moved} ${tags_moved === 1 ? 'tag' : 'tags'} changed`,
+    ]
+    return `  ${repository}: ${counts.filter(Boolean).join(', ') || 'no version added or removed'}`
+  })
+}
+
+function texts(value: unknown): string[] {
+  return Array.isArray(value) ? value.map(String) : []
+}
+
+/** Names of packages and sentences of validators must not control the terminal. */
+function lines(all: readonly string[]): string {
+  return all.map(printable).join('\n')
+}

@@ -1,0 +1,40 @@
+/** Puts the parts of releases together. */
+import { formats } from '../../formats/index.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { Conditions } from './conditions.js'
+import { ReleaseContext } from './context.js'
+import { ReleaseHistory } from './history.js'
+import type { OpenReleasesParts } from './open.js'
+import { Releases } from './releases.js'
+import { Stages } from './stages.js'
+
+/** Versions that validators are asked about at a time. Their deadlines also run while they wait for a thread. */
+const VALIDATIONS = 4
+
+export function assemble({
+  storage,
+  gate,
+  repositories: opened,
+  lists,
+  findIngredients,
+  now,
+}: OpenReleasesParts): Releases {
+  const { pool, rows, ledger, state: metadata } = storage
+  const { repositories, registry, admission, indexer, signatures } = opened
+  const stages = new Stages({ metadata, ledger, repositories, now })
+  const history = new ReleaseHistory(pool)
+  const context = new ReleaseContext({ metadata, gate, stages, history, formats, registry, now })
+  const validations = new ParallelQueue(VALIDATIONS)
+  const conditions = new Conditions({
+    pool,
+    metadata,
+    formats,
+    lists,
+    findIngredients,
+    admission,
+    validations,
+    signatures,
+    nowMs: Date.now,
+  })
+  return new Releases({ context, conditions, metadata, rows, ledger, indexer, admission, validations })
+}

@@ -1,0 +1,142 @@
+/**
+ * Reads the history of releases. It has no tables of its own: each entry is an access record that the log has written, and rows are never
+ * overwritten. So the history is committed together with what it describes, and a restore to any moment finds both in agreement.
+ */
+import type pg from 'pg'
+import { releaseName } from '../../protocol/api/shapes/releases.js'
+import { decodeChange } from '../../protocol/log/entry.js'
+import type { RowKey, Table, Tables } from '../../protocol/metadata/rows.js'
+import type { Principal } from '../../protocol/ports.js'
+import type { Change } from '../../protocol/records.js'
+import type { ReleasedVersion, ReleaseEntry } from '../../protocol/releases/records.js'
+import { lru } from '../../protocol/runtime/lru.js'
+
+export interface LoggedEntry extends ReleaseEntry {
+  /** Its place in the log. */
+  number: number
+}
+
+export interface Release {
+  name: string
+  versions: readonly ReleasedVersion[]
+  /** Oldest first. The first entry is the creation. */
+  entries: readonly [LoggedEntry, ...LoggedEntry[]]
+}
+
+/** The creation or promotion by which a release came into a stage. */
+export interface StageStay {
+  entry: LoggedEntry
+  /** Place in the log of the rollback that ended it; undefined: the release is still there. */
+  endedBy?: number
+}
+
+const ENTRIES = `select since, value from record where kind = 'access' and name = 'release'`
+const CONTENTS_REMEMBERED = 200
+
+export class ReleaseHistory {
+  readonly #db: Pick<pg.Pool, 'query'>
+  /** Contents never change. By the name of the release. */
+  readonly #contents = lru<ReleasedVersion[]>(CONTENTS_REMEMBERED)
+
+  constructor(db: Pick<pg.Pool, 'query'>) {
+    this.#db = db
+  }
+
+  async release(name: string): Promise<Release | undefined> {
+    if (!releaseName.safeParse(name).success) return undefined
+    const [created, ...later] = await this.#entries(`and value::json ->> 'release' = $1 order by since`, [name])
+    return created && { name, versions: await this.#contentsOf(created), entries: [created, ...later] }
+  }
+
+  /** The creations before a place in the log, the newest first. */
+  created(before: number, limit: number): Promise<LoggedEntry[]> {
+    const newest = `and scope = 'fleet' and sub = 'created' and since < $1`
+    return this.#entries(
+      `${newest} and until is null union all (${ENTRIES} ${newest} and until is not null order by since desc limit $2)
+       order by since desc limit $2`,
+      [before, limit],
+    )
+  }
+
+  /** Oldest first. */
+  async staysIn(stage: string): Promise<StageStay[]> {
+    return staysOf(
+      await this.#entries(`and value::json ->> 'stage' = $1 and sub <> 'approved' order by since`, [stage]),
+    )
+  }
+
+  /** The group of changes that an entry begins. */
+  async changesOf({ number }: LoggedEntry): Promise<Change[]> {
+    const [{ groupEnd = number } = {}] = await this.#changes(number, number)
+    // A restore may have ended within the group.
+    return (await this.#changes(number, groupEnd)).filter((change) => change.groupEnd === groupEnd)
+  }
+
+  /** Reads rows as they were after the change with this number, and returns a function that looks them up. */
+  async rowsAt(keys: readonly RowKey[], number: number): Promise<PastRows> {
+    const row = 'select value from record where kind = t.k and scope = t.s and name = t.n and sub = t.b and since <= $5'
+    const { rows } = await this.#db.query<{ at: string; value: string }>(
+      `select at, value from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(k, s, n, b, at)
+       cross join lateral ((${row} and until is null) union all (${row} and until > $5 order by since desc limit 1)) as found`,
+      [...(['table', 'scope', 'name', 'sub'] as const).map((part) => keys.map((key) => key[part])), number],
+    )
+    const found = new Map(rows.map(({ at, value }) => [keys[Number(at) - 1]?.text, JSON.parse(value)]))
+    return ({ text }) => found.get(text)
+  }
+
+  async #contentsOf(created: LoggedEntry): Promise<ReleasedVersion[]> {
+    const contents =
+      this.#contents.get(created.release) ??
+      (await this.changesOf(created)).flatMap((change) => ('contents' in change ? change.contents : []))
+    this.#contents.set(created.release, contents)
+    return contents
+  }
+
+  async #changes(first: number, last: number): Promise<Change[]> {
+    const { rows } = await this.#db.query<{ body: Buffer }>(
+      'select body from log where number between $1 and $2 and body is not null order by number',
+      [first, last],
+    )
+    return rows.map(({ body }) => decodeChange(body))
+  }
+
+  async #entries(condition: string, values: unknown[]): Promise<LoggedEntry[]> {
+    const { rows } = await this.#db.query<{ since: string; value: string }>(`${ENTRIES} ${condition}`, values)
+    return rows.map(({ since, value }) => ({ ...(JSON.parse(value) as ReleaseEntry), number: Number(since) }))
+  }
+}
+
+export type PastRows = <T extends Table>(key: RowKey<T>) => Tables[T] | undefined
+
+/** `entries`: oldest first. */
+export function staysOf(entries: readonly LoggedEntry[]): StageStay[] {
+  const stays: StageStay[] = []
+  const open = new Map<string, StageStay>()
+  for (const entry of entries) {
+    const key = `${entry.stage} ${entry.release}`
+    const stay = open.get(key)
+    if (entry.id === 'rolled_back' && stay) stay.endedBy = entry.number
+    if (entry.id !== 'created' && entry.id !== 'promoted') continue
+    const begun = { entry }
+    open.set(key, begun)
+    stays.push(begun)
+  }
+  return stays
+}
+
+/** The entries by which the release came into the stages where it is now, oldest first. */
+export function placesOf({ entries }: Release): LoggedEntry[] {
+  return staysOf(entries).flatMap(({ entry, endedBy }) => (endedBy === undefined ? [entry] : []))
+}
+
+/** Approvals by an earlier user of the same name do not count. */
+export function hasApproved(
+  { name, user }: Pick<Principal, 'name' | 'user'>,
+  stage: string,
+  { entries }: Release,
+): boolean {
+  return entries.some(
+    (entry) =>
+      entry.id === 'approved' && entry.stage === stage && entry.by === name && entry.at >= (user?.createdAt ?? ''),
+  )
+}

@@ -1,0 +1,129 @@
+/** Replies of REST about stages and releases. */
+import { z } from 'zod'
+import { BLOCKING_SEVERITIES } from '../../advisories/records.js'
+import { pageOf } from '../page.js'
+import { time } from '../shapes.js'
+
+export const stageName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'must be up to 40 lowercase letters, digits and hyphens')
+export const releaseName = z
+  .string()
+  .regex(/^[A-Za-z0-9][A-Za-z0-9._+-]{0,99}$/, 'must be up to 100 letters, digits and the characters . _ + -')
+
+export const stageConditionsShape = z.object({
+  provenance: z.boolean().meta({ description: 'Every version has verified provenance' }),
+  advisories_from: z
+    .enum(BLOCKING_SEVERITIES)
+    .nullable()
+    .meta({ description: 'No advisory of this severity or a higher one affects a version, or a package in an image' }),
+  validators: z
+    .array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, 'must be the name of a plugin'))
+    .max(20)
+    .meta({ description: 'Plugins that let every version pass' }),
+  approvals: z.int().min(0).max(20).meta({ description: 'Number of people, not counting the creator of the release' }),
+  approvers: z
+    .string()
+    .regex(/^[^\p{Cc}\p{Cs}]{1,128}$/u, 'must be the name of a group')
+    .nullable()
+    .meta({ description: 'The group that approves; null: people who may publish in the stage' }),
+})
+
+export const stageShape = z
+  .object({
+    name: z.string(),
+    after: z.string().nullable().meta({ description: 'The stage that releases come from' }),
+    repositories: z.array(z.object({ key: z.string(), format: z.string() })),
+    ...stageConditionsShape.shape,
+    release: z
+      .string()
+      .nullable()
+      .meta({ description: 'The release that was promoted last, which a rollback takes back' }),
+    created_at: time,
+  })
+  .meta({ id: 'Stage' })
+
+export const stageList = pageOf(stageShape)
+
+const releaseSummaryShape = z
+  .object({
+    name: z.string(),
+    stages: z.array(z.string()).meta({ description: 'Where it is, in the order in which it got there' }),
+    formats: z.array(z.string()),
+    version_count: z.number(),
+    bytes: z.number(),
+    created_at: time,
+    created_by: z.string(),
+  })
+  .meta({ id: 'ReleaseSummary' })
+
+export const releaseList = pageOf(releaseSummaryShape)
+
+const stageCheckShape = z.object({
+  stage: z.string(),
+  conditions: z.array(
+    z.object({
+      kind: z.enum(['provenance', 'advisories', 'validator', 'approvals']),
+      state: z.enum(['met', 'unmet', 'unknown']).meta({ description: '`unknown` stops a promotion, too' }),
+      sentence: z.string(),
+      details: z.array(z.string()),
+    }),
+  ),
+  problems: z.array(z.string()).meta({ description: 'Other reasons against a promotion' }),
+})
+
+export const releaseShape = releaseSummaryShape
+  .extend({
+    versions: z.array(
+      z.object({
+        format: z.string(),
+        repository: z.string().nullable().meta({ description: 'In the furthest stage in which you may see it' }),
+        package: z.string(),
+        version: z.string(),
+        tags: z.array(z.string()),
+        bytes: z.number(),
+        files: z
+          .array(z.object({ path: z.string(), size: z.number(), sha256: z.string() }))
+          .meta({ description: 'Layers and other parts included' }),
+      }),
+    ),
+    next: z
+      .array(stageCheckShape.extend({ may_promote: z.boolean(), may_approve: z.boolean() }))
+      .meta({ description: 'The stages that it can enter next' }),
+    may_roll_back: z.array(z.string()).meta({ description: 'The stages from which you may take it back' }),
+    history: z
+      .array(
+        z.object({
+          action: z.enum(['created', 'approved', 'promoted', 'rolled_back']),
+          stage: z.string(),
+          by: z.string(),
+          at: time,
+        }),
+      )
+      .meta({ description: 'Oldest first' }),
+  })
+  .meta({ id: 'Release' })
+
+const changesShape = z
+  .array(z.object({ repository: z.string(), added: z.number(), removed: z.number(), tags_moved: z.number() }))
+  .meta({ description: 'Numbers of versions and tags' })
+
+export const promotionShape = stageCheckShape
+  .extend({
+    release: z.string(),
+    outcome: z
+      .enum(['promoted', 'already_there', 'possible', 'refused'])
+      .meta({ description: 'The last two are the results of a dry run' }),
+    changes: changesShape,
+  })
+  .meta({ id: 'Promotion' })
+
+export const rollbackShape = z
+  .object({
+    release: z.string(),
+    stage: z.string(),
+    outcome: z.enum(['rolled_back', 'possible']),
+    changes: changesShape,
+    remarks: z.array(z.string()).meta({ description: 'What does not return to its earlier state, and why' }),
+  })
+  .meta({ id: 'Rollback' })

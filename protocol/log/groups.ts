@@ -1,0 +1,34 @@
+/**
+ * A group is a run of changes, possibly in several scopes, that every machine applies in one step, such as the promotion of a release. Each
+ * of them names the number of the last one, so a node that sees only some scopes still knows where the group ends. No checkpoint ends
+ * within a group.
+ */
+import { decodeChange, type LogItem } from './entry.js'
+
+/** The number of the last change of the group that the items end in; undefined: they end between groups. */
+export function openGroupEnd(items: readonly LogItem[]): number | undefined {
+  const end = groupEndOf(items.findLast((item) => 'body' in item))
+  return end !== undefined && end > (items.at(-1)?.number ?? 0) ? end : undefined
+}
+
+/** How many of the items can be applied without beginning a group that goes on after them. */
+export function wholeLength(items: readonly LogItem[]): number {
+  const end = openGroupEnd(items)
+  if (end === undefined) return items.length
+  return items.findLastIndex((item) => 'body' in item && groupEndOf(item) !== end) + 1
+}
+
+/** Divides items into runs of `length`. A run that would end within a group goes on to the end of the group. */
+export function* wholeRuns(items: readonly LogItem[], length: number): Generator<{ start: number; end: number }> {
+  const first = items[0]?.number ?? 0
+  for (let start = 0; start < items.length; ) {
+    const last = openGroupEnd(items.slice(start, start + length))
+    const end = Math.min(items.length, last === undefined ? start + length : last - first + 1)
+    yield { start, end }
+    start = end
+  }
+}
+
+function groupEndOf(item: LogItem | undefined): number | undefined {
+  return item && 'body' in item ? decodeChange(item.body).groupEnd : undefined
+}

@@ -1,0 +1,87 @@
+/**
+ * What the log says about stages and releases (primary/releases/). These are access records, which nodes store without reading them, so
+ * backups, rescues and the signed log cover releases like everything else.
+ */
+import type { Severity } from '../advisories/advisory.js'
+import type { Digest, VersionKey } from '../records.js'
+
+export interface ReleaseRecords {
+  stage: StageRecord
+  release: ReleaseEntry
+  /** There is no such record: see `ReleaseContentsStep`. */
+  releaseContents: never
+}
+
+/** Local repositories, one for each format, that releases enter together. */
+export interface StageRecord {
+  /** Its name. */
+  id: string
+  /** The stage that releases come from; undefined: this is a first one. */
+  after?: string
+  /** Keys. */
+  repositories: string[]
+  conditions: StageConditions
+  createdAt: string
+}
+
+/** What a release needs to enter a stage. */
+export interface StageConditions {
+  /** Every version has verified provenance. */
+  provenance: boolean
+  /** No advisory of this severity or a higher one affects a version. */
+  advisoriesFrom?: Exclude<Severity, 'unknown'>
+  /** Names of validators that let every version pass. */
+  validators: string[]
+  /** Number of people, not counting the creator of the release. */
+  approvals: number
+  /** The group that they belong to; undefined: they may publish in the stage. */
+  approvers?: string
+}
+
+export type ReleaseAction = 'created' | 'approved' | 'promoted' | 'rolled_back'
+
+/**
+ * One line in the history of a release. Each replaces the last one of the same action, so machines keep four of them in memory however
+ * many releases there are. The primary finds the earlier ones among the past rows. An entry begins a group of changes (log/groups.ts), whose
+ * other members are what it describes.
+ */
+export interface ReleaseEntry {
+  id: ReleaseAction
+  release: string
+  stage: string
+  /** The stage that a promotion came from. */
+  from?: string
+  /** The repositories of the stage that hold the release's versions, by format. */
+  scopes: Record<string, string>
+  /** Number of versions in the release. */
+  versions: number
+  by: string
+  /** ISO 8601. */
+  at: string
+}
+
+/**
+ * Lists the versions that a new release has in the step's repository, so only nodes that may hold the repository learn them. It removes a
+ * record that never exists, and therefore changes no row.
+ */
+export interface ReleaseContentsStep {
+  kind: 'access'
+  subject: 'releaseContents'
+  id: ''
+  record: null
+  contents: ReleasedVersion[]
+}
+
+/** A version as it was when the release was created. */
+export interface ReleasedVersion extends ReleasedRecord {
+  format: string
+  /** The name and version as people know them. */
+  shown: VersionKey
+  /** The records that it consists of besides its own, such as layers. */
+  parts: ReleasedRecord[]
+}
+
+export interface ReleasedRecord extends VersionKey {
+  files: { path: string; digest: Digest; size: number }[]
+  tags: string[]
+}
