@@ -36,10 +36,12 @@ import { primaryCommand, upCommand } from './commands/run.js'
 import { runCommand } from './commands/run-client.js'
 import { safeguardsCommand } from './commands/safeguards.js'
 import { sbomCommand } from './commands/sbom.js'
+import { signaturesCommand } from './commands/signatures.js'
 import { stageCommand } from './commands/stage.js'
 import { statusCommand } from './commands/status.js'
 import { storageCommand } from './commands/storage.js'
 import { tokenCommand } from './commands/token.js'
+import { trustRootCommand } from './commands/trust-root.js'
 import { uploadCommand } from './commands/upload.js'
 import { upstreamCommand } from './commands/upstream.js'
 import { usageCommand } from './commands/usage.js'
@@ -84,6 +86,8 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     lockFileCommand(terminal),
     sbomCommand(terminal),
     buildCommand(terminal),
+    signaturesCommand(terminal),
+    trustRootCommand(terminal),
     safeguardsCommand(terminal),
     advisoryCommand(terminal),
     upstreamCommand(terminal),

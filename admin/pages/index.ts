@@ -49,6 +49,7 @@ import { retentionPages } from './repositories/retention.js'
 import { reviewPages } from './repositories/review.js'
 import { rulePages } from './repositories/rules.js'
 import { settingsPages } from './repositories/settings.js'
+import { signaturePages } from './repositories/signatures.js'
 import { spacePages } from './repositories/space.js'
 import { uploadPages } from './repositories/upload.js'
 import { upstreamPages } from './repositories/upstreams.js'
@@ -57,6 +58,7 @@ import { pluginPages } from './settings/plugins.js'
 import { providerPages } from './settings/providers.js'
 import { safeguardPages } from './settings/safeguards.js'
 import { trustPages } from './settings/trust.js'
+import { trustRootPages } from './settings/trust-root.js'
 import { webhookPages } from './settings/webhooks.js'
 
 export interface Area {
@@ -96,6 +98,7 @@ export const areas: readonly Area[] = [
       ...reviewPages,
       ...removedPages,
       ...rulePages,
+      ...signaturePages,
       ...retentionPages,
       ...spacePages,
       ...repositoryAccessPages,
@@ -127,6 +130,7 @@ export const areas: readonly Area[] = [
       ...newProviderPages,
       ...trustPages,
       ...safeguardPages,
+      ...trustRootPages,
       ...advisorySettingsPages,
       ...webhookPages,
       ...pluginPages,

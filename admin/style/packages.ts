@@ -121,6 +121,8 @@ td .copy { margin: .2rem; }
 .lines .gap { padding-left: 5.2rem; color: var(--soft); }
 
 .chart { display: block; width: 100%; height: 3.5rem; margin: 0 0 .6rem; fill: var(--accent); background: linear-gradient(var(--line), var(--line)) bottom / 100% 1px no-repeat; }
+.signatures :is(p, td, .sentences span) { overflow-wrap: anywhere; }
+.package .signatures .facts { grid-template-columns: 1fr; }
 .sum { font-size: .75rem; overflow-wrap: anywhere; }
 
 .readme { margin: 0 0 2rem; padding: 1.5rem clamp(1rem, 3vw, 2rem); background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); overflow-wrap: break-word; }

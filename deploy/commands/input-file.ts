@@ -26,11 +26,11 @@ export async function readJsonObject(path: string, terminal: Pick<Terminal, 'fol
   throw usageError(`${path} must hold a JSON object`)
 }
 
-/** OpenPGP keys in ASCII armour. Distributions have them as bytes, too. */
+/** Keys in PEM or in OpenPGP's ASCII armour. Distributions have OpenPGP keys as bytes, too. */
 export async function readKeyFile(path: string, terminal: Pick<Terminal, 'folder'>): Promise<string> {
   const bytes = await readBytes(path, terminal)
   // The comments around the armour may have any encoding.
-  if (bytes.includes('-----BEGIN PGP')) return bytes.toString('latin1')
+  if (bytes.includes('-----BEGIN ')) return bytes.toString('latin1')
   const isUtf16 = bytes[0] === 0xff || bytes[0] === 0xfe
   if (isUtf16) return decodeSavedText(bytes, path)
   const [begin, end] = ['BEGIN', 'END'].map((word) => `-----${word} PGP PUBLIC KEY BLOCK-----`)

@@ -48,11 +48,14 @@ import { repositoryEndpoints } from './repositories.js'
 import { retentionEndpoints } from './retention.js'
 import { safeguardEndpoints } from './safeguards.js'
 import { sbomEndpoints } from './sbom.js'
+import { signaturePolicyEndpoints } from './signature-policy.js'
+import { signatureVerdictEndpoints } from './signature-verdicts.js'
 import { logKeyEndpoints, signingKeyEndpoints } from './signing-keys.js'
 import { stageEndpoints } from './stages.js'
 import { subscriptionEndpoints } from './subscriptions.js'
 import { tokenEndpoints } from './tokens.js'
 import { trustEndpoints } from './trust.js'
+import { trustRootEndpoints } from './trust-root.js'
 import { uploadEndpoints } from './uploads.js'
 import { upstreamEndpoints } from './upstreams.js'
 import { usageEndpoints } from './usage.js'
@@ -109,6 +112,9 @@ const PRIMARY_ENDPOINTS = [
   buildEndpoints,
   safeguardEndpoints,
   heldEndpoints,
+  signaturePolicyEndpoints,
+  signatureVerdictEndpoints,
+  trustRootEndpoints,
   stageEndpoints,
   releaseEndpoints,
   advisoryEndpoints,

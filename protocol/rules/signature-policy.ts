@@ -14,15 +14,15 @@ export interface SignaturePolicy {
 /** Either `issuer` or `key` is set. A signature must fit all fields. */
 export interface TrustedSigner {
   /** A glob for the packages that it may sign; undefined: all. */
-  packages?: string
+  packages?: string | undefined
   /** Patterns for the identity provider, the source repository and the workflow or person (primary/packages/signatures/pattern.ts). */
-  issuer?: string
-  source?: string
-  builder?: string
+  issuer?: string | undefined
+  source?: string | undefined
+  builder?: string | undefined
   /** Public keys in PEM or in OpenPGP's armour, or the certificates of authorities in PEM. */
-  key?: string
+  key?: string | undefined
   /** With authorities: parts of the distinguished name that the signer's certificate must have, or '*'. */
-  subject?: string
+  subject?: string | undefined
 }
 
 /** The authorities and logs of Sigstore that the registry trusts. An access record, which nodes store without reading it. */

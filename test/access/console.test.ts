@@ -94,6 +94,11 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/imports/{name}/report': { shows: 'administrator', does: { retry: 'administrator' } },
   '/admin/imports/{name}/since': { shows: 'administrator', does: {} },
   '/admin/audit/export': { shows: 'auditor', does: {} },
+  '/browse/{repository}/signatures': {
+    shows: 'audits a repository',
+    does: all('administers a repository', 'create distrust mode off verify'),
+  },
+  '/admin/trust-root': { shows: 'auditor', does: all('administrator', 'create remove') },
   '/browse/{repository}/retention': {
     shows: 'audits a repository',
     does: { save: 'administers a repository' },
@@ -197,6 +202,7 @@ const READ: Record<string, object> = {
     ...{ nodes: null, repositories: [], more_repositories: 0 },
   },
   'edge_nodes.get': NODE,
+  'signature_policy.get': { policy: { signers: [{ key: 'k' }] }, schemes: [], why_not: null, has_trust_root: false },
   'names.list': { items: [{ name: 'mine', title: '' }] },
   'grants.get': {
     ...{ id: 'something', user: 'someone', group: null, token: null },

@@ -67,6 +67,8 @@ const ASKS: Record<string, Asks> = {
   'retention.get': { repository: 'audit' },
   'retention.removals': { repository: 'audit' },
   'withheld.list': { repository: 'audit' },
+  'signature_policy.get': { repository: 'audit' },
+  'signatures.list': { repository: 'audit' },
   'held.list': { repository: 'audit' },
   'held.file': { repository: 'audit' },
   'held.release': { repository: 'admin' },

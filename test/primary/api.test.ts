@@ -15,6 +15,7 @@ import { Jobs } from '../../primary/jobs/jobs.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
 import { Repositories } from '../../primary/packages/repositories/repositories.js'
 import type { Retentions } from '../../primary/packages/retention/retentions.js'
+import type { SignatureVerdicts } from '../../primary/packages/signatures/verdicts.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { Audit } from '../../primary/people/accounts/audit.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
@@ -766,6 +767,7 @@ async function build({ pool }: TestDatabase) {
     formats: [files],
     registry,
     admission: { contextOf: () => assert.fail('not used here') },
+    signatures: over({}) as SignatureVerdicts,
     open: registry.repository.bind(registry),
     members: registry.members.bind(registry),
     merges: registry.merges.bind(registry),

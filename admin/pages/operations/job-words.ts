@@ -80,6 +80,13 @@ const KINDS = new Map<string, KindWords>(
       title: 'Move of the files',
       outcome: (n) => [`copied ${count(n('copied'), 'file')} with ${bytes(n('copiedBytes'))}`],
     },
+    'verify-signatures': {
+      title: 'Verification of signatures',
+      outcome: (n) => [
+        `verified ${count(n('verified'), 'version')}`,
+        some(n('missing') + n('failed'), (them) => `did not accept ${them}`, 'version'),
+      ],
+    },
     'try-plugin': {
       title: 'Trial of a plugin',
       outcome: (n) => [`saw ${count(n('versions'), 'version')}`, `would let ${grouped(n('pass'))} pass`],

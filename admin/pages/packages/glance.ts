@@ -10,6 +10,7 @@ import type { PageContext } from '../page.js'
 import { brief } from '../repositories/sections.js'
 import type { OpenPackage } from './head.js'
 import { ignoreRefusal } from './refusal.js'
+import { type VerdictJson, verdictTag } from './signatures.js'
 import { clipped, type PackageVersion, stateOf } from './version.js'
 
 type VersionAdvisories = z.output<typeof versionAdvisoryList>
@@ -18,7 +19,11 @@ type VersionAdvisories = z.output<typeof versionAdvisoryList>
 const UNFOLDED = 3
 const MOST_LISTED = 100
 
-export async function glance(context: PageContext, { version, part }: OpenPackage): Promise<Html> {
+export async function glance(
+  context: PageContext,
+  { version, part }: OpenPackage,
+  verdict: VerdictJson | undefined,
+): Promise<Html> {
   const { repository, package: name, id, facts, published_at } = version
   const known = await readAdvisories(context, name, id)
   const state = stateOf(version)
@@ -27,7 +32,7 @@ export async function glance(context: PageContext, { version, part }: OpenPackag
     ['Advisories', inBrief(known)],
     ['Published', ago(published_at, context.nowMs)],
     ['Licence', clipped(facts.licence ?? part?.facts.licence ?? 'not stated', 100)],
-    ['Provenance', provenanceOf(version)],
+    ['Provenance', verdict ? verdictTag(verdict) : provenanceOf(version)],
     ['Rules', html`<a href="${address.why(repository, name, version.version)}">${ruled}</a>`],
   )}</div>${advisoryTable(known)}`
 }

@@ -20,6 +20,7 @@ import { imageSections } from './image.js'
 import { pluginFacts } from './plugin-facts.js'
 import { readmeOf } from './readme.js'
 import { versionBills } from './sbom.js'
+import { linked, readVerdict, verdictSection } from './signatures.js'
 import { clipped, isImage, type PackageVersion, stateOf } from './version.js'
 
 const DAYS = 90
@@ -33,10 +34,11 @@ const LINKS = {
 
 export async function overviewTab(context: PageContext, open: OpenPackage): Promise<Html> {
   const { version } = open
+  const verdict = await readVerdict(context, version)
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
-  return html`${warning(version)}${await glance(context, open)}<div class="package">
+  return html`${warning(version)}${await glance(context, open, verdict)}<div class="package">
 <div>${installs(version)}${story}</div>
-<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${provenance(version)}${await buildsOfVersion(context, version)}${await versionBills(context, version)}${await pluginFacts(context, version)}</div>
+<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${verdict && verdictSection(verdict)}${verdict?.state !== 'verified' && provenance(version)}${await buildsOfVersion(context, version)}${await versionBills(context, version)}${await pluginFacts(context, version)}</div>
 </div>`
 }
 
@@ -134,8 +136,4 @@ function provenance({ provenance: known }: PackageVersion): Content {
 
 function section(content: Html): Html {
   return html`<section><h2>Provenance</h2>${content}</section>`
-}
-
-function linked(url: string): Content {
-  return /^https?:\/\//.test(url) ? html`<a href="${url}" rel="noopener noreferrer nofollow">${url}</a>` : url
 }

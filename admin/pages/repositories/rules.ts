@@ -28,7 +28,7 @@ const rules: AdminPage = {
       ...(administers && { create: { text: 'Block a version', form: blockForm(known.key, context) } }),
       content: html`<section><h2>Blocks</h2>${blockList(known.blocked, context)}</section>
 ${known.repo_type !== 'local' && [waitingSection(known, context), nameSection(known, context)]}
-${known.repo_type !== 'virtual' && holdingSection(known, context)}
+${known.repo_type !== 'virtual' && [holdingSection(known, context), signatureSection(known)]}
 ${await withheldSection(known.key, context)}
 <p>${tellMeWhen(context, { repository: known.key, about: 'rules' })}</p>`,
     }
@@ -132,4 +132,8 @@ function holdingSection(known: RepositoryJson, { administers, forms }: PageConte
   return html`<section><h2>Review</h2>
 <p>${isOn ? 'Nobody can download a new version until an administrator of this repository releases it.' : 'New versions need no review.'} <a href="${address.repository(known.key)}/review">Held and rejected versions</a></p>
 ${administers && forms.form('hold', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
+}
+
+function signatureSection({ key }: RepositoryJson): Content {
+  return html`<section><h2>Signatures</h2><p>Who must have built or signed new versions: <a href="${address.repository(key)}/signatures">Signatures and provenance</a></p></section>`
 }

@@ -12,10 +12,8 @@ import { type KeylessSigner, type KeySigner, nameOfKey } from './signers.js'
 import { readClaim, readStatement, type SignedStatement } from './statement.js'
 import { requireAbout } from './subject.js'
 import type { TrustRoot } from './trust-root.js'
-import { unverified, type VerifiedSignature } from './verdict.js'
+import { NO_TRUST_ROOT, unverified, type VerifiedSignature } from './verdict.js'
 
-const NO_ROOT =
-  'Keyless signatures need a trust root, and none is pinned. Make trusted_root.json with "cosign trusted-root create", or get it from TUF on a connected machine; then an administrator runs "cairn trust-root set trusted_root.json"'
 const NO_SERVICES = { certificateAuthorities: [], timestampAuthorities: [], tlogs: [], ctlogs: [] }
 
 /** Sentences for the library's codes, by their beginnings. */
@@ -42,7 +40,7 @@ export function verifySigstore(
   if (key) return byKey(entity, statement, key, keyed, root)
   if (entity.key.$case === 'public-key') throw unverified('The signature was not made with a trusted key')
   if (keyless.length === 0) throw unverified('The signature is keyless, and the policy trusts only keys')
-  if (!root) throw unverified(NO_ROOT)
+  if (!root) throw unverified(NO_TRUST_ROOT)
   const { material } = root
   const thresholds = {
     tlogThreshold: Math.min(1, material.tlogs.length),

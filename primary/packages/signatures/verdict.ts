@@ -35,6 +35,9 @@ export interface VerifiedSignature {
   loggedAt?: string | undefined
 }
 
+export const NO_TRUST_ROOT =
+  'Keyless signatures need a trust root, and none is pinned. Make trusted_root.json with "cosign trusted-root create", or get it from TUF on a connected machine; then an administrator runs "cairn trust-root set trusted_root.json"'
+
 /** The error for a signature that does not count. Any other error means that verification could not be finished. */
 export function unverified(sentence: string): RegistryError {
   return new RegistryError('invalid', sentence, { code: 'signature_invalid' })

@@ -63,12 +63,13 @@ export class SignatureVerdicts {
   }
 
   /** The verdict by the repository's own policy: the stored one if it is good and nothing has changed since. */
-  async current(repository: RepositoryRecord, version: VersionKey): Promise<StoredVerdict | undefined> {
+  async current(repository: RepositoryRecord, version: VersionKey): Promise<SignatureVerdict & { checkedAt?: string }> {
     const { admission, tables } = this.#parts
     const { signatures: policy, scope } = repository
+    if (!policy) return unchecked(`${repository.key} has no signature policy`)
     const context = admission.contextOf(repository)
-    const manifest = policy && (await this.stored(context, version))
-    if (!manifest) return undefined
+    const manifest = await this.stored(context, version)
+    if (!manifest) return unchecked('It is verified when its first file is requested')
     const known = await tables.verdict(scope, version)
     const isSame = known?.basis === this.#basisOf(policy, manifest)
     if (isSame && known.state === 'verified') return known

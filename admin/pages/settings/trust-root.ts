@@ -1,0 +1,56 @@
+/** The trust root of Sigstore, with which keyless signatures are verified. */
+import { trustRootShape } from '../../../protocol/api/shapes/signatures.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { html } from '../../html.js'
+import { api } from '../../rest.js'
+import { moment, properties } from '../../table.js'
+import type { AdminPage } from '../page.js'
+
+const PATH = '/admin/trust-root'
+
+const trustRoot: AdminPage = {
+  path: PATH,
+  link: { text: 'Trust root', for: 'auditor' },
+  maxFormBytes: 1024 * 1024,
+  show: async ({ rest, forms, administers }) => {
+    const root = await rest.get(api`/trust-root`, trustRootShape).catch((error: unknown) => {
+      if (!(error instanceof RegistryError && error.kind === 'missing')) throw error
+    })
+    const form = () =>
+      forms.form('create', { button: 'Pin this trust root' }, (fields) =>
+        fields.area('document', 'Contents of trusted_root.json', {
+          required: true,
+          rows: 8,
+          hint: 'Make it with cosign trusted-root create, or get it from TUF on a connected machine',
+        }),
+      )
+    const listed = (addresses: string[]) => addresses.map((one) => one || 'unnamed').join(', ') || 'none'
+    return {
+      title: 'Trust root',
+      ...(administers && { create: { text: root ? 'Replace the trust root' : 'Pin a trust root', form: form() } }),
+      content: root
+        ? html`<p>Keyless signatures are verified with the keys of these services, without asking them. When they get new keys, replace the trust root.</p>
+${properties(
+  ['Certificate authorities', listed(root.certificate_authorities)],
+  ['Transparency logs', listed(root.transparency_logs)],
+  ['Certificate logs', listed(root.certificate_logs)],
+  ['Timestamp authorities', listed(root.timestamp_authorities)],
+  ['Pinned', html`${moment(root.pinned_at)} by ${root.pinned_by}`],
+)}
+${administers && forms.form('remove', { button: 'Remove the trust root', danger: 'Remove the trust root' })}`
+        : html`<p class="empty">No trust root of Sigstore is pinned, so no keyless signature can be verified. Signatures by keys need none.</p>`,
+    }
+  },
+  handlers: {
+    create: async ({ rest, form }) => {
+      await rest.send('PUT', api`/trust-root`, form.get('document') ?? '')
+      return { redirect: PATH, notice: 'Pinned the trust root.' }
+    },
+    remove: async ({ rest }) => {
+      await rest.send('DELETE', api`/trust-root`)
+      return { redirect: PATH, notice: 'Removed the trust root.' }
+    },
+  },
+}
+
+export const trustRootPages: readonly AdminPage[] = [trustRoot]

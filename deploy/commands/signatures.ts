@@ -1,0 +1,175 @@
+/** `cairn signatures …`: who must have signed the versions of a repository, and what that policy says about them. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Command, Option } from 'commander'
+import { type Client, record, records } from '../client.js'
+import { usageError } from '../exit-code.js'
+import { type ClientFlags, type Columns, connect, type Fields, print, type Terminal, tableOf } from '../terminal.js'
+import { readKeyFile } from './input-file.js'
+import { clientCommand, repeatable, wholeNumber } from './options.js'
+import { commandGroup, rest } from './rest.js'
+
+const LOOK_MS = 250
+const VERDICTS: Columns = { PACKAGE: 'package', VERSION: 'version', STATE: 'state', WHY: 'sentence' }
+const SIGNERS: Columns = {
+  NUMBER: 'number',
+  SIGNER: ({ issuer, key_names: names, subject }) => [subject, issuer ?? names].flat().filter(Boolean).join(', '),
+  SOURCE: 'source',
+  BUILDER: 'builder',
+  PACKAGES: 'packages',
+}
+
+interface PolicyFlags extends ClientFlags {
+  mode?: string
+  needsProvenance?: boolean
+  exempt?: string[] | false
+  dryRun?: boolean
+}
+
+type SignerFlags = PolicyFlags &
+  Partial<Record<'issuer' | 'source' | 'builder' | 'key' | 'subject' | 'packages', string>>
+
+export function signaturesCommand(terminal: Terminal): Command {
+  return commandGroup('signatures', 'demand signatures or provenance of the versions in a repository', terminal, [
+    rest('show <key>', 'GET /repositories/{key}/signature-policy', { summary: 'show the policy', says: policyText }),
+    trust(terminal),
+    changing('distrust', 'stop trusting a signer')
+      .argument('<number>', 'as `cairn signatures show` lists it', wholeNumber(1, 1000))
+      .action((key: string, number: number, flags: PolicyFlags) =>
+        change(terminal, key, flags, (signers) => {
+          if (number > signers.length) throw usageError(`${key} has no signer ${number}`)
+          if (signers.length === 1)
+            throw usageError(`That is the last signer; \`cairn signatures off ${key}\` removes the policy`)
+          return signers.toSpliced(number - 1, 1)
+        }),
+      ),
+    changing('set', 'change the mode or the exceptions').action((key: string, flags: PolicyFlags) =>
+      change(terminal, key, flags, (signers) => {
+        if (signers.length === 0) throw usageError(`${key} has no policy; begin with \`cairn signatures trust\``)
+        return signers
+      }),
+    ),
+    rest('off <key>', 'DELETE /repositories/{key}/signature-policy', {
+      summary: 'remove the policy, and release the versions that only it holds',
+      says: (_, { key }) => `${key} needs no signatures`,
+    }),
+    rest('list <key>', 'GET /repositories/{key}/signatures?limit=1000', {
+      summary: 'list the verdicts about the stored versions',
+      options: { '--state <state>': { about: 'only these', choices: ['verified', 'missing', 'failed'] } },
+      columns: VERDICTS,
+    }),
+    verify(terminal),
+  ])
+}
+
+function changing(name: string, summary: string): Command {
+  const mode = new Option('--mode <mode>', 'report lets every version in; default for a new policy: enforce')
+  return clientCommand(name, summary)
+    .argument('<key>', 'repository')
+    .addOption(mode.choices(['enforce', 'report']))
+    .option('--needs-provenance', 'only an attestation of the build counts')
+    .option('--no-needs-provenance', 'a plain signature counts, too')
+    .option('--exempt <glob>', 'packages that need no signature; repeatable, replaces the list', repeatable)
+    .option('--no-exempt', 'remove all exceptions')
+    .option('--dry-run', 'change nothing; list what the policy would say about the stored versions')
+}
+
+function trust(terminal: Terminal): Command {
+  return changing('trust', 'add a signer; one good signature is enough for a version')
+    .option('--issuer <url>', 'for keyless signatures: the identity provider')
+    .option('--source <pattern>', 'the source repository; a * stands for one part of it, and at the end for any rest')
+    .option('--builder <pattern>', 'the workflow or e-mail address; with --key, the builder in the SLSA provenance')
+    .option(
+      '--key <file>',
+      "instead of --issuer: cosign's public key, OpenPGP keys, or certificates of authorities for notation",
+    )
+    .option(
+      '--subject <name>',
+      'with authorities: parts of the name of the signer, such as "C=US, ST=WA, O=Acme", or "*"',
+    )
+    .option('--packages <glob>', 'the packages that it may sign; default: all')
+    .action(async (key: string, flags: SignerFlags) => {
+      const { issuer, source, builder, subject, packages } = flags
+      const keys = flags.key === undefined ? undefined : await readKeyFile(flags.key, terminal)
+      const signer = { issuer, source, builder, subject, packages, key: keys }
+      const textOf = (one: Fields) => JSON.stringify(Object.keys(signer).map((name) => one[name]))
+      await change(terminal, key, flags, (signers) => [
+        ...signers.filter((one) => textOf(one) !== textOf(signer)),
+        signer,
+      ])
+    })
+}
+
+async function change(
+  terminal: Terminal,
+  key: string,
+  flags: PolicyFlags,
+  signersAfter: (before: Fields[]) => Fields[],
+): Promise<void> {
+  const client = await connect(flags, terminal)
+  const path = `${addressOf(key)}/signature-policy`
+  const before = record(record(await client.json('GET', path)).policy ?? {})
+  const policy = {
+    mode: flags.mode ?? before.mode,
+    needs_provenance: flags.needsProvenance ?? before.needs_provenance,
+    exempt: flags.exempt === false ? [] : (flags.exempt ?? before.exempt),
+    signers: signersAfter(records(before.signers ?? [])),
+  }
+  if (flags.dryRun) {
+    const verdicts = await preview(client, key, policy)
+    return print(terminal, flags, verdicts, () => tableOf(VERDICTS, verdicts))
+  }
+  const reply = record(await client.json('PUT', path, policy))
+  print(terminal, flags, reply, () => policyText(reply))
+}
+
+async function preview(client: Client, key: string, policy: Fields): Promise<Fields[]> {
+  const all: Fields[] = []
+  for (let after: unknown; after !== null; ) {
+    const page = record(await client.json('POST', `${addressOf(key)}/signatures/preview`, { policy, after }))
+    all.push(...records(page.items))
+    after = page.next
+  }
+  return all
+}
+
+/** The administrators of a repository may not read jobs, so it waits by the list of verdicts. */
+function verify(terminal: Terminal): Command {
+  return clientCommand('verify', 'verify all stored versions again, and release the held ones that pass')
+    .argument('<key>', 'repository')
+    .action(async (key: string, flags: ClientFlags) => {
+      const client = await connect(flags, terminal)
+      await client.json('POST', `${addressOf(key)}/signatures/verify`)
+      const look = async () => record(await client.json('GET', `${addressOf(key)}/signatures?limit=1`))
+      while ((await look()).is_verifying) await delay(LOOK_MS)
+      const counts = record((await look()).counts)
+      print(
+        terminal,
+        flags,
+        counts,
+        () => `${counts.verified} verified, ${counts.missing} without a signature, ${counts.failed} failed`,
+      )
+    })
+}
+
+function policyText({ policy, why_not: whyNot, has_trust_root: hasRoot }: Fields): string {
+  if (!policy) return String(whyNot ?? 'No signature is needed')
+  const { mode, needs_provenance: needsProvenance, signers, exempt } = record(policy)
+  const wanted = needsProvenance ? 'provenance' : 'a signature'
+  const numbered = records(signers).map((one, i): Fields => ({ ...one, number: i + 1 }))
+  return [
+    mode === 'enforce'
+      ? `New versions need ${wanted} from one of these:`
+      : `It is only reported whether versions have ${wanted} from one of these:`,
+    tableOf(SIGNERS, numbered),
+    Array.isArray(exempt) && exempt.length > 0 && `Except: ${exempt.join(', ')}`,
+    !hasRoot &&
+      numbered.some(({ issuer }) => issuer) &&
+      'No keyless signature can be verified until a trust root is pinned; see `cairn trust-root set --help`',
+  ]
+    .filter(Boolean)
+    .join('\n')
+}
+
+function addressOf(key: string): string {
+  return `/api/v1/repositories/${encodeURIComponent(key)}`
+}
