@@ -6,6 +6,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
+import { isIndexSet } from '../../protocol/format/index-set.js'
 import { isMark } from '../../protocol/metadata/review-mark.js'
 import type { Blobs, Metadata } from '../../protocol/ports.js'
 import type { Change, Digest, HeldFile, PackageFile, RepositoryRecord } from '../../protocol/records.js'
@@ -91,8 +92,15 @@ export class Prefetch {
     const repository = this.#options.metadata.scope(scope)
     const policy = repository && this.#policy(repository)
     if (!policy) {
-      for (const file of files)
-        if (!('offered' in file) && this.#isFollowed(scope, file)) this.#queue.add({ file, scope, isRequested: false })
+      const isSet = change.kind === 'publish' && isIndexSet(change.manifest.package)
+      // A set also has lists of earlier generations, after its newest ones.
+      const seen = new Set<string>()
+      for (const file of files) {
+        const name = lastingName(file.path)
+        if ('offered' in file || seen.has(name) || (!isSet && name !== file.path)) continue
+        seen.add(name)
+        if (this.#isFollowed(scope, file)) this.#queue.add({ file, scope, isRequested: false })
+      }
       return
     }
     const fetches = this.#isDue(policy)
@@ -105,7 +113,7 @@ export class Prefetch {
 
   /** Notes that a client has read a file of an index set. Nothing is fetched before that file changes. */
   noteIndexRead(scope: string, path: string): void {
-    this.#followed.set(`${scope}\0${path}`, true)
+    this.#followed.set(`${scope}\0${lastingName(path)}`, true)
   }
 
   /** Number of blobs that are still to be fetched. */
@@ -167,7 +175,7 @@ export class Prefetch {
   }
 
   #isFollowed(scope: string, { path }: HeldFile): boolean {
-    return this.#followed.has(`${scope}\0${path}`)
+    return this.#followed.has(`${scope}\0${lastingName(path)}`)
   }
 
   #isDue(policy: NodeSyncPolicy): boolean {
@@ -200,6 +208,11 @@ export class Prefetch {
     await blobs.settled?.(file.digest)
     if (!(await blobs.has(file.digest))) throw noRoom(file.path)
   }
+}
+
+/** Clients such as apt and dnf read lists by paths with their digests, which change with every generation. */
+function lastingName(path: string): string {
+  return path.replace(/[0-9a-f]{64}/, '*')
 }
 
 function noRoom(path: string): RegistryError {
