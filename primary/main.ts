@@ -181,7 +181,7 @@ async function compose(
     gate: access.gate,
     repositories,
     lists: knownAdvisories.lists,
-    findIngredients: () => whoUses.ingredients.catchUp(),
+    readImages: whoUses.catchUp,
     now,
   })
   const retentions = openRetentions(settings, { storage, repositories, fleet, jobs, keptIn: releases.keptIn })

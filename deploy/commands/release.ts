@@ -1,7 +1,7 @@
 /** `cairn release …`: creates releases, promotes them from stage to stage, and takes them back. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
-import { printable, record, records } from '../client.js'
+import { type Client, printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, type Fields, print, size, type Terminal, tableOf } from '../terminal.js'
 import { readTextFile } from './input-file.js'
@@ -64,15 +64,30 @@ function createCommand(terminal: Terminal): Command {
     .argument('<name>')
     .argument('[versions...]', VERSIONS)
     .option('--file <path>', 'a file with more versions, one on each line')
+    .option('--build <id>', 'also everything that this build gave out')
     .option('--stage <name>', 'default: the stage of the named repositories')
-    .action(async (name: string, named: string[], flags: ClientFlags & { file?: string; stage?: string }) => {
-      const listed = flags.file === undefined ? [] : (await readTextFile(flags.file, terminal)).split('\n')
-      const versions = [...named, ...listed.map((line) => line.trim()).filter((line) => /^[^#]/.test(line))]
-      if (versions.length === 0) throw usageError(`Name the versions of the release, ${VERSIONS}`)
-      const client = await connect(flags, terminal)
-      const release = record(await client.json('POST', '/api/v1/releases', { name, stage: flags.stage, versions }))
-      print(terminal, flags, release, () => `${headline(release)}\n${contentsOf(release)}`)
-    })
+    .action(
+      async (name: string, named: string[], flags: ClientFlags & { file?: string; build?: string; stage?: string }) => {
+        const listed = flags.file === undefined ? [] : (await readTextFile(flags.file, terminal)).split('\n')
+        const versions = [...named, ...listed.map((line) => line.trim()).filter((line) => /^[^#]/.test(line))]
+        if (versions.length === 0 && flags.build === undefined)
+          throw usageError(`Name the versions of the release, ${VERSIONS}`)
+        const client = await connect(flags, terminal)
+        if (flags.build !== undefined) versions.push(...(await outputsOf(client, flags.build)))
+        const release = record(await client.json('POST', '/api/v1/releases', { name, stage: flags.stage, versions }))
+        print(terminal, flags, release, () => `${headline(release)}\n${contentsOf(release)}`)
+      },
+    )
+}
+
+/** One file for each version. */
+async function outputsOf(client: Client, build: string): Promise<string[]> {
+  const files = records(await client.all(`/api/v1/builds/${encodeURIComponent(build)}/outputs`, Infinity))
+  if (files.length === 0) throw new RegistryError('missing', `The build ${build} gave out nothing that you may see`)
+  const byVersion = new Map(files.map((file) => [JSON.stringify([file.repository, file.package, file.version]), file]))
+  return [...byVersion.values()].map(
+    ({ repository, package: name, version, path }) => `${repository}/${path ?? `${name}@${version}`}`,
+  )
 }
 
 function promoteCommand(terminal: Terminal): Command {

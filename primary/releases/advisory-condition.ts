@@ -2,6 +2,7 @@
  * The condition that no advisory of some severity affects a release: its versions, and the packages that are installed in its images.
  * Exceptions count as they do for blocks in the target. An ecosystem without a source of advisories is never declared clean.
  */
+import { setTimeout } from 'node:timers/promises'
 import type pg from 'pg'
 import { Advisor } from '../../protocol/advisories/advisor.js'
 import { isAtLeast } from '../../protocol/advisories/advisory.js'
@@ -15,18 +16,22 @@ import type { StageConditions } from '../../protocol/releases/records.js'
 import { labelOf } from '../../protocol/rules/reason.js'
 import type { IngredientDetails } from '../who-uses/ingredient-table.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
+import { recordsOf } from './contents.js'
 
 export interface AdvisoryConditionParts {
   pool: Pick<pg.Pool, 'query'>
   metadata: Metadata
   formats: readonly Format[]
   lists: AdvisoryLists
-  /** Resolves when the images that were published so far are read, or are in line for that. */
-  findIngredients: () => Promise<void>
+  /** Finds the packages in the images that were published so far. */
+  readImages: () => Promise<void>
   nowMs: () => number
 }
 
 type Threshold = NonNullable<StageConditions['advisoriesFrom']>
+
+/** An ingredient of an image; or with the kind `unread`, an image that is not read, and in `details` why it cannot be. */
+type ImageRow = Record<'version' | 'kind' | 'key' | 'wanted' | 'details', string>
 
 /** A package that advisories may name. */
 interface AdvisedPackage {
@@ -38,20 +43,31 @@ interface AdvisedPackage {
   repository: RepositoryRecord
 }
 
+/** How long a check waits for images to be read. Other promotions and rollbacks may be waiting behind it. */
+const PATIENCE_MS = 10_000
+
 export async function advisoryCondition(
   parts: AdvisoryConditionParts,
   least: Threshold,
   versions: readonly CheckedVersion[],
 ): Promise<CheckedCondition> {
-  if (versions.some(({ source }) => source.format.parts)) await parts.findIngredients()
-  const [affected, doubts, remarks] = [new Set<string>(), new Set<string>(), new Set<string>()]
+  if (versions.some(({ source }) => source.format.images))
+    await Promise.race([parts.readImages(), setTimeout(PATIENCE_MS, undefined, { ref: false })])
+  const affected = new Set<string>()
+  const doubts = new Set<string>()
+  const uncovered = new Set<string>()
+  const remarks = new Set<string>()
   const advisorOf = advisors(parts, least)
   for (const version of versions) {
     const { packages, unread } = await packagesIn(parts, version)
     if (unread) doubts.add(unread)
-    if (packages.length === 0 && !unread)
-      remarks.add(`${labelOf(version.released.shown)} has nothing that advisories name`)
+    const own = labelOf(version.released.shown)
+    if (packages.length === 0 && !unread) uncovered.add(`${own} has nothing that advisories name`)
     for (const { format, name, subject, label, repository } of packages) {
+      if (!format.advisories) {
+        uncovered.add(`Cairn reads no advisories about the ${format.name} packages in ${own}`)
+        continue
+      }
       if (parts.lists.coverage(format.name) === 'none') doubts.add(`No source of advisories covers ${format.name}`)
       for (const { advisory, blocks, isCertain } of advisorOf(repository, format).findingsOn(name, subject, least)) {
         const line = `${label}: ${advisory.id} (${advisory.severity})`
@@ -62,7 +78,7 @@ export async function advisoryCondition(
   }
   if (parts.lists.digests().length === 0) doubts.add('No source of advisories is known; add one with cairn advisory')
   const what = isAtLeast(least, 'malware') ? 'malware' : `${least} or higher severity`
-  const details = [...affected, ...doubts, ...remarks]
+  const details = [...affected, ...doubts, ...uncovered, ...remarks]
   if (affected.size > 0)
     return { kind: 'advisories', state: 'unmet', sentence: `Advisories of ${what} affect the release`, details }
   if (doubts.size > 0)
@@ -72,7 +88,8 @@ export async function advisoryCondition(
       sentence: `It is not known whether advisories of ${what} affect the release`,
       details,
     }
-  return { kind: 'advisories', state: 'met', sentence: `No advisory of ${what} is known`, details }
+  const limit = uncovered.size > 0 ? ', but advisories do not cover all of the release' : ''
+  return { kind: 'advisories', state: 'met', sentence: `No advisory of ${what} is known${limit}`, details }
 }
 
 /** Advisors whose policy blocks from this severity on, so that they apply exceptions to it. */
@@ -97,27 +114,28 @@ async function packagesIn(
     const subject = subjectOf(source.format, { ...released.shown, meta: records[0]?.record.meta ?? '' })
     return { packages: [{ format: source.format, name: released.shown.package, subject, label, repository }] }
   }
-  if (!source.format.parts) return { packages: [] }
-  const own = [source.record.scope, released.package, [released, ...released.parts].map(({ version }) => version)]
+  const images = records
+    .slice(0, recordsOf(released).length)
+    .flatMap(({ record }) => (source.format.facts?.(record, undefined).layers?.length ? [record.version] : []))
+  if (images.length === 0) return { packages: [] }
+  // One statement, because an image moves from one table to the other when it has been read.
   const where = 'where scope = $1 and package = $2 and version = any($3)'
-  const waiting = await pool.query<{ problem: string | null }>(`select problem from unread_image ${where}`, own)
-  const { rows } = await pool.query<{ key: string; wanted: string; details: string }>(
-    `select key, wanted, details from ingredient ${where} and kind = 'contains'`,
-    own,
+  const { rows } = await pool.query<ImageRow>(
+    `select version, kind, key, wanted, details from ingredient ${where}
+     union all select version, 'unread', '', '', coalesce(problem, '') from unread_image ${where}`,
+    [source.record.scope, released.package, images],
   )
-  const packages = rows.flatMap(({ key, wanted, details }) => {
-    const { releases, isUnadvised } = JSON.parse(details) as IngredientDetails
-    const format = formats.find(({ name }) => key.startsWith(`${name} `))
-    if (!format?.advisories || isUnadvised) return []
+  const packages = rows.flatMap(({ kind, key, wanted, details }) => {
+    const format = kind === 'contains' ? formats.find(({ name }) => key.startsWith(`${name} `)) : undefined
+    const { releases, isUnadvised } = format ? (JSON.parse(details) as IngredientDetails) : {}
+    if (!format || isUnadvised) return []
     const known = { package: key.slice(format.name.length + 1), version: wanted }
     const subject = { knownAs: [known], releases }
     return [{ format, name: known.package, subject, label: `${labelOf(known)} in ${label}`, repository }]
   })
-  const [first] = waiting.rows
-  return first
-    ? {
-        packages,
-        unread: `The layers of ${label} ${first.problem ? `cannot be read: ${first.problem}` : 'have not been read yet'}`,
-      }
-    : { packages }
+  const unread = rows.find(({ kind }) => kind === 'unread')
+  if (unread?.details) return { packages, unread: `The layers of ${label} cannot be read: ${unread.details}` }
+  const isRead = !unread && images.every((image) => rows.some(({ version }) => version === image))
+  if (isRead) return { packages }
+  return { packages, unread: `The layers of ${label} have not been read yet, or CAIRN_READ_IMAGES is off` }
 }

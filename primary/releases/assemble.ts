@@ -1,4 +1,5 @@
 /** Puts the parts of releases together. */
+import { ecosystemsOf } from '../../formats/ecosystems.js'
 import { formats } from '../../formats/index.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { Conditions } from './conditions.js'
@@ -11,14 +12,7 @@ import { Stages } from './stages.js'
 /** Versions that validators are asked about at a time. Their deadlines also run while they wait for a thread. */
 const VALIDATIONS = 4
 
-export function assemble({
-  storage,
-  gate,
-  repositories: opened,
-  lists,
-  findIngredients,
-  now,
-}: OpenReleasesParts): Releases {
+export function assemble({ storage, gate, repositories: opened, lists, readImages, now }: OpenReleasesParts): Releases {
   const { pool, rows, ledger, state: metadata } = storage
   const { repositories, registry, admission, indexer, signatures } = opened
   const stages = new Stages({ metadata, ledger, repositories, now })
@@ -28,9 +22,9 @@ export function assemble({
   const conditions = new Conditions({
     pool,
     metadata,
-    formats,
+    formats: ecosystemsOf(formats),
     lists,
-    findIngredients,
+    readImages,
     admission,
     validations,
     signatures,

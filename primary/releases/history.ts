@@ -74,10 +74,16 @@ export class ReleaseHistory {
 
   /** Reads rows as they were after the change with this number, and returns a function that looks them up. */
   async rowsAt(keys: readonly RowKey[], number: number): Promise<PastRows> {
-    const row = 'select value from record where kind = t.k and scope = t.s and name = t.n and sub = t.b and since <= $5'
+    // The conditions on `since` and `until` stand outside, or the planner may choose the indexes of these columns and read far too much.
     const { rows } = await this.#db.query<{ at: string; value: string }>(
       `select at, value from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(k, s, n, b, at)
-       cross join lateral ((${row} and until is null) union all (${row} and until > $5 order by since desc limit 1)) as found`,
+       cross join lateral (
+         (select since, until, value from record where kind = t.k and scope = t.s and name = t.n and sub = t.b and until is null limit 1)
+         union all
+         (select since, until, value from record
+          where (kind, scope, name, sub) >= (t.k, t.s, t.n, t.b) and (kind, scope, name, sub, since) <= (t.k, t.s, t.n, t.b, $5)
+            and until is not null order by kind desc, scope desc, name desc, sub desc, since desc limit 1)
+       ) as found where since <= $5 and (until is null or until > $5)`,
       [...(['table', 'scope', 'name', 'sub'] as const).map((part) => keys.map((key) => key[part])), number],
     )
     const found = new Map(rows.map(({ at, value }) => [keys[Number(at) - 1]?.text, JSON.parse(value)]))

@@ -11,8 +11,8 @@ export interface OpenReleasesParts {
   gate: Gate
   repositories: OpenRepositories
   lists: AdvisoryLists
-  /** Resolves when the images that were published so far are read, or are in line for that. */
-  findIngredients: () => Promise<void>
+  /** Finds the packages in the images that were published so far. */
+  readImages: () => Promise<void>
   now: () => string
 }
 

@@ -4,6 +4,7 @@ import { ecosystemsOf } from '../../formats/ecosystems.js'
 import { formats } from '../../formats/index.js'
 import type { Gate } from '../../protocol/access/gate.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import type { Advisories } from '../advisories/advisories.js'
 import type { OpenFleet } from '../fleet/open.js'
@@ -20,7 +21,12 @@ import { SavedLockFiles } from './lock-files.js'
 import type { UseReportParts } from './report.js'
 import { UserWarnings, type WarningParts } from './warnings.js'
 
-export type WhoUses = UseReportParts & Pick<BlockParts, 'repositories'> & { layers: LayerStore }
+export type WhoUses = UseReportParts &
+  Pick<BlockParts, 'repositories'> & {
+    layers: LayerStore
+    /** Reads new versions and images now, instead of within the next seconds. */
+    catchUp: () => Promise<void>
+  }
 
 export interface WhoUsesParts {
   storage: PrimaryStorage
@@ -57,13 +63,19 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   metadata.onChange((change, number) => change.kind !== 'access' && ingredients.note(change.scope, number))
   const ecosystems = ecosystemsOf(formats)
   const layers = new LayerStore({ pool, formats: ecosystems, ending })
-  const read = async () => {
-    if (!mayHaveImages) return
-    mayHaveImages = false
-    await readImages({ pool, blobs, layers, formats: ecosystems, onAdded, ending }).catch((error: unknown) => {
-      onLayers()
-      throw error
+  const turn = new SerialQueue()
+  const read = () =>
+    turn.run(async () => {
+      if (!mayHaveImages) return
+      mayHaveImages = false
+      await readImages({ pool, blobs, layers, formats: ecosystems, onAdded, ending }).catch((error: unknown) => {
+        onLayers()
+        throw error
+      })
     })
+  const catchUp = async () => {
+    await ingredients.catchUp()
+    if (settings.readImages !== false) await read()
   }
   const unlessEnding = (task: () => Promise<unknown>) => () =>
     task().catch((error: unknown) => {
@@ -78,5 +90,18 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   life.regularly(() => warnings.tell(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
   life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
   const { holdings, nodes } = fleet
-  return { pool, metadata, gate, registry, repositories, ingredients, lockFiles, downloads, holdings, nodes, layers }
+  return {
+    pool,
+    metadata,
+    gate,
+    registry,
+    repositories,
+    ingredients,
+    lockFiles,
+    downloads,
+    holdings,
+    nodes,
+    layers,
+    catchUp,
+  }
 }

@@ -38,7 +38,9 @@ it('the page leads from three repositories to a rollback', { skip }, async () =>
     approvers.push(await staged.user(name, { '*': ['read'], '*-production': ['write'] }))
   // An earlier release takes the same way, so that the rollback has something to return to.
   const earlier = (lines: string[] | undefined) => lines?.map((line) => line.replaceAll('1.4', '1.3'))
-  const old = await publish('1.3')
+  await staged.npm('npm-dev', 'web', '1.3.0')
+  await staged.deb('apt-dev', 'shop-agent', '1.3.0')
+  const old = await staged.image('images-dev', 'shop', ['1.3', 'latest'], ['1.3'])
   await follow(earlier(toStaging))
   await approveAll(earlier(approve))
   await follow(earlier(toProduction))

@@ -69,7 +69,7 @@ describe('a node that is cut off', () => {
     return JSON.stringify([
       await state.tag(scope('npm-s2'), 'web', 'latest'),
       (await state.version(scope('debian-s2'), 'agent', '2.0.0')) !== undefined,
-      [image, Object.keys(await state.tags(scope('oci-s2'), 'shop')).length],
+      [image, await state.tag(scope('oci-s2'), 'shop', TAGS.at(-1) ?? '')],
       [await lists('debian-s2'), await lists('everything')],
     ])
   }
@@ -174,6 +174,14 @@ describe('a node that is cut off', () => {
         name,
       )
     }
+  })
+
+  it('a lease on a name in one repository stops the whole promotion', async () => {
+    await staged.admin.run('lease create npm-s2 leased* --node node-1')
+    await staged.npm('npm-s1', 'leased-web', '1.0.0')
+    const refusal = await staged.admin.refused('release promote debian-s1/agent@2.0.0 npm-s1/leased-web@1.0.0')
+    assert.match(refusal, /^5 .*node-1/)
+    assert.doesNotMatch(await staged.debianList('debian-s2'), /2\.0\.0/)
   })
 
   it('serves the new indexes with the new packages, and 503 for bytes that it lacks, never the old ones', async () => {
