@@ -56,8 +56,8 @@ export function buildCommand(terminal: Terminal): Command {
         repeatable,
       )
       .option(
-        '--output <key:name@version>',
-        'a version that you have published, or KEY:PATH of a file; repeatable',
+        '--output <version>',
+        'a version that you have published, such as npm-local/web@1.4.0, images/shop:1.4 or files/a.pdf; repeatable',
         repeatable,
       )
       .option('--name <name>', 'the pipeline')
@@ -130,14 +130,14 @@ async function lockedIn(typed: string, client: Client, terminal: Terminal): Prom
 }
 
 async function versionIn(typed: string, client: Client) {
-  const { repository, format, named } = await split(typed, '--output takes KEY:NAME@VERSION', client)
-  const at = format === 'generic' ? -1 : named.lastIndexOf('@')
+  const { repository, format, named } = await split(typed, '--output takes KEY/NAME@VERSION', client)
+  const at = format === 'generic' ? -1 : named.lastIndexOf(named.includes('@', 1) ? '@' : ':')
   if (at <= 0) return { repository, package: named, version: '' }
   return { repository, package: named.slice(0, at), version: named.slice(at + 1) }
 }
 
 async function split(typed: string, usage: string, client: Client) {
-  const [, repository, named] = /^([^:]+):(.+)$/.exec(typed) ?? []
+  const [, repository, named] = /^([^:/]+)[:/](.+)$/.exec(typed) ?? []
   if (repository === undefined || named === undefined) throw usageError(usage)
   const { format } = record(await client.json('GET', `/api/v1/repositories/${encodeURIComponent(repository)}`))
   return { repository, format: String(format), named }

@@ -101,11 +101,14 @@ export class ReportedFiles {
   /** `wanted`: the version as it is recorded or as people know it, or a tag. */
   async #version(record: RepositoryRecord, name: string, wanted: string): Promise<VersionRecord | undefined> {
     const { metadata, registry, formats } = this.#parts
+    const format = formats.find((one) => one.name === record.format)
+    const revisions = format?.grammar?.revisions?.({ package: name, version: wanted })
+    if (revisions !== undefined)
+      return (await readPackage(format, registry.recorded(record), revisions))?.versions.at(-1)?.record
     const known =
       (await metadata.version(record.scope, name, wanted)) ??
       (await metadata.version(record.scope, name, (await metadata.tag(record.scope, name, wanted)) ?? wanted))
     if (known) return known
-    const format = formats.find((one) => one.name === record.format)
     const read = await readPackage(format, registry.recorded(record), name)
     return read?.versions.findLast(({ label }) => label === wanted)?.record
   }

@@ -69,6 +69,12 @@ describe('every page of the console', missing(CHROMIUM), () => {
     await api('POST', '/api/v1/stages', { name: 'dev', repositories: ['web'] })
     await api('POST', '/api/v1/stages', { name: 'live', after: 'dev', approvals: 1 })
     await api('POST', '/api/v1/releases', { name: 'gate-1', versions: ['web/gate@1.0.0'] })
+    const gate = { repository: 'web', package: 'gate' }
+    await api('POST', '/api/v1/builds', {
+      ...{ name: 'garden/gate', number: '1', url: 'https://ci.example/garden/gate/runs/1', commit: 'c0ffee'.repeat(7) },
+      inputs: [{ ...gate, version: '1.0.0' }],
+      outputs: [{ ...gate, version: '1.1.0' }],
+    })
     await api('POST', '/api/v1/jobs', { kind: 'garbage' })
     await api('POST', '/api/v1/webhooks', { name: 'chat', url: receiver.url })
     await api('POST', '/api/v1/webhooks/chat/test')

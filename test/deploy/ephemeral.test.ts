@@ -36,7 +36,7 @@ describe('cairn run', () => {
     new Promise<{ code: number; out: string; err: string }>((resolve) => {
       const env = { PATH: process.env.PATH, HOME: home, TMPDIR: join(home, 'tmp'), CAIRN_JOIN: key.join_token }
       const args = [PROGRAM, 'run', ...flags, '--', process.execPath, '--input-type=module', '-e', script]
-      execFile(process.execPath, args, { env, cwd: home }, (error, out, err) => {
+      execFile(process.execPath, args, { env: { ...env, CAIRN_MDNS: 'no' }, cwd: home }, (error, out, err) => {
         resolve({ code: typeof error?.code === 'number' ? error.code : 0, out, err })
       })
     })

@@ -216,11 +216,11 @@ describe('build records', () => {
       command(token, ['build', 'record', '--name', 'plain', ...words])
 
     const count = (await builds()).length
-    for (const output of ['own:plain@1.0.0', 'own:absent@1.0.0'])
+    for (const output of ['own/plain@1.0.0', 'own/absent@1.0.0'])
       assert.match((await record(tokens.eve, '--output', output)).err, /You have not published \w+.1\.0\.0 to own/)
     assert.equal((await builds()).length, count)
 
-    const named = ['--output', 'own:plain@1.0.0', '--output', 'images:app@v1', '--lock-file', 'all:package-lock.json']
+    const named = ['--output', 'own/plain@1.0.0', '--output', 'images/app:v1', '--lock-file', 'all:package-lock.json']
     assert.match((await record(tokens.ci, ...named)).out, /1 taken in, 2 given out\n$/)
     const { inputs, files } = await newest()
     assert.deepEqual(labels(inputs), ['cache left@1.0.0'])
