@@ -1,12 +1,19 @@
 /** `cairn release …`: creates releases, promotes them from stage to stage, and takes them back. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
-import { type Client, printable, record, records } from '../client.js'
+import { outputsOfBuild } from '../builds/outputs.js'
+import { printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, type Fields, print, size, type Terminal, tableOf } from '../terminal.js'
 import { readTextFile } from './input-file.js'
-import { clientCommand } from './options.js'
+import { clientCommand, repeatable } from './options.js'
 import { commandGroup, rest } from './rest.js'
+
+interface CreateFlags extends ClientFlags {
+  file?: string
+  build?: string[]
+  stage?: string
+}
 
 const VERSIONS = 'such as npm-dev/web@1.4.0, images-dev/shop:1.4, files-dev/docs/manual.pdf or pkg:npm/web@1.4.0'
 const TO = 'default: the stage that comes next'
@@ -64,30 +71,17 @@ function createCommand(terminal: Terminal): Command {
     .argument('<name>')
     .argument('[versions...]', VERSIONS)
     .option('--file <path>', 'a file with more versions, one on each line')
-    .option('--build <id>', 'also everything that this build gave out')
+    .option('--build <id>', 'a build from `cairn build list`, whose outputs are added; repeatable', repeatable)
     .option('--stage <name>', 'default: the stage of the named repositories')
-    .action(
-      async (name: string, named: string[], flags: ClientFlags & { file?: string; build?: string; stage?: string }) => {
-        const listed = flags.file === undefined ? [] : (await readTextFile(flags.file, terminal)).split('\n')
-        const versions = [...named, ...listed.map((line) => line.trim()).filter((line) => /^[^#]/.test(line))]
-        if (versions.length === 0 && flags.build === undefined)
-          throw usageError(`Name the versions of the release, ${VERSIONS}`)
-        const client = await connect(flags, terminal)
-        if (flags.build !== undefined) versions.push(...(await outputsOf(client, flags.build)))
-        const release = record(await client.json('POST', '/api/v1/releases', { name, stage: flags.stage, versions }))
-        print(terminal, flags, release, () => `${headline(release)}\n${contentsOf(release)}`)
-      },
-    )
-}
-
-/** One file for each version. */
-async function outputsOf(client: Client, build: string): Promise<string[]> {
-  const files = records(await client.all(`/api/v1/builds/${encodeURIComponent(build)}/outputs`, Infinity))
-  if (files.length === 0) throw new RegistryError('missing', `The build ${build} gave out nothing that you may see`)
-  const byVersion = new Map(files.map((file) => [JSON.stringify([file.repository, file.package, file.version]), file]))
-  return [...byVersion.values()].map(
-    ({ repository, package: name, version, path }) => `${repository}/${path ?? `${name}@${version}`}`,
-  )
+    .action(async (name: string, named: string[], flags: CreateFlags) => {
+      const listed = flags.file === undefined ? [] : (await readTextFile(flags.file, terminal)).split('\n')
+      const versions = [...named, ...listed.map((line) => line.trim()).filter((line) => /^[^#]/.test(line))]
+      if (versions.length === 0 && !flags.build) throw usageError(`Name the versions of the release, ${VERSIONS}`)
+      const client = await connect(flags, terminal)
+      for (const id of flags.build ?? []) versions.push(...(await outputsOfBuild(client, id)))
+      const release = record(await client.json('POST', '/api/v1/releases', { name, stage: flags.stage, versions }))
+      print(terminal, flags, release, () => `${headline(release)}\n${contentsOf(release)}`)
+    })
 }
 
 function promoteCommand(terminal: Terminal): Command {

@@ -181,12 +181,13 @@ function versionEndpoint(parts: BuildEndpointParts): ApiEndpoint {
       const shown = (await view.refusedVersion(name, query.version)) ?? (await view.version(name, query.version))
       if (!shown) throw noPackage(repository, `${name}@${query.version}`)
       const { version, files } = shown.record
-      const scopes = [repository, ...parts.registry.members(repository).map(({ record }) => record)]
+      const scopes = [repository.scope, ...parts.registry.members(repository).map(({ record }) => record.scope)]
       const isThis = (file: StoredInput) =>
-        file.package === name && file.version === version && scopes.some(({ scope }) => scope === file.scope)
+        file.package === name && file.version === version && scopes.includes(file.scope)
       const reader = new BuildReader(parts, principal)
       const key = packageKey(repository.format, canonical(view.format?.grammar?.release?.(name)?.package ?? name))
-      const outputs = await reader.outputsWith(files.flatMap((file) => ('digest' in file ? file.digest : [])))
+      const digests = files.flatMap((file) => ('digest' in file ? file.digest : []))
+      const outputs = await reader.outputsWith(digests, scopes)
       const inputs = (await reader.inputsNaming([key])).filter(isThis).map(({ id }) => id)
       const ids = outputs.filter(isThis).map(({ build }) => build)
       const builders = await reader.builds({ ids, limit: BUILDS_OF_VERSION })

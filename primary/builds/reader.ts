@@ -1,6 +1,6 @@
 /**
  * Reads build records as far as one principal may see them. A record is seen by its owner, by the project of a service account, by
- * auditors, and by whoever sees one of its outputs. Seeing an input is not enough, since everybody sees public packages. Each file passes
+ * auditors, and by whoever sees one of its outputs, if only in a later stage. Seeing an input is not enough, since everybody sees public packages. Each file passes
  * the gate on its own.
  */
 import type pg from 'pg'
@@ -11,15 +11,16 @@ import type { BuildFact, BuildFacts } from '../../protocol/builds.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import { type BuildFile, FILE_COLUMNS } from './build-file.js'
 import type { BuildStep } from './build-table.js'
+import { isPromotedTo, laterRepositories } from './origin.js'
 
 export interface BuildReaderParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'scope' | 'repositories' | 'accessAll'>
+  metadata: Metadata
   gate: Gate
 }
 
 export type StoredInput = BuildFile & { id: string }
-export type StoredOutput = StoredInput & { build: string; isVerified: boolean }
+export type StoredOutput = StoredInput & { path: string; digest: string; build: string; isVerified: boolean }
 
 export interface SeenBuild {
   id: string
@@ -91,8 +92,9 @@ export class BuildReader {
     return this.#inputs('key = any($1)', keys)
   }
 
-  outputsWith(digests: readonly string[]): Promise<StoredOutput[]> {
-    return this.#outputs('digest = any($1) and build is not null', digests)
+  /** The outputs that were published or promoted to some repositories. */
+  outputsWith(digests: readonly string[], scopes: readonly string[]): Promise<StoredOutput[]> {
+    return this.#outputs('digest = any($1) and build is not null', digests, scopes)
   }
 
   buildJson({ id, owner, facts, verified, issuer, steps, createdAt, outputs }: SeenBuild): z.input<typeof buildShape> {
@@ -122,7 +124,10 @@ export class BuildReader {
     const { pool, metadata, gate } = this.#parts
     const principal = this.#principal
     const projects = metadata.accessAll('project').filter((project) => gate.seesProject(principal, project))
-    const scopes = metadata.repositories().flatMap((record) => (gate.sees(principal, record) ? record.scope : []))
+    const scopes = metadata
+      .repositories()
+      .filter((record) => [record, ...laterRepositories(this.#parts, record)].some((one) => gate.sees(principal, one)))
+      .map(({ scope }) => scope)
     const { name: user, createdAt } = principal.user ?? {}
     const values: unknown[] = [gate.mayAudit(principal), user, createdAt, projects.map(({ key }) => key)]
     const parameter = (value: unknown) => `$${values.push(value)}`
@@ -150,9 +155,24 @@ export class BuildReader {
     return (await this.#parts.pool.query<StoredInput>(text, [value])).rows.filter((file) => this.#sees(file))
   }
 
-  async #outputs(condition: string, value: unknown): Promise<StoredOutput[]> {
+  async #outputs(condition: string, value: unknown, among?: readonly string[]): Promise<StoredOutput[]> {
     const text = `select ${OUTPUT_COLUMNS} from build_output where ${condition} order by id`
-    return (await this.#parts.pool.query<StoredOutput>(text, [value])).rows.filter((file) => this.#sees(file))
+    const seen: StoredOutput[] = []
+    for (const output of (await this.#parts.pool.query<StoredOutput>(text, [value])).rows) {
+      const scope = await this.#seenIn(output, among)
+      if (scope !== undefined) seen.push({ ...output, scope })
+    }
+    return seen
+  }
+
+  /** The scope of the first repository in which the principal sees an output. */
+  async #seenIn(output: StoredOutput, among: readonly string[] | undefined): Promise<string | undefined> {
+    const mayLook = (scope: string) => among?.includes(scope) !== false && this.#sees({ ...output, scope })
+    if (mayLook(output.scope)) return output.scope
+    const record = this.#parts.metadata.scope(output.scope)
+    for (const { scope } of record ? laterRepositories(this.#parts, record) : [])
+      if (mayLook(scope) && (await isPromotedTo(this.#parts, scope, output.path, output.digest))) return scope
+    return undefined
   }
 
   #sees({ scope, path }: BuildFile): boolean {

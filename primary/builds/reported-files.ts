@@ -6,13 +6,13 @@ import type pg from 'pg'
 import type { Gate } from '../../protocol/access/gate.js'
 import { canonicalName } from '../../protocol/advisories/affects.js'
 import { readPackage } from '../../protocol/catalogue/reader.js'
-import type { Prover } from '../../protocol/log/prover.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { FileRecord, RepositoryRecord, VersionKey, VersionRecord } from '../../protocol/records.js'
 import type { Registry } from '../../protocol/serving/registry.js'
 import { type BuildFile, type BuildFileParts, buildFilesOf } from './build-file.js'
+import { isPublishedBy } from './origin.js'
 
-export interface ReportedFileParts extends BuildFileParts, Pick<Prover, 'authorOf'> {
+export interface ReportedFileParts extends BuildFileParts {
   pool: Pick<pg.Pool, 'query'>
   metadata: Metadata
   gate: Gate
@@ -113,14 +113,10 @@ export class ReportedFiles {
     return read?.versions.findLast(({ label }) => label === wanted)?.record
   }
 
-  /** An earlier account of the same name is somebody else. */
   async #isOwn({ record, file }: PlacedFile): Promise<boolean> {
     const { user } = this.#principal
-    const { metadata, gate, authorOf } = this.#parts
-    if (!user || record.type !== 'local' || !gate.sees(this.#principal, record)) return false
-    const number = await metadata.recordedBy(record.scope, file.path)
-    const author = number === undefined ? undefined : await authorOf(number)
-    return author?.by === user.name && author.at >= user.createdAt
+    if (!user || record.type !== 'local' || !this.#parts.gate.sees(this.#principal, record)) return false
+    return await isPublishedBy(this.#parts, user, record.scope, file.path)
   }
 
   #withDigest(digest: string): Promise<PlacedFile[]> {

@@ -251,6 +251,33 @@ describe('build records', () => {
     assert.doesNotMatch(JSON.stringify(build), /hunter2/)
   })
 
+  it('makes a release of the outputs of a build, which stays their builder in later stages', async () => {
+    await api('POST', 'stages', { name: 'dev', repositories: ['own', 'images'] })
+    await api('POST', 'stages', { name: 'live', after: 'dev' })
+    const { id = '' } = (await builds('name=plain'))[0] ?? {}
+    const created = await command(tokens.admin, ['release', 'create', 'first', '--build', id])
+    assert.match(created.out + created.err, /own +plain +1\.0\.0.*images +app +v1/s)
+    assert.equal((await command(tokens.admin, ['release', 'promote', 'first'])).code, 0)
+    const { items } = (await get('repositories')) as { items: { key: string; format: string }[] }
+    const { key = '' } = items.find((one) => one.format === 'npm' && one.key.endsWith('live')) ?? {}
+    await api('PATCH', `repositories/${key}`, { is_public: true })
+    for (const token of [tokens.admin, tokens.nobody])
+      assert.equal((await ofVersion(key, 'plain', '1.0.0', token)).built_by[0]?.id, id)
+    assert.deepEqual(labels((await builds('', tokens.nobody)).flatMap(({ outputs }) => outputs)), [
+      `${key} plain@1.0.0`,
+    ])
+    const claim = await report(tokens.admin, { outputs: [{ repository: key, package: 'plain', version: '1.0.0' }] })
+    assert.equal(claim.status, 403)
+  })
+
+  it('makes no release of a file that was replaced after its build', async () => {
+    await api('PATCH', 'repositories/files', { allow_redeploy: true })
+    assert.equal((await send(tokens.admin, 'PUT', '/repository/files/mine.jar', 'other')).ok, true)
+    const { id = '' } = (await builds('name=legacy'))[0] ?? {}
+    const { err } = await command(tokens.admin, ['release', 'create', 'second', '--build', id])
+    assert.match(err, /files\/mine\.jar was replaced after the build/)
+  })
+
   it('says that a build was not recorded, and keeps its exit code, without a token or without the primary', async () => {
     const anonymous = await run({ ...pipeline(10), CAIRN_TOKEN: undefined }, ...script('process.exit(4)'))
     assert.deepEqual([anonymous.code, /not recorded: that needs CAIRN_TOKEN/.test(anonymous.err)], [4, true])
@@ -287,8 +314,8 @@ describe('build records', () => {
     nowMs += 91 * 86_400_000
     await table.prune()
     const left = (await builds()).map(({ name, number }) => `${name} ${number}`)
-    assert.deepEqual(left, ['legacy 28', 'plain null', 'acme/tool/release 12', 'shop/web 9', 'shop/web 7'])
-    assert.equal((await pool.query('select from build_input')).rowCount, 2)
+    assert.deepEqual(left, ['plain null', 'acme/tool/release 12', 'shop/web 9', 'shop/web 7'])
+    assert.equal((await pool.query('select from build_input')).rowCount, 1)
     assert.equal((await command(tokens.admin, ['build', 'remove', '1'])).code, 0)
     assert.deepEqual((await ofVersion('own', 'web', '1.0.0')).built_by, [])
   })

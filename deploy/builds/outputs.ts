@@ -1,0 +1,20 @@
+/** Names the outputs of a build for a release. */
+import { RegistryError } from '../../protocol/errors.js'
+import { type Client, printable, record } from '../client.js'
+
+/** Throws `missing` if the build gave nothing out, and `conflict` if one of its files has other bytes now. */
+export async function outputsOfBuild(client: Client, id: string): Promise<string[]> {
+  const listed = await client.all(`/api/v1/builds/${encodeURIComponent(id)}/outputs?limit=1000`)
+  // A build may have published a path twice.
+  const files = [...new Map(listed.map((file) => [`${file.repository}/${file.path}`, file])).values()]
+  if (files.length === 0) throw new RegistryError('missing', `The build ${id} gave out nothing that you may see`)
+  for (const { repository, path, sha256 } of files) {
+    const encoded = String(path).split('/').map(encodeURIComponent).join('/')
+    const now = record(await client.json('GET', `/api/v1/repositories/${repository}/artifacts/${encoded}`))
+    if (record(now.checksums).sha256 !== sha256)
+      throw new RegistryError('conflict', printable(`${repository}/${path} was replaced after the build ${id}`))
+  }
+  // One file names its version.
+  const versions = new Map(files.map((file) => [JSON.stringify([file.repository, file.package, file.version]), file]))
+  return [...versions.values()].map(({ repository, path }) => `${repository}/${path}`)
+}
