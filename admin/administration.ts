@@ -219,6 +219,7 @@ async function renderPage(
       type,
       format: record?.format ?? '',
       isPublic: record?.public ?? false,
+      snapshotOf: record?.snapshot?.source.key,
       isPlain: source.formats.some(({ name, isPlain }) => isPlain && name === record?.format),
       publishes: changes(key, 'write'),
       removes: changes(key, 'delete'),

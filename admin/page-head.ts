@@ -3,7 +3,7 @@ import { type Content, type Html, html } from './html.js'
 import { type NavigationArea, type NavigationLink, pageHeading, tabs } from './layout.js'
 import { trailOf } from './navigation.js'
 import type { AdminPage, PageView } from './pages/page.js'
-import { KINDS } from './pages/repositories/kinds.js'
+import { kindInWords } from './pages/repositories/kinds.js'
 import { type RepositoryStanding, repositoryTabs } from './pages/repositories/tabs.js'
 
 /** Query parameter that asks a list for the form of its new items. */
@@ -59,7 +59,7 @@ function tabbed(
   const standing = standingIn(key)
   const all = repositoryTabs(key, standing)
   const current = (tab === 'packages' ? all[0] : all.find(({ name }) => name === tab))?.path
-  const kind = html`<p class="kind">${formatOf(standing.format)}<span>${KINDS[standing.type]}</span>${!standing.isPublic && html`<span class="tag">private</span>`}</p>`
+  const kind = html`<p class="kind">${formatOf(standing.format)}<span>${kindInWords(standing.type, standing.snapshotOf)}</span>${!standing.isPublic && html`<span class="tag">private</span>`}</p>`
   const crumbs = trail.map(({ text, path }) => html`<li><a href="${path}">${text}</a></li>`)
   return html`${pageHeading(key, trailOf(page, params).slice(0, 1), create, kind)}${tabs(key, all, current)}${crumbs.length > 0 && html`<nav class="trail" aria-label="Within ${key}"><ol>${crumbs}</ol></nav>`}${what !== undefined && html`<h2>${what}</h2>`}
 `

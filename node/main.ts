@@ -175,6 +175,7 @@ async function compose(
     covers: (certificate, scope) => covers(certificate.repositories, scope),
   })
   life.onClose(() => blobs.close())
+  state.snapshots.readFrom(blobs, holds)
   const scrubber = new Scrubber({
     store: cache.disk,
     metadata: state,

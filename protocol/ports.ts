@@ -2,6 +2,7 @@
  * The interfaces that the primary and the nodes implement. Postgres, LevelDB and memory implement Metadata; disk and memory implement
  * ContentStore. The contract suites in test/contracts define what these signatures mean.
  */
+
 import type { HttpRequest } from './http/request.js'
 import type { Arrival } from './kinds/arrival.js'
 import type {
@@ -25,6 +26,7 @@ import type {
   VersionRecord,
 } from './records.js'
 import type { UpstreamFreshness } from './repository.js'
+import type { SnapshotRows } from './snapshots/snapshot-rows.js'
 
 /** A page of names in byte order, starting after `after`. */
 export interface PageRequest {
@@ -55,6 +57,8 @@ export interface Metadata {
    * decisions compare it.
    */
   readonly configured: number
+  /** The blobs that snapshots of repositories keep. Their packages are read like all others. */
+  readonly snapshots: SnapshotRows
 
   /** Log number of the newest change to the package, 0 if there is none. Synchronous when the number is in memory. */
   stamp(scope: string, name: string): number | Promise<number>

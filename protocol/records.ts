@@ -7,6 +7,7 @@ import type { AdvisoryRecords, FindingsStep } from './advisories/records.js'
 import type { Workload } from './builds.js'
 import type { ReleaseContentsStep, ReleaseRecords } from './releases/records.js'
 import type { SignaturePolicy, TrustRootRecord } from './rules/signature-policy.js'
+import type { RepositorySnapshot } from './snapshots/snapshot.js'
 
 /** SHA-256 as 64 lowercase hexadecimal digits. It names a blob. */
 export type Digest = string & { readonly sha256: unique symbol }
@@ -186,6 +187,8 @@ export interface RepositoryRecord {
   signatures?: SignaturePolicy
   /** What is removed after some time; undefined: nothing. */
   retention?: RetentionPolicy
+  /** Set if the repository keeps what another one offered at `createdAt`. */
+  snapshot?: RepositorySnapshot
   createdAt: string
 }
 

@@ -50,6 +50,7 @@ import { reviewPages } from './repositories/review.js'
 import { rulePages } from './repositories/rules.js'
 import { settingsPages } from './repositories/settings.js'
 import { signaturePages } from './repositories/signatures.js'
+import { snapshotPages } from './repositories/snapshots.js'
 import { spacePages } from './repositories/space.js'
 import { uploadPages } from './repositories/upload.js'
 import { upstreamPages } from './repositories/upstreams.js'
@@ -100,6 +101,7 @@ export const areas: readonly Area[] = [
       ...rulePages,
       ...signaturePages,
       ...retentionPages,
+      ...snapshotPages,
       ...spacePages,
       ...repositoryAccessPages,
       ...settingsPages,

@@ -41,6 +41,9 @@ const DESCRIBED: Options = {
   '--description <text>': '',
 }
 
+const SNAPSHOT_OF_UPSTREAM = `It has what upstreams had listed so far; names that were never requested are unknown.
+Listed files that are not here yet are fetched on first use, checked against the promised hash, and then kept.`
+
 export function repoCommand(terminal: Terminal): Command {
   return commandGroup('repo', 'manage repositories', terminal, [
     rest('list', 'GET /repositories?limit=1000', {
@@ -48,7 +51,7 @@ export function repoCommand(terminal: Terminal): Command {
       columns: {
         KEY: 'key',
         FORMAT: 'format',
-        TYPE: 'repo_type',
+        TYPE: ({ repo_type, snapshot_of }) => (snapshot_of ? `snapshot of ${snapshot_of}` : repo_type),
         ACCESS: ({ is_public }) => (is_public ? 'public' : 'private'),
         URL: 'url',
       },
@@ -93,6 +96,16 @@ export function repoCommand(terminal: Terminal): Command {
     rest('delete <key>', 'DELETE /repositories/{key}', {
       summary: 'remove a repository and everything in it',
       options: { '--yes': { about: 'confirm that everything in it is removed', field: null, required: true } },
+    }),
+    rest('snapshot <key> <name>', 'POST /repositories/{key}/snapshots', {
+      summary: 'keep what a repository offers now, read-only under a name; `cairn repo delete NAME` removes it',
+      options: { '--description <text>': '' },
+      says: ({ url, has_upstream }, { key, name }) =>
+        [`Took the snapshot ${name} of ${key}: ${url}`, ...(has_upstream ? [SNAPSHOT_OF_UPSTREAM] : [])].join('\n'),
+    }),
+    rest('snapshots <key>', 'GET /repositories/{key}/snapshots?limit=1000', {
+      summary: 'list the snapshots of a repository; /repository/KEY@TIME leads to the newest one at or before TIME',
+      columns: { NAME: 'key', TIME: 'time', URL: 'url', DESCRIPTION: 'description' },
     }),
     members(terminal),
     mirrorCommand(terminal),

@@ -15,6 +15,7 @@ import { matches, matchesAny } from '../../protocol/runtime/glob.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import type { NodeSyncPolicy } from '../membership/heartbeat.js'
 import { FetchQueue, type QueuedFetch } from './fetch-queue.js'
+import { SnapshotPins } from './snapshot-pins.js'
 
 export interface PrefetchOptions {
   metadata: Metadata
@@ -42,6 +43,7 @@ export class Prefetch {
   readonly #options: PrefetchOptions
   readonly #queue: FetchQueue
   readonly #pinned = new Set<Digest>()
+  readonly #snapshots: SnapshotPins
   /** Index files that clients have read here, by scope and path. */
   readonly #followed = lru<true>(INDEXES_FOLLOWED)
   #policies: NodeSyncPolicy[] = []
@@ -61,6 +63,8 @@ export class Prefetch {
       clock: options.clock ?? wallClock,
       ...(options.limit === undefined ? {} : { limit: options.limit }),
     })
+    this.#snapshots = new SnapshotPins(options.metadata, options.pins)
+    this.#keepSnapshots()
   }
 
   /** `requestedAt`: when an administrator last requested a full run. */
@@ -81,11 +85,15 @@ export class Prefetch {
 
   /** Called when records were adopted from a snapshot, without their changes. */
   recheck(): Promise<void> {
+    this.#keepSnapshots()
     return this.#sweep('due')
   }
 
   /** Handles an applied change. */
   apply(change: Change): void {
+    // The files of a snapshot arrive without changes of their own.
+    if (change.kind === 'repository')
+      for (const scope of this.#keepSnapshots()) this.#sweep('due', scope).catch(this.#options.onError)
     const files = filesOf(change)
     if (files.length === 0) return
     const { scope } = change
@@ -126,13 +134,21 @@ export class Prefetch {
     await this.#queue.close()
   }
 
+  /** Fetches the rows of new snapshots, and returns their scopes. */
+  #keepSnapshots(): string[] {
+    const added = this.#snapshots.update()
+    for (const rows of added) this.#queue.add({ ...rows, isRequested: false })
+    return added.map(({ scope }) => scope)
+  }
+
   /** Pins the files that policies pin, and queues those that are due. 'all' includes policies whose window is closed. */
-  async #sweep(which: 'due' | 'all'): Promise<void> {
+  async #sweep(which: 'due' | 'all', onlyScope?: string): Promise<void> {
     const isRequested = which === 'all'
     for (const repository of this.#options.metadata.repositories()) {
+      if (onlyScope !== undefined && repository.scope !== onlyScope) continue
       const policy = this.#policy(repository)
       const fetches = policy !== undefined && policy.mode !== 'on_demand' && (isRequested || this.#isDue(policy))
-      if (repository.type === 'virtual' || !policy || !(fetches || policy.pin)) continue
+      if ((repository.type === 'virtual' && !repository.snapshot) || !policy || !(fetches || policy.pin)) continue
       for (let after = ''; ; ) {
         const files = await this.#options.metadata.files(repository.scope, {
           limit: PAGE,
@@ -169,6 +185,7 @@ export class Prefetch {
 
   /** A fetch that failed within a window is retried in the next window, not after this one. */
   #isStillWanted({ scope, file, isRequested }: QueuedFetch): boolean {
+    if (this.#snapshots.has(scope, file.digest)) return true
     const repository = this.#options.metadata.scope(scope)
     const policy = repository && this.#policy(repository)
     return policy ? isRequested || this.#isDue(policy) : this.#isFollowed(scope, file)

@@ -4,6 +4,7 @@
  * are trusted; records.ts stores the data. The replica follows an epoch that the operator's recovery key began: entries after
  * the point where it begins are rolled back, and saved to a file.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
@@ -21,6 +22,7 @@ import type { Digest, FileRecord, Position, RepositoryRecord, StoredBlob } from 
 import type { PublicHalves } from '../../protocol/recovery/key.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
+import { stalenessBound } from '../../protocol/snapshots/snapshot.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import { LogTrust, type LogTrustOptions, type VerifiedNote } from './belief.js'
@@ -153,10 +155,11 @@ export class Replica {
   }
 
   /** Why a repository is not served for now: this node's knowledge is older than the repository allows. */
-  stale({ key, maxStalenessSeconds }: RepositoryRecord): string | undefined {
+  stale(record: RepositoryRecord): string | undefined {
+    const maxStalenessSeconds = stalenessBound(record)
     if (maxStalenessSeconds === undefined || this.ageMs <= maxStalenessSeconds * 1000) return undefined
     const { asOf } = this.#belief.knowledge
-    return `This node has had no news of the primary since ${asOf}; it serves ${key} for at most ${maxStalenessSeconds} seconds without news.`
+    return `This node has had no news of the primary since ${asOf}; it serves ${record.key} for at most ${maxStalenessSeconds} seconds without news.`
   }
 
   /** The operator's recovery key that this node trusts. */
@@ -276,8 +279,8 @@ export class Replica {
   }
 
   /** Returns a blob as a repository records it, if it does. */
-  held(scope: string, digest: Digest): Promise<StoredBlob | undefined> {
-    return this.#records.rows.held(scope, digest)
+  async held(scope: string, digest: Digest): Promise<StoredBlob | undefined> {
+    return (await this.#records.rows.held(scope, digest)) ?? this.state.snapshots.of(scope)?.blob(digest)
   }
 
   /** The files that have this digest. */

@@ -117,7 +117,7 @@ export class AdvisoryMatcher {
     const { metadata, known, formats } = this.#parts
     if (metadata.accessAll('advisorySource').length === 0) return []
     return metadata.repositories().flatMap((record) => {
-      const advisor = record.type === 'virtual' ? undefined : known.advisor(record)
+      const advisor = record.type === 'virtual' || record.snapshot ? undefined : known.advisor(record)
       const format = formats.find(({ name }) => name === record.format)
       return advisor && format ? { record, advisor, holdings: new Holdings(record, format, this.#parts) } : []
     })

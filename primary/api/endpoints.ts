@@ -51,6 +51,7 @@ import { sbomEndpoints } from './sbom.js'
 import { signaturePolicyEndpoints } from './signature-policy.js'
 import { signatureVerdictEndpoints } from './signature-verdicts.js'
 import { logKeyEndpoints, signingKeyEndpoints } from './signing-keys.js'
+import { snapshotEndpoints } from './snapshots.js'
 import { stageEndpoints } from './stages.js'
 import { subscriptionEndpoints } from './subscriptions.js'
 import { tokenEndpoints } from './tokens.js'
@@ -72,6 +73,7 @@ const PRIMARY_ENDPOINTS = [
   userEndpoints,
   passwordLinkEndpoints,
   repositoryEndpoints,
+  snapshotEndpoints,
   signingKeyEndpoints,
   artifactEndpoints,
   removedEndpoint,

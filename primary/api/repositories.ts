@@ -196,6 +196,7 @@ export function repositoryEndpoints(parts: {
         repo_type: type.optional(),
         members: z.array(z.string()).optional(),
         created_at: z.string().optional(),
+        snapshot_of: z.string().optional(),
         // Ignored, since they depend on when and where the document was read.
         url: z.string().optional(),
         used_bytes: z.number().nullable().optional(),
@@ -320,7 +321,7 @@ function refuseUnseen(key: string, principal: Principal, metadata: Metadata, gat
 
 /** Throws `invalid` for fields that cannot be changed, or are changed by other endpoints. */
 function refuseFixed({ key }: RepositoryRecord, changed: object): void {
-  const fixed = ['key', 'format', 'repo_type', 'created_at'].filter((field) => field in changed)
+  const fixed = ['key', 'format', 'repo_type', 'snapshot_of', 'created_at'].filter((field) => field in changed)
   if (fixed.length > 0)
     throw new RegistryError('invalid', `${fixed.join(' and ')} cannot be changed; make another repository`, {
       code: 'immutable_field',

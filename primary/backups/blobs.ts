@@ -32,7 +32,7 @@ const BATCH = { blobs: 256, bytes: 16 * 1024 * 1024 }
 
 /**
  * Lists blobs of the records that were made after a position of the log, those that have been replaced since included: with them, a restore
- * can go back to any position. The lists are in the order of the digests.
+ * can go back to any position, and snapshots have their files. The lists are in the order of the digests.
  */
 export async function listBlobs(vault: Vault, client: pg.Client, after: number): Promise<Digest[]> {
   await client.query(
@@ -40,7 +40,9 @@ export async function listBlobs(vault: Vault, client: pg.Client, after: number):
      select distinct on (digest) digest, size from (
        select coalesce(digest, listing_digest) as digest,
          coalesce(value::json ->> 'size', value::json -> 'blob' ->> 'size')::bigint as size
-       from record where since > ${after} and kind in ('file', 'listing')) as found
+       from record where since > ${after} and kind in ('file', 'listing')
+       union all select value::json #>> '{snapshot,rows,digest}', (value::json #>> '{snapshot,rows,size}')::bigint
+       from record where since > ${after} and kind = 'repository') as found
      where digest is not null order by digest`,
   )
   const lists: Digest[] = []

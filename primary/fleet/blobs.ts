@@ -2,13 +2,14 @@
 import type pg from 'pg'
 import { bundle } from '../../protocol/blobs/bundle.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Blobs, Bytes } from '../../protocol/ports.js'
+import type { Blobs, Bytes, Metadata } from '../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../protocol/records.js'
 import { type BundleAsk, type BundledBlob, encodeBundled } from '../../protocol/wire/swarm.js'
 import type { SnapshotPublisher } from '../database/log/snapshots.js'
 
 export interface FleetBlobsParts {
   pool: pg.Pool
+  metadata: Pick<Metadata, 'snapshots'>
   blobs: Blobs & { leaves(stored: StoredBlob): Promise<Uint8Array> }
   /** The blobs of the newest snapshot count as part of their scopes. */
   snapshots: Pick<SnapshotPublisher, 'held'>
@@ -83,6 +84,11 @@ export class FleetBlobs {
       ...digests.flatMap((digest) => this.#parts.snapshots.held(scope, digest) ?? []),
     ])
       found.set(stored.digest, stored)
+    const frozen = this.#parts.metadata.snapshots.of(scope)
+    for (const digest of frozen ? digests : []) {
+      const stored = await frozen?.blob(digest as Digest)
+      if (stored) found.set(digest, stored)
+    }
     return found
   }
 

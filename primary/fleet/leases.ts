@@ -4,6 +4,7 @@
  * up what it may still hold, with a reason that is recorded. That is possible only after the end of the lease, since until then the node
  * may publish more.
  */
+
 import { randomUUID } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
@@ -13,6 +14,7 @@ import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type LeaseRecord, type RepositoryRecord } from '../../protocol/records.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
 import type { SerialQueue } from '../../protocol/runtime/turn.js'
+import { refuseSnapshot } from '../../protocol/snapshots/snapshot.js'
 
 export interface LeaseDraft {
   /** Key of the repository. */
@@ -180,6 +182,7 @@ export class Leases {
   #repository(key: string): RepositoryRecord {
     const record = this.#options.metadata.repository(key)
     if (!record) throw new RegistryError('missing', `There is no repository ${key}`)
+    refuseSnapshot(record)
     if (record.type === 'local') return record
     throw new RegistryError('invalid', `${key} is a ${record.type} repository: nothing is published there`)
   }

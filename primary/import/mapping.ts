@@ -84,6 +84,7 @@ function keyFor(
 /** undefined: the two can be one repository. */
 function collisionWith(present: RepositoryRecord, { type, format, settings }: SourceRepository): string | undefined {
   const { key } = present
+  if (present.snapshot) return `${key} is a snapshot here`
   if (present.type !== type || present.format !== format)
     return `${key} is a ${present.type} ${present.format} repository here`
   if (present.public && !settings?.public) return `${key} is public here`

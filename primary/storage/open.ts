@@ -119,6 +119,7 @@ export async function openStorage(
     repair: (...damage) => pieceRequests.fetch(...damage),
   })
   life.onClose(() => content.places.close())
+  state.snapshots.readFrom(content.blobs)
 
   const signer = new Signer({
     pool,

@@ -68,7 +68,7 @@ export class Ingredients {
       for (const scope of gone) positions.delete(scope)
       for (const record of metadata.repositories()) {
         const format = formats.find(({ name }) => name === record.format)
-        if (!format || format.isPlain || record.type === 'virtual') continue
+        if (!format || format.isPlain || record.type === 'virtual' || record.snapshot) continue
         const { head } = metadata
         const known = positions.get(record.scope)
         const from = known?.epoch === head.epoch ? known.number : undefined

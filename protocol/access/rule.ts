@@ -10,18 +10,19 @@
  *     5. Everything else is denied.
  *
  * A request without a path concerns the repository as a whole: a deny for some paths denies it, and an allow for some paths does not allow
- * it.
+ * it. Nobody writes or deletes in a snapshot, and its other rights are those of its source.
  */
 
 import type { Decision, Metadata, Principal } from '../ports.js'
 import type { Action, GrantRecord, ProjectMember, ProjectRecord, RepositoryRecord, Subject } from '../records.js'
 import { matchesAny } from '../runtime/glob.js'
+import { readOnlySentence } from '../snapshots/snapshot.js'
 import { beginsWith, exactly, intersectPrefixes, literalPrefix, splitsPrefix, withoutNestedPrefixes } from './path.js'
 import { actionsOf } from './roles.js'
 import { scopedPaths } from './scope.js'
 
 /** The properties of a repository that a decision needs. */
-export type RuledRepository = Pick<RepositoryRecord, 'key' | 'public' | 'project'>
+export type RuledRepository = Pick<RepositoryRecord, 'key' | 'public' | 'project' | 'snapshot'>
 
 export interface RuleSource {
   effect: 'allow' | 'deny'
@@ -81,8 +82,10 @@ export function ruleFor(
   repository: RuledRepository,
   context: RuleContext,
 ): AccessRule {
-  const { key } = repository
+  const { key, snapshot } = repository
   const { name, user, token } = principal
+  if (snapshot && (action === 'write' || action === 'delete'))
+    return { decision: no(() => `${readOnlySentence(key)}.`) }
   if (isNode(principal)) return { decision: forNode(principal, action, key, context.metadata) }
   const administers = new LazyDecision(true, () => `${name} is an administrator.`)
   if (user?.admin && !token) return { decision: administers }
@@ -90,7 +93,7 @@ export function ruleFor(
     decision: undefined,
     denies: [],
     open: [],
-    scopes: token ? scopedPaths(token.scopes, action, key) : WHOLE,
+    scopes: token ? keysOf(repository).flatMap((one) => scopedPaths(token.scopes, action, one)) : WHOLE,
     allows: user?.admin ? [{ path: '', decision: administers }] : [],
     outOfScope: no(() => `The token's scopes do not include ${action} on ${key}.`),
     closed: no(() => `No grant lets ${name} ${action} ${key}.`),
@@ -166,7 +169,7 @@ export function sourcesOf(
   const { metadata, anonymousReads } = context
   const found: RuleSource[] = anonymousReads || user ? byPublic(repository) : []
   const take = (subject: Subject, allows: boolean, denies: boolean) => {
-    for (const grant of metadata.grantsTo(subject, repository.key))
+    for (const grant of grantsIn(repository, subject, metadata))
       if (grant.effect === 'deny' ? denies : allows) found.push(grantSource(grant, metadata))
   }
   if (!user) {
@@ -184,6 +187,28 @@ export function sourcesOf(
     for (const membership of membershipsIn(project, subjectsOf({ name, user })))
       found.push(byMembership(membership, project.key, metadata))
   return found
+}
+
+/** The keys by which the scopes of a token may name a repository. */
+function keysOf({ key, snapshot }: RuledRepository): string[] {
+  return snapshot ? [key, snapshot.source.key] : [key]
+}
+
+/**
+ * A snapshot has the grants of its source, and its own name can only take rights away. When the source is deleted, the grants that named it
+ * are copied to the snapshot, and those for a new repository with the same key do not count.
+ */
+function grantsIn(
+  { key, snapshot }: RuledRepository,
+  subject: Subject,
+  metadata: RuleContext['metadata'],
+): readonly GrantRecord[] {
+  const own = metadata.grantsTo(subject, key)
+  if (!snapshot) return own
+  const { key: sourceKey, isDeleted } = snapshot.source
+  const inherited = metadata.grantsTo(subject, sourceKey).filter((one) => !isDeleted || one.repository !== sourceKey)
+  const counting = own.filter((one) => one.effect === 'deny' || (isDeleted && one.repository === key))
+  return [...new Set([...inherited, ...counting])]
 }
 
 /** Caches the members' roles of each project, by kind and name. */

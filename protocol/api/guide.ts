@@ -33,7 +33,9 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
         token_placeholder: TOKEN,
         clients: (format?.clients?.(target) ?? []).map((guide) => ({
           client: guide.client,
-          steps: stepsOf(guide, repository.type === 'local').map(({ file = null, ...step }) => ({ ...step, file })),
+          steps: stepsOf(guide, repository.type === 'local' && !repository.snapshot).map(
+            ({ file = null, ...step }) => ({ ...step, file }),
+          ),
         })),
         part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
         upload: endings ? { endings: [...endings], fields: [...fields] } : null,

@@ -120,7 +120,10 @@ function repositoriesToSearch(
   if (named) refuseStale(gate, named)
   const isKnown = (record: RepositoryRecord) => formats.some(({ name }) => name === record.format)
   if (named && !isKnown(named)) throw formatMissingError(named)
-  const records = named ? members(named).map(({ record }) => record) : metadata.repositories().filter(isKnown)
+  // Snapshots would repeat every package of their sources.
+  const isSearched = (record: RepositoryRecord) =>
+    isKnown(record) && (!record.snapshot || record.snapshot.source.isDeleted)
+  const records = named ? members(named).map(({ record }) => record) : metadata.repositories().filter(isSearched)
   return records.filter(
     (record) =>
       record.type !== 'virtual' && (format ?? record.format) === record.format && gate.sees(principal, record),

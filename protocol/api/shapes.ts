@@ -1,8 +1,10 @@
 /** Representation of records in the REST API: schemas for the OpenAPI document, and functions that create the values. */
+
 import { z } from 'zod'
 import type { TokenUse } from '../access/uses.js'
 import { momentIn, TAKES } from '../moment.js'
 import type { FileRecord, RepositoryRecord, TokenRecord, UserRecord } from '../records.js'
+import { stalenessBound } from '../snapshots/snapshot.js'
 import { pageOf } from './page.js'
 import { ruleFields, rulesJson } from './rules.js'
 
@@ -39,6 +41,10 @@ export const repositoryShape = z
     name: z.string(),
     format: z.string(),
     repo_type: z.enum(['local', 'remote', 'virtual']),
+    snapshot_of: z
+      .string()
+      .optional()
+      .meta({ description: 'Key of the repository that it is a read-only snapshot of' }),
     is_public: z.boolean(),
     project: z.string().optional().meta({ description: 'That it belongs to, where it belongs to one' }),
     allow_redeploy: z.boolean().meta({ description: 'May a path be given other bytes' }),
@@ -218,6 +224,7 @@ export function repositoryJson(record: RepositoryRecord, extras: RepositoryExtra
     name: record.name,
     format: record.format,
     repo_type: record.type,
+    ...(record.snapshot ? { snapshot_of: record.snapshot.source.key } : {}),
     is_public: record.public,
     ...(record.project === undefined ? {} : { project: record.project }),
     allow_redeploy: record.redeploy,
@@ -227,7 +234,7 @@ export function repositoryJson(record: RepositoryRecord, extras: RepositoryExtra
     upstream_url: extras.inspects ? (record.upstream ?? null) : null,
     ...(extras.inspects && record.mirrors ? { upstream_mirrors: record.mirrors } : {}),
     ...(record.type === 'remote' ? { metadata_ttl_seconds: record.metadataTtlSeconds ?? null } : {}),
-    ...(record.type === 'virtual' ? {} : { max_staleness_seconds: record.maxStalenessSeconds ?? null }),
+    ...(record.type === 'virtual' ? {} : { max_staleness_seconds: stalenessBound(record) ?? null }),
     ...(record.settings ? { settings: record.settings } : {}),
     ...(record.formerNames ? { former_names: record.formerNames } : {}),
     ...(record.hosts ? { hosts: record.hosts } : {}),

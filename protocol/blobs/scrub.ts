@@ -18,12 +18,19 @@ export interface ScrubOptions {
   metadata: Pick<Metadata, 'file'>
   /** Finds where a digest is recorded. Blobs without a record are skipped, because their correct hash tree is unknown. */
   holders: (digest: Digest) => Promise<{ scope: string; path: string }[]>
+  /** Blobs that no record of a file names. They are read last. Default: none. */
+  others?: AsyncIterable<PlacedBlob>
   bytesPerSecond: number
   /** Counts of an interrupted run that this one continues. They grow while it runs. Default: none. */
   done?: ScrubResult
   /** Reports progress. */
   onBytes?: (bytes: number) => void
   signal: AbortSignal
+}
+
+interface PlacedBlob {
+  stored: StoredBlob
+  scope: string
 }
 
 export interface ScrubResult {
@@ -44,9 +51,7 @@ export async function scrub(options: ScrubOptions): Promise<ScrubResult> {
     const aheadMs = ((done.bytes - before) / bytesPerSecond) * 1000 - (performance.now() - begunMs)
     if (aheadMs > PAUSE_MS) await setTimeout(aheadMs, undefined, { signal })
   }
-  for await (const { digest } of store.list()) {
-    const found = await recorded(options, digest)
-    if (!found) continue
+  for await (const found of blobsToRead(options)) {
     signal.throwIfAborted()
     done.blobs++
     try {
@@ -65,10 +70,15 @@ export interface ScrubberOptions extends Omit<ScrubOptions, 'signal' | 'onBytes'
   onError: (error: unknown) => void
 }
 
-async function recorded(
-  { metadata, holders }: ScrubOptions,
-  digest: Digest,
-): Promise<{ stored: StoredBlob; scope: string } | undefined> {
+async function* blobsToRead(options: ScrubOptions): AsyncGenerator<PlacedBlob, void, undefined> {
+  for await (const { digest } of options.store.list()) {
+    const found = await recorded(options, digest)
+    if (found) yield found
+  }
+  yield* options.others ?? []
+}
+
+async function recorded({ metadata, holders }: ScrubOptions, digest: Digest): Promise<PlacedBlob | undefined> {
   for (const { scope, path } of await holders(digest)) {
     const stored = await metadata.file(scope, path)
     if (stored?.digest === digest) return { stored, scope }

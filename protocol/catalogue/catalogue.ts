@@ -105,10 +105,31 @@ export class Catalogue {
     return this.#options.open(record)
   }
 
-  /** To be called after each change. A new repository is empty, and its settings change no text. */
+  /** To be called after each change. A new repository is empty unless it is a snapshot, and its settings change no text. */
   note(change: Change): void {
     const name = changedPackage(change)
     if (name !== undefined) this.notePackage(change.scope, name)
+    else if (change.kind === 'repository' && change.record?.snapshot) this.#noteSnapshot(change.record)
+  }
+
+  /** The packages that the catalogue has of it are not read again. */
+  #noteSnapshot({ scope, type }: RepositoryRecord): void {
+    if (type === 'virtual') return
+    this.#noted++
+    if (!this.#missed.has(scope)) this.#missed.set(scope, Number.POSITIVE_INFINITY)
+    if (type === 'remote') this.#listed.add(scope)
+    this.#update()
+  }
+
+  /** A node may get the rows of a snapshot some time after its record. Other repositories must not wait for that. */
+  #retrySnapshot(scope: string, error: unknown): void {
+    const record = this.#options.metadata.scope(scope)
+    if (!(error instanceof RegistryError) || (record && !record.snapshot)) throw error
+    if (record) this.#later(() => this.#noteSnapshot(record))
+  }
+
+  #later(work: () => void): void {
+    void setTimeout(LATE_LIST_MS, undefined, { signal: this.#stop.signal, ref: false }).then(work, () => undefined)
   }
 
   /** To be called when a package has changed without the log, as under a lease. */
@@ -170,8 +191,10 @@ export class Catalogue {
     this.#missed = new Map()
     try {
       for (const [scope, names] of changed) await this.#refresh(scope, [...names])
-      for (const [scope, since] of missed) await this.#compare(scope, since)
-      for (const scope of this.#listed) await this.#readOffers(scope)
+      for (const [scope, since] of missed)
+        await this.#compare(scope, since).catch((error) => this.#retrySnapshot(scope, error))
+      for (const scope of this.#listed)
+        await this.#readOffers(scope).catch((error) => this.#retrySnapshot(scope, error))
       await store.write(
         new Map([[POSITION, JSON.stringify([VERSION, epoch, number, ...formats.map(({ name }) => name)])]]),
       )
@@ -262,13 +285,10 @@ export class Catalogue {
     const record = this.#options.metadata.scope(scope)
     const format = record && this.#formatOf(record)
     if (!record || !format || (await this.offers.update(record, format, this.#stop.signal))) return
-    void setTimeout(LATE_LIST_MS, undefined, { signal: this.#stop.signal, ref: false }).then(
-      () => {
-        this.#listed.add(scope)
-        this.#update()
-      },
-      () => undefined,
-    )
+    this.#later(() => {
+      this.#listed.add(scope)
+      this.#update()
+    })
   }
 
   /** `prepare`: reads records of the packages in advance. */

@@ -51,7 +51,7 @@ export class OfferedPackages {
     const support = format.upstream?.indexSets?.offers
     if (!support || record.type !== 'remote') return true
     const { store } = this.#parts
-    const lists = await this.#lists(record, support)
+    const lists = await recordedLists(this.#parts.metadata, record, support)
     const key = `lists\0${record.scope}`
     const digests = lists.map(({ digest }) => digest).join()
     if (((await store.get(key)) ?? '') === digests) return true
@@ -71,20 +71,6 @@ export class OfferedPackages {
     await this.#parts.store.write(new Map([[`lists\0${scope}`, undefined]]))
     await this.texts.clear(scope)
     await this.#versions.clear(scope)
-  }
-
-  /** The newest generation of each list, in the form that is unpacked with the least effort. */
-  async #lists({ scope }: RepositoryRecord, { isList }: OfferSupport): Promise<HeldFile[]> {
-    const forms = new Map<string, HeldFile[]>()
-    for await (const set of this.#parts.metadata.allVersions(scope)) {
-      if (!isIndexSet(set.package)) continue
-      for (const file of set.files) {
-        if (!('digest' in file) || !isList(file.path)) continue
-        const name = file.path.replace(/\.\w+$/, '')
-        forms.set(name, [...(forms.get(name) ?? []), file])
-      }
-    }
-    return [...forms.values()].flatMap((files) => easiestForm(files) ?? [])
   }
 
   async #read(
@@ -129,6 +115,24 @@ export class OfferedPackages {
       signal.throwIfAborted()
     }
   }
+}
+
+/** The newest generation of each list, in the form that is unpacked with the least effort. */
+export async function recordedLists(
+  metadata: Pick<Metadata, 'allVersions'>,
+  { scope }: RepositoryRecord,
+  { isList }: OfferSupport,
+): Promise<HeldFile[]> {
+  const forms = new Map<string, HeldFile[]>()
+  for await (const set of metadata.allVersions(scope)) {
+    if (!isIndexSet(set.package)) continue
+    for (const file of set.files) {
+      if (!('digest' in file) || !isList(file.path)) continue
+      const name = file.path.replace(/\.\w+$/, '')
+      forms.set(name, [...(forms.get(name) ?? []), file])
+    }
+  }
+  return [...forms.values()].flatMap((files) => easiestForm(files) ?? [])
 }
 
 /** The package as far as the upstream's indexes tell. */

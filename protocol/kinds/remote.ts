@@ -3,6 +3,7 @@
  * Recorded data that may change at the origin is served within its time to live. After that the origin is asked first, and the recorded
  * data is served if it does not answer soon (checks.ts).
  */
+
 import type { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
@@ -21,6 +22,7 @@ import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 import { type HeldState, OriginChecks, type OriginInquiry } from './checks.js'
+import { frozenOrigin } from './frozen-origin.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { ListingCache } from './listings.js'
 import { onlyHere, type ReadableBlobs, RecordedRepository } from './recorded.js'
@@ -85,7 +87,8 @@ export class RemoteRepository extends RecordedRepository {
     plain?: RemoteRepository,
   ) {
     super(record, metadata, blobs, nameOf)
-    this.#parts = parts
+    const isFrozen = parts && record.snapshot && !plain
+    this.#parts = isFrozen ? { ...parts, origin: frozenOrigin(parts.origin, metadata, parts.upstream) } : parts
     this.#nameOf = nameOf
     this.#mustRevalidate = plain !== undefined
     this.identify = plain ? plain.identify : parts?.upstream.identify && ((file) => this.#identify(file))

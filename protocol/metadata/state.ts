@@ -21,6 +21,7 @@ import {
   type VersionRecord,
 } from '../records.js'
 import { lru } from '../runtime/lru.js'
+import { SnapshotRows } from '../snapshots/snapshot-rows.js'
 import { changedPackage } from './reduce.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey, type Tables } from './rows.js'
@@ -30,6 +31,9 @@ const NAMES_REMEMBERED = 100_000
 export class MetadataState implements Metadata {
   head: Position
   configured = 0
+  readonly snapshots: SnapshotRows = new SnapshotRows(this)
+  /** The store's rows. `#rows` are the same until there is a snapshot. */
+  #stored: Rows
   #rows: Rows
   readonly #repositories = new Map<string, RepositoryRecord>()
   readonly #scopes = new Map<string, RepositoryRecord>()
@@ -44,6 +48,7 @@ export class MetadataState implements Metadata {
   readonly #onReplaced = new Set<() => void>()
 
   private constructor(rows: Rows, head: Position) {
+    this.#stored = rows
     this.#rows = rows
     this.head = head
   }
@@ -67,6 +72,7 @@ export class MetadataState implements Metadata {
     for await (const { value } of rows.scan('repository', FLEET, {})) repositories.push(value)
     for await (const { key, value } of rows.scan('access', FLEET, {}))
       access.push([key.name as AccessKind, key.sub, value])
+    this.#stored = rows
     this.#rows = rows
     this.head = head
     this.#repositories.clear()
@@ -251,6 +257,7 @@ export class MetadataState implements Metadata {
     if (before) this.#scopes.delete(before.scope)
     if (before) this.#numbers.delete(before.scope)
     if (record) this.#scopes.set(record.scope, record)
+    if (record?.snapshot) this.#rows = this.snapshots.over(this.#stored)
     if (record && number !== undefined) this.#numbers.set(record.scope, number)
     if (record) this.#repositories.set(key, record)
     else this.#repositories.delete(key)

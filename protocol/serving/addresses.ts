@@ -3,7 +3,7 @@
  *
  *     1. the registry that the client takes Cairn to be a mirror of
  *     2. a host that belongs to a repository, except for /repository/… and the formats' own root routes
- *     3. a name in the path (url-forms.ts): a key, or else a former name
+ *     3. a name in the path (url-forms.ts): a key, or else a former name or the time of a snapshot
  *     4. the repository that has the root of every host
  *
  * Only the configuration is consulted, so a node that is cut off decides alike, and a name from a client never leads to a connection.
@@ -14,7 +14,7 @@ import type { Format } from '../format.js'
 import { type HttpRequest, withRequestView } from '../http/request.js'
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
-import { EVERY_HOST, type OtherNames, otherNamesOf, ownersOf } from './other-names.js'
+import { EVERY_HOST, type OtherNames, otherNamesOf, ownersOf, snapshotNamed } from './other-names.js'
 import { leadsTo } from './resolver.js'
 import type { RootRoute } from './root-route.js'
 import { type AddressForms, addressOf, firstSegment, type RepositoryAddress, singleSlashed } from './url-forms.js'
@@ -103,8 +103,9 @@ export class Addresses {
   }
 
   /** undefined: no repository of a fitting format has the name. */
-  #byName(written: RepositoryAddress, { names }: OtherNames): RepositoryAddress | undefined {
-    const candidates = [this.#metadata.repository(written.key), ...(names.get(written.key) ?? [])]
+  #byName(written: RepositoryAddress, others: OtherNames): RepositoryAddress | undefined {
+    const { key } = written
+    const candidates = [this.#metadata.repository(key) ?? snapshotNamed(others, key), ...(others.names.get(key) ?? [])]
     const fitting = candidates.filter((record) => {
       const format = record && this.#formats.get(record.format)
       return format && leadsTo(written, format)

@@ -1,5 +1,7 @@
-/** An index of what repositories are called besides their keys: former names, hosts, and the registries that they mirror. */
+/** An index of what repositories are called besides their keys: former names, hosts, mirrored registries, and times of snapshots. */
+
 import type { RepositoryRecord } from '../records.js'
+import { snapshotTime } from '../snapshots/snapshot.js'
 
 /** Stands among a repository's hosts for every host. */
 export const EVERY_HOST = '*'
@@ -11,6 +13,8 @@ export interface OtherNames {
   names: Index
   hosts: Index
   registries: Index
+  /** Snapshots by the key of their source, the oldest first. */
+  snapshots: Index
 }
 
 /** undefined: all repositories go by their keys alone. */
@@ -19,8 +23,15 @@ export function otherNamesOf(records: readonly RepositoryRecord[]): OtherNames |
   const sorted = records.toSorted((a, b) => (a.createdAt + a.key < b.createdAt + b.key ? -1 : 1))
   const names = indexBy(sorted, ({ formerNames = [], mirrorOf = [] }) => [...formerNames, ...mirrorOf])
   const hosts = indexBy(sorted, (record) => record.hosts ?? [])
-  if (names.size + hosts.size === 0) return undefined
-  return { names, hosts, registries: indexBy(sorted, (record) => record.mirrorOf ?? []) }
+  const snapshots = indexBy(sorted, ({ snapshot }) => (snapshot && !snapshot.partOf ? [snapshot.source.key] : []))
+  if (names.size + hosts.size + snapshots.size === 0) return undefined
+  return { names, hosts, snapshots, registries: indexBy(sorted, (record) => record.mirrorOf ?? []) }
+}
+
+/** KEY@20261226T020000Z names the newest snapshot of KEY at or before that time. */
+export function snapshotNamed({ snapshots }: OtherNames, name: string): RepositoryRecord | undefined {
+  const [, key = '', time = ''] = /^(.+)(?:@|%40)(\d{8}T\d{6}Z)$/.exec(name) ?? []
+  return snapshots.get(key)?.findLast(({ createdAt }) => snapshotTime(createdAt) <= time)
 }
 
 /** The repositories that own a host, which is in lowercase. An entry without a port stands for all ports. */

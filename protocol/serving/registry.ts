@@ -23,6 +23,7 @@ import type { Accounts, Metadata, Principal } from '../ports.js'
 import type { Digest, FileRecord, RepositoryRecord } from '../records.js'
 import type { Repository, SingleRepository } from '../repository.js'
 import { isReviewRefusal } from '../rules/review.js'
+import { refuseSnapshot } from '../snapshots/snapshot.js'
 import { Addresses } from './addresses.js'
 import { Callers } from './callers.js'
 import { type FindForClient, RepositoryCall } from './calling.js'
@@ -206,6 +207,7 @@ export class Registry {
       const login = this.#roots.login(request, address, seen?.format ?? named)
       if (login && primary && !isRead(request)) return await primary.forward(request)
       if (login) return await login.handle().catch((error: unknown) => this.#refuse(error, request, login.format))
+      if (seen?.route?.writes && seen.route.action !== 'read') refuseSnapshot(seen.record)
       if (seen)
         return await this.#forwarding.answer(request, seen, caller !== undefined, (asked) =>
           this.#answerHere(asked, address, seen, principal),

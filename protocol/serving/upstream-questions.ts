@@ -5,8 +5,10 @@
  * An upstream is never told a private name: a name that a rule reserves, a name that a local member of the repository has, or a name that
  * another local repository of the format has and the upstream itself has never listed.
  */
+
 import { RegistryError } from '../errors.js'
 import type { RepositoryRecord } from '../records.js'
+import { sourceScope } from '../snapshots/snapshot.js'
 import type { RepositoryMember } from './views.js'
 
 export interface UpstreamQuestion {
@@ -86,11 +88,12 @@ async function consultAll<T>(
       'Only the upstream can answer this, and the primary, which asks it, cannot be reached',
       { code: 'cut_off' },
     )
-  const scopes = [...locals, ...remotes.map(({ record }) => record)].map(({ scope }) => scope)
+  // The names in a snapshot are among those that its source has had.
+  const scopes = [...new Set([...locals, ...remotes.map(({ record }) => record)].map(sourceScope))]
   const recorded = names.length === 0 ? [] : await gateway.recorded(scopes, names)
   const holders = new Map<string, string[]>()
   for (const { scope, name } of recorded) holders.set(name, [...(holders.get(name) ?? []), scope])
-  const own = new Set(members.filter(({ record }) => record.type === 'local').map(({ record }) => record.scope))
+  const own = new Set(members.filter(({ record }) => record.type === 'local').map(({ record }) => sourceScope(record)))
   const isPrivate = (name: string, upstream: string) => {
     const holding = holders.get(name) ?? []
     if (holding.some((scope) => own.has(scope))) return !merges(name)
@@ -100,7 +103,7 @@ async function consultAll<T>(
     remotes.map(({ record, repository }) =>
       consult(
         (question) => gateway.ask(record, question, signal),
-        names.filter((name) => !repository.reserves?.(name) && !isPrivate(name, record.scope)),
+        names.filter((name) => !repository.reserves?.(name) && !isPrivate(name, sourceScope(record))),
       ),
     ),
   )

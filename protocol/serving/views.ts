@@ -18,6 +18,8 @@ import { joinReasons, type ReasonSource } from '../rules/reason.js'
 import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons } from '../rules/safeguards.js'
+import { frozenReasons } from '../snapshots/refusals.js'
+import { isSnapshot } from '../snapshots/snapshot.js'
 
 export interface RepositoryMember {
   record: RepositoryRecord
@@ -25,7 +27,7 @@ export interface RepositoryMember {
 }
 
 export interface ViewOptions {
-  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'access'>
+  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'access' | 'snapshots'>
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
   /** Whether the format comes from a module that is not loaded. Default: all formats are known. */
@@ -67,6 +69,7 @@ export class RepositoryViews {
   readonly #options: ViewOptions
   readonly #opened = new Map<string, Opened>()
   readonly #ruleSets = new WeakMap<RepositoryRules, RuleSet>()
+  readonly #frozen = new WeakMap<RepositoryRecord, ReasonSource[]>()
   readonly #safeguarded = new WeakMap<RepositoryRecord, { safeguards: SafeguardsRecord; sources: ReasonSource[] }>()
 
   constructor(options: ViewOptions) {
@@ -92,7 +95,8 @@ export class RepositoryViews {
     const merges = (name: string) => this.merges(record, name)
     const { buildIndexes } = this.#options
     const support = all.some(({ record: { type } }) => type === 'remote') && this.#options.mergedIndexes(record)
-    const merging = support && buildIndexes ? { support, build: (set: string) => buildIndexes(record, set) } : undefined
+    const build = async (set: string) => !record.snapshot && (await buildIndexes?.(record, set)) === true
+    const merging = support && buildIndexes ? { support, build } : undefined
     return new VirtualRepository(record, { members, hidden, merges, release, indexes, merging })
   }
 
@@ -127,9 +131,12 @@ export class RepositoryViews {
   async passes(scope: string, digest: Digest): Promise<boolean> {
     const { metadata, holders } = this.#options
     const record = metadata.scope(scope)
+    // Reading the rows of a snapshot must not depend on these rows.
+    if (record?.snapshot?.rows.digest === digest) return true
     const single = record && record.type !== 'virtual' ? this.#screened(record) : undefined
     if (!single?.blocks || !holders) return true
     const paths = (await holders(digest)).filter((holder) => holder.scope === scope).map(({ path }) => path)
+    for (const { path } of (await metadata.snapshots.of(scope)?.files(digest)) ?? []) paths.push(path)
     for (const path of paths) {
       const file = await metadata.file(scope, path)
       if (file && !(await single.blocks(file))) return true
@@ -152,11 +159,11 @@ export class RepositoryViews {
   /** `above`: the rules of the virtual repositories on the path to the record. */
   #leaves(
     record: RepositoryRecord,
-    above: RuleSet[],
+    above: ReasonSource[],
     seen: Set<string>,
-  ): { record: RepositoryRecord; above: RuleSet[] }[] {
+  ): { record: RepositoryRecord; above: ReasonSource[] }[] {
     if (record.type !== 'virtual') return [{ record, above }]
-    const rules = [...above, ...this.#rulesOf(record)]
+    const rules = [...above, ...this.#ownReasons(record)]
     return record.members.flatMap((key) => {
       const member = this.#options.metadata.repository(key)
       if (!member || seen.has(key)) return []
@@ -166,10 +173,14 @@ export class RepositoryViews {
   }
 
   /** For a record that is not virtual. Where every version may be used, there is no wrapper. */
-  #screened(record: RepositoryRecord, above: readonly RuleSet[] = [], { withReviews } = ALL_REASONS): SingleRepository {
+  #screened(
+    record: RepositoryRecord,
+    above: readonly ReasonSource[] = [],
+    { withReviews } = ALL_REASONS,
+  ): SingleRepository {
     const { grammar, nowMs, reasons } = this.#options
     const { repository, screened } = this.#open(record)
-    const sources = [...above, ...this.#rulesOf(record), ...(reasons?.(record) ?? []), ...this.#safeguardsOf(record)]
+    const sources = [...above, ...this.#ownReasons(record), ...(reasons?.(record) ?? []), ...this.#safeguardsOf(record)]
     const advisor = this.#options.advisories?.advisor(record)
     // Malware is the first thing to say about a version.
     if (advisor) sources.unshift(advisor)
@@ -201,9 +212,20 @@ export class RepositoryViews {
     if (!safeguards || lacksFormat?.(record)) return []
     const known = this.#safeguarded.get(record)
     if (known?.safeguards === safeguards) return known.sources
-    const source = safeguardReasons(safeguards, record, grammar(record))
+    // The minimum age was judged when a snapshot was taken.
+    const current = record.snapshot ? { ...safeguards, minimumAgeDays: 0 } : safeguards
+    const source = safeguardReasons(current, record, grammar(record))
     this.#safeguarded.set(record, { safeguards, sources: source ? [source] : [] })
     return source ? [source] : []
+  }
+
+  /** The rules of a repository, and for a snapshot what was refused when it was taken. */
+  #ownReasons(record: RepositoryRecord): ReasonSource[] {
+    const { lacksFormat, grammar } = this.#options
+    if (!isSnapshot(record) || lacksFormat?.(record)) return this.#rulesOf(record)
+    const frozen = this.#frozen.get(record) ?? frozenReasons(record, grammar(record))
+    this.#frozen.set(record, frozen)
+    return [...frozen, ...this.#rulesOf(record)]
   }
 
   #rulesOf(record: RepositoryRecord): RuleSet[] {

@@ -158,6 +158,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/tokens': { shows: 'authenticated', does: all('authenticated', 'create rotate revoke') },
   '/browse/{repository}': { shows: 'sees a repository', does: {} },
   '/browse/{repository}/connect': { shows: 'sees a repository', does: { token: 'authenticated' } },
+  '/browse/{repository}/snapshots': { shows: 'sees a repository', does: all('administrator', 'create delete') },
   '/browse/{repository}/removed': { shows: 'sees a repository', does: { restore: 'writes a path' } },
   '/browse/{repository}/upload': { shows: 'sees a repository', does: { upload: 'publishes in a repository' } },
   '/browse/{repository}/package/{name*}': {

@@ -76,6 +76,7 @@ const ASKS: Record<string, Asks> = {
   'usage.packages': { repository: 'audit' },
   'usage.versions': { repository: 'audit' },
   'repositories.delete': 'administrator',
+  'snapshots.create': 'administrator',
   'projects.delete': 'administrator',
   'projects.list': 'authenticated',
   'service_tokens.list': { project: 'manage' },

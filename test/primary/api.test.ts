@@ -777,6 +777,7 @@ async function build({ pool }: TestDatabase) {
     handleFor: (principal, request) => registry.handleFor(principal, request),
     restoreDays: 30,
     backups: { list: async () => [], isOn: false, isLate: false, newestAt: null },
+    takeSnapshot: async () => assert.fail(),
     repositoryRestores: { begin: async () => assert.fail() },
     prover: new Prover({
       log: {

@@ -36,6 +36,7 @@ describe('blobs that nodes request from the primary', () => {
     const record = repositoryRecord('files')
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'files', record }], by: 'admin' })
     blobs = new FleetBlobs({
+      metadata: state,
       snapshots: { held: () => undefined },
       pool: database.pool,
       blobs: disk,

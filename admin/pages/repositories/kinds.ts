@@ -13,6 +13,10 @@ export const KINDS: Readonly<Record<RepositoryType, string>> = {
   virtual: 'Several in one',
 }
 
+export function kindInWords(type: RepositoryType, snapshotOf: string | undefined): string {
+  return snapshotOf === undefined ? KINDS[type] : `Snapshot of ${snapshotOf}`
+}
+
 /** The repository that a page is about. */
 export function repositoryOf(rest: RestReader, params: Record<string, string>): Promise<RepositoryJson> {
   return rest.get(api`/repositories/${params.repository ?? ''}`, repositoryShape)

@@ -8,7 +8,7 @@ import { listing, numbers, pager, row, table } from '../../table.js'
 import { bytes } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
-import { byTitle, KINDS, type RepositoryJson } from './kinds.js'
+import { byTitle, KINDS, kindInWords, type RepositoryJson } from './kinds.js'
 import { NEW_REPOSITORY } from './new-repository.js'
 import { brief } from './sections.js'
 
@@ -58,11 +58,11 @@ async function repositoryTable(
 ): Promise<Content> {
   const sizes = await sizesFor(context)
   const hasProjects = items.some(({ project }) => project !== undefined)
-  const rows = items.map(({ key, description, format, repo_type, is_public, project }) =>
+  const rows = items.map(({ key, description, format, repo_type, is_public, project, snapshot_of }) =>
     row(
       html`<a href="${address.repository(key)}">${key}</a>${!is_public && html` <span class="tag">private</span>`}${brief(description)}`,
       context.formatOf(format),
-      KINDS[repo_type],
+      kindInWords(repo_type, snapshot_of),
       ...(hasProjects ? [project ?? '—'] : []),
       ...(sizes ? [sizes.get(key) ?? '—'] : []),
     ),

@@ -12,6 +12,7 @@ export type RepositoryTab =
   | 'upstream'
   | 'rules'
   | 'retention'
+  | 'snapshots'
   | 'space'
   | 'access'
   | 'settings'
@@ -21,6 +22,8 @@ export interface RepositoryStanding {
   type: RepositoryType
   format: string
   isPublic: boolean
+  /** Key of the repository that it is a snapshot of. */
+  snapshotOf?: string | undefined
   /** Its files belong to no packages. */
   isPlain: boolean
   publishes: boolean
@@ -39,8 +42,9 @@ interface Tab {
 
 const everybody = () => true
 const configuring = ({ configures }: RepositoryStanding) => configures
+const changing = ({ configures, snapshotOf }: RepositoryStanding) => configures && snapshotOf === undefined
 /** Virtual repositories store nothing. */
-const storing = ({ configures, type }: RepositoryStanding) => configures && type !== 'virtual'
+const storing = (standing: RepositoryStanding) => changing(standing) && standing.type !== 'virtual'
 
 const TABS: readonly Tab[] = [
   { name: 'packages', text: 'Packages', isFor: ({ isPlain }) => !isPlain },
@@ -49,9 +53,10 @@ const TABS: readonly Tab[] = [
   { name: 'upload', text: 'Upload', isFor: ({ publishes }) => publishes },
   { name: 'review', text: 'Review', isFor: ({ configures, isReviewing }) => configures && isReviewing },
   { name: 'removed', text: 'Removed', isFor: ({ removes }) => removes },
-  { name: 'upstream', text: 'Upstream', isFor: ({ configures, type }) => configures && type === 'remote' },
+  { name: 'upstream', text: 'Upstream', isFor: (standing) => changing(standing) && standing.type === 'remote' },
   { name: 'rules', text: 'Rules', isFor: configuring },
   { name: 'retention', text: 'Retention', isFor: storing },
+  { name: 'snapshots', text: 'Snapshots', isFor: changing },
   { name: 'space', text: 'Space', isFor: storing },
   { name: 'access', text: 'Access', isFor: configuring },
   { name: 'settings', text: 'Settings', isFor: configuring },

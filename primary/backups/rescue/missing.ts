@@ -12,13 +12,14 @@ import type { Digest, StoredBlob } from '../../../protocol/records.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { MOST_WANTED_LEAVES } from '../../../protocol/wire/wanted.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
+import { blobsOfSnapshots } from '../../packages/snapshots/kept-blobs.js'
 import type { PieceRequests } from '../../storage/content/piece-requests.js'
 
 export interface MissingOptions {
   pool: Pick<pg.Pool, 'query'>
   blobs: Pick<ContentStore, 'has' | 'write'>
   pieceRequests: Pick<PieceRequests, 'fetch' | 'retry'>
-  metadata: Pick<Metadata, 'scope'>
+  metadata: Pick<Metadata, 'scope' | 'repositories' | 'snapshots'>
 }
 
 export interface BlobRecovery {
@@ -65,9 +66,16 @@ export async function fetchMissing(
     await Promise.all(Array.from({ length: AT_ONCE }, work))
     onProgress(done)
     const last = page.at(-1)
-    if (!last || page.length < PAGE) return done
+    if (!last || page.length < PAGE) break
     after = last.digest
   }
+  // A snapshot that cannot be read is among the missing blobs itself.
+  for await (const { stored, scope } of blobsOfSnapshots(options.pool, options.metadata, () => undefined)) {
+    const { digest, size, root, path = '' } = stored
+    const value = JSON.stringify({ digest, size, root, hashes: {} })
+    await settle(options, { digest, places: [{ scope, path, value }] }, done)
+  }
+  return done
 }
 
 async function settle(

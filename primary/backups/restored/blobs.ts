@@ -1,4 +1,5 @@
 /** The blobs that restored records name, removed files included, since these can be restored for some time. */
+
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { MetadataState } from '../../../protocol/metadata/state.js'
@@ -6,6 +7,7 @@ import type { ContentStore } from '../../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../../protocol/records.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import { PostgresRows } from '../../database/postgres/rows.js'
+import { blobsOfSnapshots } from '../../packages/snapshots/kept-blobs.js'
 import type { BackupContents } from '../contents/sealed-backup.js'
 import { type BlobRecovery, fetchMissing } from '../rescue/missing.js'
 import { ahead, begun } from '../streams.js'
@@ -37,6 +39,15 @@ export async function copyBlobs(
   return await withRestoredSchema(url, async (client) => {
     await client.query('begin')
     for await (const _ of ahead(currentBlobs(client), AT_ONCE, copy, weightOf));
+    const metadata = await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 })
+    metadata.snapshots.readFrom(blobs)
+    const kept = blobsOfSnapshots(client, metadata, (key) => onProgress(`The snapshot ${key} cannot be read yet`))
+    for await (const _ of ahead(
+      kept,
+      AT_ONCE,
+      ({ stored }) => copy(stored),
+      ({ stored }) => weightOf(stored),
+    ));
     return done
   })
 }
@@ -49,6 +60,7 @@ function weightOf({ size }: StoredBlob): number {
 export async function missingIn(restored: pg.Pool, blobs: ContentStore): Promise<BlobRecovery> {
   const nobody = { fetch: async () => undefined, retry: () => undefined }
   const metadata = await MetadataState.open(new PostgresRows(restored), { epoch: 1, number: 0 })
+  metadata.snapshots.readFrom(blobs)
   return await fetchMissing({ pool: restored, blobs, pieceRequests: nobody, metadata }, () => undefined)
 }
 
@@ -64,7 +76,9 @@ async function* currentBlobs(client: pg.Client): AsyncGenerator<StoredBlob, void
      select distinct on (digest) digest, stored from (
        select coalesce(digest, listing_digest) as digest,
          case kind when 'file' then value::json else value::json -> 'blob' end as stored
-       from record where until is null and kind in ('file', 'listing')) as found
+       from record where until is null and kind in ('file', 'listing')
+       union all select value::json #>> '{snapshot,rows,digest}', value::json #> '{snapshot,rows}'
+       from record where until is null and kind = 'repository') as found
      where digest is not null order by digest`,
   )
   for (;;) {

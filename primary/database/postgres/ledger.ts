@@ -35,6 +35,7 @@ import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from '../
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import { type Change, FLEET, type Position, type Step, type StoredBlob } from '../../../protocol/records.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
+import { refuseSnapshot } from '../../../protocol/snapshots/snapshot.js'
 import { readWholeGroups } from '../log/signer.js'
 import { isBefore } from '../log/tail.js'
 import { append, BatchUsage } from './append.js'
@@ -327,6 +328,8 @@ export class PostgresLedger implements Ledger, GroupLedger {
     await refuseIfLeased(proposal, changes, this.#state, batch)
     const repository = this.#state.scope(proposal.scope)
     if (!repository && proposal.scope !== FLEET) throw new RegistryError('missing', 'The repository was deleted')
+    // The snapshot of a remote repository records the files that it fetches.
+    if (repository && repository.type !== 'remote') refuseSnapshot(repository)
     const writes = await batch.add(changes, overwriteRulesOf(proposal, repository))
     const grows = await addedBytes(writes, batch)
     // Changes that a node has acknowledged under a lease are accepted even beyond the quota.

@@ -37,7 +37,9 @@ export class ValidatorPanel {
 
   of(repository: RepositoryRecord): readonly Validator[] {
     if (this.#validators.length === 0 || repository.type === 'virtual') return []
-    const applying = this.#applying.get(repository) ?? this.#validators.filter((one) => one.appliesTo(repository))
+    // Files that a snapshot fetches from an upstream are judged like those of its source.
+    const judged = repository.snapshot ? { ...repository, key: repository.snapshot.source.key } : repository
+    const applying = this.#applying.get(repository) ?? this.#validators.filter((one) => one.appliesTo(judged))
     this.#applying.set(repository, applying)
     return applying
   }

@@ -40,6 +40,8 @@ interface IndexedRepository {
   users: number
   /** Resolves when the index of the repository's previous configuration writes nothing any more. */
   ready: Promise<unknown> | undefined
+  /** Called after the next build that begins. */
+  waiting: (() => void)[]
 }
 
 const EVERY_MS = 1000
@@ -93,6 +95,13 @@ export class Indexer {
     await Promise.resolve()
     const builds = this.#options.covering(scope).map((record) => this.#indexed.get(record.scope)?.build)
     await Promise.race([Promise.all(builds), setTimeout(PATIENCE_MS, undefined, { ref: false })])
+  }
+
+  /** Resolves when the indexes of a scope have been built after all changes so far, however long that takes, or could not be. */
+  async caughtUp(scope: string): Promise<void> {
+    await Promise.resolve()
+    const { running, waiting } = this.#indexed.get(scope) ?? {}
+    if (running) await Promise.race([running, new Promise<void>((resolve) => waiting?.push(resolve))])
   }
 
   /** Signs the indexes of a scope with the keys that it has at the moment. Waits for that like `built`. */
@@ -180,6 +189,7 @@ export class Indexer {
       build: undefined,
       users: 0,
       ready: undefined,
+      waiting: [],
     }
     this.#indexed.set(record.scope, indexed)
     return indexed
@@ -200,11 +210,13 @@ export class Indexer {
     while (!isDone && !signal.aborted) {
       const startedMs = performance.now()
       let waitMs = everyMs
+      const waiting = indexed.waiting.splice(0)
       indexed.build = this.#buildOnce(indexed).then((isBuilt) => {
         isDone = isBuilt
       })
       await indexed.build
       indexed.build = undefined
+      for (const resolve of waiting) resolve()
       if (isDone) retryMs = FIRST_RETRY_MS
       else {
         waitMs = retryMs

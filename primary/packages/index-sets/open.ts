@@ -32,7 +32,7 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
     const { merging } = upstream?.indexSets ?? {}
     // Remote repositories pass on the indexes of their upstreams. A virtual one does so if their format cannot be merged.
     const isOwn = members.some((member) => member.record.type === 'local') || (record.type === 'virtual' && merging)
-    if (!support || !isOwn) return undefined
+    if (!support || !isOwn || record.snapshot) return undefined
     const merges = (name: string) => registry.merges(record, name)
     const packages = packagesOf(record, { metadata: state, members, merges })
     const common = { record, packages, metadata: state, blobs }

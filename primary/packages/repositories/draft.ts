@@ -83,14 +83,7 @@ export function checkDraft(
   { key, format, type, upstream, members, ...more }: RepositoryDraft,
   { metadata, formats, types, remoteFormats }: OfferedRepositories & { metadata: Pick<Metadata, 'repository'> },
 ): void {
-  if (!KEY.test(key))
-    throw new RegistryError(
-      'invalid',
-      'A key is 1 to 63 of a-z, 0-9, ".", "_" and "-", and begins with a letter or digit',
-      { code: 'key_invalid' },
-    )
-  if (RESERVED.includes(key) || formats.includes(key))
-    throw new RegistryError('invalid', `The key ${key} is reserved`, { code: 'key_reserved' })
+  checkKey(key, { metadata, formats })
   if (!formats.includes(format))
     throw new RegistryError('invalid', `There is no format "${format}"; there are ${formats.join(', ')}`, {
       code: 'format_unknown',
@@ -99,8 +92,6 @@ export function checkDraft(
     throw new RegistryError('invalid', `Repositories of type ${type} are not offered here`, { code: 'type_unknown' })
   if (type === 'remote' && remoteFormats?.includes(format) === false)
     throw new RegistryError('invalid', `${format} cannot be read from an upstream here`, { code: 'type_unknown' })
-  if (metadata.repository(key))
-    throw new RegistryError('conflict', `There is a repository ${key} already`, { code: 'repository_exists' })
   if (type === 'remote' && upstream === undefined)
     throw new RegistryError('invalid', 'A remote repository needs an upstream_url')
   checkFields(type, { upstream, ...more })
@@ -109,6 +100,23 @@ export function checkDraft(
   if ((members?.length ?? 0) > MAX_MEMBERS)
     throw new RegistryError('invalid', `A virtual repository has at most ${MAX_MEMBERS} members`)
   if (new Set(members).size !== (members?.length ?? 0)) throw new RegistryError('invalid', 'A member is named twice')
+}
+
+/** Throws `invalid`, or `conflict` if the key is taken. */
+export function checkKey(
+  key: string,
+  { metadata, formats }: { metadata: Pick<Metadata, 'repository'>; formats: readonly string[] },
+): void {
+  if (!KEY.test(key))
+    throw new RegistryError(
+      'invalid',
+      'A key is 1 to 63 of a-z, 0-9, ".", "_" and "-", and begins with a letter or digit',
+      { code: 'key_invalid' },
+    )
+  if (RESERVED.includes(key) || formats.includes(key))
+    throw new RegistryError('invalid', `The key ${key} is reserved`, { code: 'key_reserved' })
+  if (metadata.repository(key))
+    throw new RegistryError('conflict', `There is a repository ${key} already`, { code: 'repository_exists' })
 }
 
 /** Refuses fields that repositories of this type do not have. */

@@ -2,8 +2,9 @@
  * Deletes blobs that no record has referred to for the grace period: uploads that were refused, files that were replaced, files whose time
  * for being restored is over, and those of deleted repositories. Nobody restores old generations of an index set (protocol/format/index-set.ts).
  *
- * Uploads go on meanwhile. Whoever refers to a blob has either just written it, which makes it new, or has seen a record that keeps it for
- * at least another grace period. The grace period is longer than anything takes from there to its commit.
+ * The files of a snapshot stay for as long as it exists. Uploads go on meanwhile. Whoever refers to a blob has either just written it,
+ * which makes it new, or has seen a record that keeps it for at least another grace period. The grace period is longer than anything takes
+ * from there to its commit.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
@@ -13,7 +14,7 @@ import { type Digest, FLEET } from '../../../protocol/records.js'
 export interface GarbageOptions {
   pool: Pick<pg.Pool, 'query'>
   blobs: Pick<ContentStore, 'list' | 'delete' | 'expireUploads'>
-  metadata: Pick<Metadata, 'repositories'>
+  metadata: Pick<Metadata, 'repositories' | 'snapshots'>
   graceMs: number
   /** How long the bytes of removed files and deleted repositories are kept. */
   restoreMs: number
@@ -57,6 +58,7 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
     expiredUploads: await blobs.expireUploads(before),
   }
   const scopes = await scopesWithFiles(options)
+  const isInSnapshot = await options.metadata.snapshots.keeper()
   let batch: Candidate[] = []
   const examine = async () => {
     signal?.throwIfAborted()
@@ -80,7 +82,7 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
   for await (const { digest, size, writtenAtMs } of blobs.list()) {
     collected.examined++
     collected.storedBytes += size
-    if (writtenAtMs < before && !keeps(digest)) batch.push({ digest, size })
+    if (writtenAtMs < before && !keeps(digest) && !isInSnapshot(digest)) batch.push({ digest, size })
     if (batch.length === BATCH) await examine()
   }
   await examine()

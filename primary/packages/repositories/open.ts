@@ -7,6 +7,7 @@ import { formats } from '../../../formats/index.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import { HostedRepository } from '../../../protocol/kinds/hosted.js'
+import { RecordedRepository } from '../../../protocol/kinds/recorded.js'
 import { RemoteRepository } from '../../../protocol/kinds/remote.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Accounts } from '../../../protocol/ports.js'
@@ -26,6 +27,7 @@ import { openIndexer } from '../index-sets/open.js'
 import { PostgresSigningKeys } from '../index-sets/signing-keys.js'
 import { openSignatures } from '../signatures/open.js'
 import type { SignatureVerdicts } from '../signatures/verdicts.js'
+import type { TakeSnapshot } from '../snapshots/take.js'
 import type { PrimaryUpstreams } from '../upstream/open.js'
 import { Downloaders } from './downloaders.js'
 import { type DownloadSums, Downloads } from './downloads.js'
@@ -50,6 +52,7 @@ export interface OpenRepositories {
   traffic: FleetTraffic
   indexer: Indexer
   signingKeys: PostgresSigningKeys
+  takeSnapshot: TakeSnapshot
   /** Opens a local or remote repository, without the rules about who may read what. */
   open: (record: RepositoryRecord) => SingleRepository
 }
@@ -149,7 +152,13 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     for (const scope of await signingKeys.deleteEnded()) await indexer.signAgain(scope)
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
-  return { repositories, registry, admission, signatures, downloads, traffic, indexer, signingKeys, open }
+  const takeSnapshot: TakeSnapshot = async (...asked) => {
+    const { blobs } = storage
+    const { knownAdvisories: advisories, now } = parts
+    const taking = { pool, metadata: state, blobs, formats, repositories, registry, indexer, advisories, now }
+    return (await import('../snapshots/take.js')).takeSnapshot(taking, ...asked)
+  }
+  return { repositories, registry, admission, signatures, downloads, traffic, indexer, signingKeys, open, takeSnapshot }
 }
 
 /** Opens local and remote repositories. */
@@ -170,6 +179,7 @@ function opener(
       const source = upstream && { origin, upstream, listings, nowMs: Date.now, onFault }
       return new RemoteRepository(record, state, upstreams.blobs, source)
     }
+    if (record.snapshot) return new RecordedRepository(record, state, blobs, grammar?.name)
     return new HostedRepository(record, state, { blobs, ledger, now, maxUploadBytes, restoreMs, nameOf: grammar?.name })
   }
 }

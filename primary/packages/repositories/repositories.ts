@@ -9,20 +9,17 @@ import type { Grammar } from '../../../protocol/format/grammar.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import {
-  FLEET,
-  type FormatSettings,
-  type GrantRecord,
-  type RepositoryRecord,
-  type Step,
-} from '../../../protocol/records.js'
+import { FLEET, type FormatSettings, type RepositoryRecord, type Step } from '../../../protocol/records.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import { refuseSnapshot, type SnapshotRecord, sourceScope } from '../../../protocol/snapshots/snapshot.js'
+import { checkSnapshotChange, following, withFollowers } from '../snapshots/followers.js'
 import type { UpstreamCredential, UpstreamCredentials } from '../upstream/credentials.js'
 import type { Documents } from '../upstream/documents.js'
 import {
   checkDraft,
   checkFields,
+  checkKey,
   checkRetention,
   checkRules,
   checkUpstream,
@@ -103,6 +100,27 @@ export class Repositories {
     })
   }
 
+  /** Throws unless a new repository can have the key. */
+  checkKey(key: string): void {
+    checkKey(key, this.#options)
+  }
+
+  /** Adds snapshots in one commit. `source`: the record that the snapshot was made from; it may have changed since. */
+  addSnapshots(taken: readonly { record: SnapshotRecord; source: RepositoryRecord }[], by: string): Promise<void> {
+    return this.#turn.run(async () => {
+      const { metadata } = this.#options
+      const keys = new Set(taken.map(({ record }) => record.key))
+      const steps = taken.map(({ record, source }): Step => {
+        this.checkKey(record.key)
+        const current = metadata.scope(source.scope)
+        if (!current || record.members.some((member) => !keys.has(member) && !metadata.repository(member)?.snapshot))
+          throw new RegistryError('conflict', `${source.key} or one of its members was deleted meanwhile`)
+        return { kind: 'repository', key: record.key, record: following(record, source, current) }
+      })
+      await this.#commit(steps, by)
+    })
+  }
+
   /**
    * Creates a repository with the settings that another one had, and no packages. Nobody can read it who could not read that one. Projects
    * and members that do not exist are left out, and so are retention rules, which would soon remove old versions that are being restored.
@@ -112,6 +130,11 @@ export class Repositories {
       const { metadata, now } = this.#options
       const { project, retention: _, ...before } = former.record
       const { name, format, type, upstream } = before
+      if (before.snapshot)
+        throw new RegistryError(
+          'invalid',
+          `${before.key} was a snapshot, which only a restore of everything brings back`,
+        )
       checkDraft({ key, format, type, ...(upstream === undefined ? {} : { upstream }) }, this.#options)
       const record: RestorableRepository = {
         ...before,
@@ -181,6 +204,7 @@ export class Repositories {
         ...(signatures === undefined ? {} : { signatures }),
       }
       const record = this.#named(described, changes)
+      checkSnapshotChange(this.#existing(key), record)
       if (this.#options.formats.includes(record.format)) {
         checkRules(record, this.#options.grammar)
         checkRetention(record, this.#options.grammar)
@@ -195,22 +219,34 @@ export class Repositories {
 
   /**
    * Refused while the repository is a member of a virtual one, or a node has a lease on names in it. Grants that name exactly this
-   * repository are removed with it.
+   * repository are removed with it, and so are the snapshots that were taken as its members.
    */
   remove(key: string, by: string): Promise<void> {
     return this.#turn.run(async () => {
-      const { scope } = this.#existing(key)
-      const user = this.#options.metadata.repositories().find((record) => record.members.includes(key))
-      if (user)
-        throw new RegistryError('conflict', `${key} is a member of ${user.key}; remove it there first`, {
-          code: 'repository_in_use',
-        })
-      this.#refuseLeased({ key, scope })
-      const grants = this.#options.metadata.accessAll('grant').filter((grant: GrantRecord) => grant.repository === key)
+      const { metadata, credentials, documents } = this.#options
+      const gone = [this.#existing(key), ...metadata.repositories().filter(({ snapshot }) => snapshot?.partOf === key)]
+      const staying = metadata.repositories().filter((record) => !gone.includes(record))
+      for (const record of gone) {
+        const user = staying.find(({ members }) => members.includes(record.key))
+        const hint = user?.snapshot ? 'it is deleted with that snapshot' : 'remove it there first'
+        if (user)
+          throw new RegistryError('conflict', `${record.key} is a member of ${user.key}; ${hint}`, {
+            code: 'repository_in_use',
+          })
+        this.#refuseLeased(record)
+      }
+      const grants = metadata.accessAll('grant').filter((grant) => gone.some((one) => one.key === grant.repository))
       const drops = grants.map((grant): Step => ({ kind: 'access', subject: 'grant', id: grant.id, record: null }))
-      await this.#commit([{ kind: 'repository', key, record: null }, ...drops], by)
-      await this.#options.credentials?.set(scope, undefined)
-      await this.#options.documents?.forget(scope)
+      await this.#commit(
+        [...gone.map((one): Step => ({ kind: 'repository', key: one.key, record: null })), ...drops],
+        by,
+      )
+      // Snapshots go on using what is known about the upstream of their source.
+      for (const scope of new Set(gone.flatMap((record) => [record.scope, sourceScope(record)]))) {
+        if (staying.some((record) => sourceScope(record) === scope)) continue
+        await credentials?.set(scope, undefined)
+        await documents?.forget(scope)
+      }
     })
   }
 
@@ -218,6 +254,7 @@ export class Repositories {
   addMember(key: string, member: string, priority: number | undefined, by: string): Promise<RepositoryRecord> {
     return this.#turn.run(async () => {
       const record = this.#existing(key)
+      refuseSnapshot(record)
       checkMember(this.#options.metadata, record, member)
       const others = membersOf(record).filter((one) => one.member !== member)
       if (others.length >= MAX_MEMBERS)
@@ -232,6 +269,7 @@ export class Repositories {
   removeMember(key: string, member: string, by: string): Promise<void> {
     return this.#turn.run(async () => {
       const record = this.#existing(key)
+      refuseSnapshot(record)
       if (!record.members.includes(member)) throw new RegistryError('missing', `${member} is no member of ${key}`)
       const changed = withMembers(
         record,
@@ -282,7 +320,8 @@ export class Repositories {
   }
 
   async #commit(steps: Step[], by: string): Promise<void> {
-    await this.#options.ledger.commit({ scope: FLEET, steps, by })
+    const { ledger, metadata } = this.#options
+    await ledger.commit({ scope: FLEET, steps: withFollowers(steps, metadata), by })
   }
 }
 

@@ -2,6 +2,7 @@
  * Background care of the content store, as jobs: blobs that nothing refers to are deleted, and all bytes are read again from time to time
  * to find damage.
  */
+
 import { z } from 'zod'
 import { type ScrubResult, scrub } from '../../../protocol/blobs/scrub.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -12,6 +13,7 @@ import { holdersIn } from '../../database/postgres/holders.js'
 import { type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
+import { blobsOfSnapshots } from '../snapshots/kept-blobs.js'
 import { type CollectedGarbage, collectGarbage } from './garbage.js'
 import { recordedDigests } from './recorded-digests.js'
 
@@ -129,6 +131,7 @@ function scrubJob(
         store: { list: () => recordedDigests(pool, after, onDone), check },
         metadata: state,
         holders: holdersIn(pool),
+        others: blobsOfSnapshots(pool, state, (key) => job.log(`${key}: the snapshot cannot be read`)),
         bytesPerSecond: scrubRate,
         done,
         onBytes: count,

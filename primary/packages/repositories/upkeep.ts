@@ -40,7 +40,7 @@ export async function upkeep(
     job?.signal.throwIfAborted()
     job?.progress({ done, total: records.length, unit: 'repositories' })
     const format = formats.find(({ name }) => name === record.format)
-    if (record.type !== 'local' || !format?.upkeep) continue
+    if (record.type !== 'local' || record.snapshot || !format?.upkeep) continue
     try {
       await format.upkeep(open(record), BY)
     } catch (error) {

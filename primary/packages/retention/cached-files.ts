@@ -14,7 +14,7 @@ import type { Uses } from './uses.js'
 
 export interface CachedFilesParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'files'>
+  metadata: Pick<Metadata, 'files' | 'snapshots'>
   blobs: Pick<ContentStore, 'delete'>
   formats: readonly Format[]
   uses: Uses
@@ -110,10 +110,11 @@ export class CachedFiles {
     return { expired: rowCount ?? 0, freedBytes }
   }
 
-  /** Returns the number of bytes that were deleted. Bytes that another file or a listing needs stay. */
+  /** Returns the number of bytes that were deleted. Bytes that another file, a listing or a snapshot needs stay. */
   async #delete(scope: string, files: readonly FileRecord[]): Promise<number> {
     if (files.length === 0) return 0
-    const { pool, blobs, nowMs, restoreMs } = this.#parts
+    const { pool, blobs, metadata, nowMs, restoreMs } = this.#parts
+    const isKept = await metadata.snapshots.keeper()
     const { rows } = await pool.query<{ digest: Digest }>(
       `select digest from record where kind = 'file' and until is null and digest = any($1)
          and not exists (select from expired_file e where e.scope = record.scope and e.path = record.name and e.at <= $2)
@@ -123,7 +124,7 @@ export class CachedFiles {
     const needed = new Set(rows.map(({ digest }) => digest))
     let freed = 0
     for (const { digest, size } of files)
-      if (!needed.has(digest) && (await blobs.delete(digest, nowMs() - restoreMs))) freed += size
+      if (!needed.has(digest) && !isKept(digest) && (await blobs.delete(digest, nowMs() - restoreMs))) freed += size
     await pool.query('update expired_file set is_deleted = true where scope = $1 and path = any($2)', [
       scope,
       files.map(({ path }) => path),

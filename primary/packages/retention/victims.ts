@@ -54,9 +54,14 @@ const PAGE = 500
 
 /** The rules of the repository and of its project. */
 export function policiesOf(
-  { retention, project: key }: { [K in 'retention' | 'project']?: RepositoryRecord[K] | undefined },
+  {
+    retention,
+    project: key,
+    snapshot,
+  }: { [K in 'retention' | 'project' | 'snapshot']?: RepositoryRecord[K] | undefined },
   metadata: Pick<Metadata, 'access'>,
 ): RetentionPolicy[] {
+  if (snapshot) return []
   const project = key === undefined ? undefined : metadata.access('project', key)
   return [retention, project?.retention].filter((policy) => policy !== undefined)
 }

@@ -61,6 +61,7 @@ export class UpstreamIndexSets {
     const name = support?.setOf(path)
     if (!support || name === undefined) return false
     const set = { repository, support, name }
+    if (repository.snapshot) return this.#fetchLate(set, path)
     const isDocument = support.documents(name).includes(path)
     const isKnown = (await this.#recorded(set)) !== undefined
     try {
@@ -172,6 +173,20 @@ export class UpstreamIndexSets {
         { kind: 'amend', package: name, version: '', meta: JSON.stringify(notes) },
       )
     })
+    return true
+  }
+
+  /** A snapshot's record of a set cannot change, so a list that it fetches later is another version of the set. */
+  async #fetchLate(set: IndexSet, path: string): Promise<boolean> {
+    const { support, repository, name } = set
+    const pathsOf = (one: string, list: NamedList) => new Set([one, support.lastingPath?.(one, list.digest) ?? one])
+    const [plain, list] = [...(await this.#namedNow(set))].find((named) => pathsOf(...named).has(path)) ?? []
+    if (plain === undefined || !list) return false
+    const blob = await this.#list(set, plain, list)
+    if (!blob) throw new RegistryError('missing', `The upstream no longer has ${path} as the snapshot's indexes say`)
+    const files = [...pathsOf(plain, list)].map((one) => ({ ...blob, path: one }))
+    const manifest = { package: name, version: plain, files, meta: '', publishedAt: this.#parts.now() }
+    await this.#commit(repository, { kind: 'publish', manifest })
     return true
   }
 

@@ -10,9 +10,10 @@ import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { Admission } from '../admission/admission.js'
+import { SharedDocuments } from '../snapshots/documents.js'
 import { UpstreamClient, type UpstreamClientOptions } from './client.js'
 import { PostgresCredentials } from './credentials.js'
-import { PostgresDocuments } from './documents.js'
+import { type Documents, PostgresDocuments } from './documents.js'
 import { UpstreamOrigin } from './origin.js'
 import { findRecorded, UpstreamQueries } from './queries.js'
 import { RemoteBlobs } from './remote-blobs.js'
@@ -22,7 +23,7 @@ const LISTINGS_BYTES = 64 * 1024 * 1024
 export interface PrimaryUpstreams {
   client: Pick<UpstreamClient, 'status' | 'get' | 'hosts'>
   credentials: PostgresCredentials
-  documents: PostgresDocuments
+  documents: Documents
   listings: ListingCache
   /** The blobs of all repositories. Those of remote ones may be evicted, and are fetched again when they are needed. */
   blobs: RemoteBlobs
@@ -47,7 +48,7 @@ export async function openUpstreams(
   const client = new UpstreamClient(outside)
   life.onClose(() => client.close())
   const credentials = new PostgresCredentials(pool, sealingKey)
-  const documents = new PostgresDocuments(pool)
+  const documents = new SharedDocuments(new PostgresDocuments(pool), state)
   const listings = new ListingCache(LISTINGS_BYTES)
   const blobs = new RemoteBlobs({
     store,

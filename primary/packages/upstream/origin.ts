@@ -9,6 +9,7 @@ import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata, OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
+import { LateFiles } from '../snapshots/late-files.js'
 import { fileUrl, urlsElsewhere } from './addresses.js'
 import { readDocument } from './document.js'
 import { type Documents, documentOf } from './documents.js'
@@ -45,6 +46,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
   readonly #files: UpstreamFiles
   readonly #indexSets: UpstreamIndexSets
   readonly #wholeDocuments: WholeDocuments
+  readonly #late: LateFiles
 
   constructor(given: UpstreamOriginParts) {
     const parts = { maxDocumentBytes: MAX_DOCUMENT_BYTES, ...given, by: BY }
@@ -55,6 +57,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
     this.#files = new UpstreamFiles({ ...parts, requests, sideDocuments: this.#sideDocuments })
     this.#indexSets = new UpstreamIndexSets({ ...parts, requests })
     this.#wholeDocuments = new WholeDocuments(parts)
+    this.#late = new LateFiles(parts)
   }
 
   check(repository: RepositoryRecord, name: string, reference?: string): Promise<OriginCheck> {
@@ -72,7 +75,9 @@ export class UpstreamOrigin implements RepositoryOrigin {
   async fetch(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<Arrival | undefined> {
     // A file of an index set is recorded together with the files that it must agree with.
     if (await this.#indexSets.fetch(repository, wanted.path)) return undefined
-    const arrival = await this.#files.fetch(repository, wanted)
+    const { upstream = {} } = this.#requests.formatOf(repository)
+    const request = repository.snapshot ? await this.#late.request(repository, upstream, wanted) : wanted
+    const arrival = request && (await this.#files.fetch(repository, request))
     if (this.#parts.isJudged?.(repository, wanted.package)) await arrival?.done
     return arrival
   }
@@ -118,7 +123,8 @@ export class UpstreamOrigin implements RepositoryOrigin {
 
   async #lookUp(repository: RepositoryRecord, name: string, reference: string): Promise<OriginCheck> {
     const { lookup } = this.#requests.formatOf(repository).upstream ?? {}
-    if (!lookup) return { known: false, stale: false }
+    const isOffered = !repository.snapshot || (await this.#late.offered.isMentioned(repository, name, reference))
+    if (!lookup || !isOffered) return { known: false, stale: false }
     const base = this.#requests.baseOf(repository)
     return lookUp(
       {

@@ -1,7 +1,8 @@
 /**
  * The content store with a limit for the bytes of remote repositories. Beyond the limit, the least recently used blobs are evicted. Their
  * records stay: nodes that have the bytes go on serving them, and the primary fetches them again from the upstream, which must send exactly
- * the recorded bytes. Blobs that hosted repositories or listings refer to are never evicted, nor files that may change at the upstream.
+ * the recorded bytes. Blobs that hosted repositories, snapshots or listings refer to are never evicted, nor files that may change at the
+ * upstream.
  */
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -221,9 +222,10 @@ export class RemoteBlobs implements Blobs {
     const staying = rows.filter(({ scope, name }) => {
       const record = metadata.scope(scope)
       const format = formats.find((one) => one.name === record?.format)
-      return record?.type !== 'remote' || !format || isMutable(record, format, name)
+      return record?.type !== 'remote' || record.snapshot || !format || isMutable(record, format, name)
     })
     const stay = new Set(staying.map(({ digest }) => digest))
-    return new Set(digests.filter((digest) => !stay.has(digest)))
+    const isKept = await metadata.snapshots.keeper()
+    return new Set(digests.filter((digest) => !stay.has(digest) && !isKept(digest)))
   }
 }

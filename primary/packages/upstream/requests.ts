@@ -2,9 +2,11 @@
  * Requests to the upstream of a repository: at its address or a mirror, with the repository's credentials for the upstream's own host, and
  * with a token where the format's registries demand one.
  */
+
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
+import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import type { Guard } from '../../network/guard.js'
 import { baseAddress } from './addresses.js'
 import { quotaOf } from './budget.js'
@@ -81,7 +83,7 @@ export class UpstreamRequests {
     { subject, url, headers, method, isFile = false, spare = false }: RepositoryRequest,
   ): Promise<UpstreamReply> {
     const { credentials, client } = this.#parts
-    const { scope } = repository
+    const scope = sourceScope(repository)
     const authorization = await credentials.authorization(scope, url.origin)
     const own = await credentials.headers(scope, url.origin)
     const quota = quotaOf(method ?? (isFile ? 'files' : 'documents'), { authorization, own })

@@ -39,6 +39,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'job_schedules.update': 'change the schedule of $2',
   'jobs.create': 'start the job {kind}',
   'log.rotate_key': 'replace the key that signs the log',
+  'snapshots.create': 'take the snapshot {created} of $2',
   'members.add': 'add {member} to $2',
   'members.remove': 'remove $4 from $2',
   'plugins.preview': 'preview a plugin',

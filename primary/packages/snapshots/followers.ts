@@ -1,0 +1,120 @@
+/**
+ * What a change of repositories means for snapshots, as further steps of the same proposal. A snapshot follows its source in who may read
+ * it and in later blocks. When the source is deleted, the snapshot keeps both, and gets copies of the grants that named the source.
+ */
+import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { BlockRule, RepositoryRecord, Step } from '../../../protocol/records.js'
+import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/rules/review.js'
+import {
+  isSnapshot,
+  NOT_FOR_OLDER_NODES,
+  readOnlySentence,
+  type SnapshotRecord,
+} from '../../../protocol/snapshots/snapshot.js'
+
+type Configuration = Pick<Metadata, 'repositories' | 'scope' | 'accessAll'>
+
+export function withFollowers(steps: Step[], metadata: Configuration): Step[] {
+  const before = new Map(metadata.repositories().map((record) => [record.key, record]))
+  const after = new Map(before)
+  const others = steps.filter((step) => step.kind !== 'repository')
+  const proposed = steps.filter((step) => step.kind === 'repository')
+  for (const { key, record } of proposed)
+    if (record) after.set(key, record)
+    else after.delete(key)
+  if (![...before.values(), ...after.values()].some(isSnapshot)) return steps
+
+  const grants: Step[] = []
+  for (const record of [...after.values()].filter(isSnapshot)) {
+    const { source } = record.snapshot
+    const [was, is] = [metadata.scope(source.scope), after.get(source.key)]
+    if (!was) continue
+    if (!is) grants.push(...grantsFor(record, metadata))
+    after.set(record.key, is ? following(record, was, is) : orphaned(record))
+  }
+  const changes = [...after.values()].flatMap((one): Step[] => {
+    const record = one.type === 'virtual' && !one.snapshot ? guarded(one, after) : one
+    const isChanged = proposed.some(({ key }) => key === one.key) || !isDeepStrictEqual(record, before.get(one.key))
+    return isChanged ? [{ kind: 'repository', key: one.key, record }] : []
+  })
+  return [...others, ...grants, ...changes, ...proposed.filter(({ record }) => record === null)]
+}
+
+/** The snapshot with the rights of its source, and with the blocks that the source has gained or lost between `was` and `is`. */
+export function following(record: SnapshotRecord, was: RepositoryRecord, is: RepositoryRecord): SnapshotRecord {
+  const { project: _, snapshot: before, ...rest } = record
+  const { maxStalenessSeconds: __, ...snapshot } = before
+  const bound = is.type === 'virtual' ? undefined : is.maxStalenessSeconds
+  const [old, current, own] = [ownBlocks(was.rules), ownBlocks(is.rules), ownBlocks(record.rules)]
+  const added = without(current, [...old, ...own])
+  const blocked = [...without(own, without(old, current)), ...added]
+  const rules = { ...(record.rules ?? NO_RULES), blocked }
+  return {
+    ...rest,
+    public: is.public,
+    ...(is.project !== undefined && { project: is.project }),
+    ...((record.rules || added.length > 0) && { rules: hasReviews(record) ? withReviews(rules) : rules }),
+    snapshot: bound === undefined ? snapshot : { ...snapshot, maxStalenessSeconds: bound },
+  }
+}
+
+/** Throws `invalid` unless only the names, the description and the blocks of a snapshot change, or the rights of one without a source. */
+export function checkSnapshotChange(before: RepositoryRecord, after: RepositoryRecord): void {
+  const { key, snapshot } = before
+  if (!snapshot) return
+  const contents = ({
+    redeploy,
+    quota,
+    upstream,
+    mirrors,
+    settings,
+    retention,
+    rules = NO_RULES,
+    ...rest
+  }: RepositoryRecord) => [
+    [redeploy, quota, upstream, mirrors, settings, retention, { ...rules, blocked: [] }],
+    [rest.immutableTags, rest.upstreamKeys, rest.metadataTtlSeconds, rest.maxStalenessSeconds],
+  ]
+  if (!isDeepStrictEqual(contents(before), contents(after)))
+    throw new RegistryError('invalid', `${readOnlySentence(key)}. Only its names, description and blocks can`)
+  if (!snapshot.source.isDeleted && (before.public !== after.public || before.project !== after.project))
+    throw new RegistryError(
+      'invalid',
+      `The snapshot ${key} has the rights of ${snapshot.source.key}; change them there`,
+    )
+}
+
+function without(blocks: readonly BlockRule[], others: readonly BlockRule[]): BlockRule[] {
+  const texts = new Set(others.map(textOf))
+  return blocks.filter((block) => !texts.has(textOf(block)))
+}
+
+function textOf({ name, versions, digest, licence, reason }: BlockRule): string {
+  return JSON.stringify([name, versions, digest, licence, reason])
+}
+
+function orphaned(record: SnapshotRecord): SnapshotRecord {
+  const { snapshot } = record
+  return { ...record, snapshot: { ...snapshot, source: { ...snapshot.source, isDeleted: true } } }
+}
+
+function grantsFor({ key, snapshot }: SnapshotRecord, metadata: Configuration): Step[] {
+  return metadata
+    .accessAll('grant')
+    .filter(({ repository }) => repository === snapshot.source.key)
+    .map((grant) => {
+      const id = randomUUID()
+      return { kind: 'access', subject: 'grant', id, record: { ...grant, id, repository: key } }
+    })
+}
+
+/** A virtual repository is closed to older nodes for as long as it contains a snapshot. */
+function guarded(record: RepositoryRecord, all: ReadonlyMap<string, RepositoryRecord>): RepositoryRecord {
+  const { maxStalenessSeconds: _, ...open } = record
+  const keys = new Set(record.members)
+  for (const key of keys) for (const member of all.get(key)?.members ?? []) keys.add(member)
+  return [...keys].some((key) => all.get(key)?.snapshot) ? { ...open, maxStalenessSeconds: NOT_FOR_OLDER_NODES } : open
+}

@@ -1,0 +1,100 @@
+/**
+ * Decides whether the snapshot of a remote repository offers a file that it does not hold yet. It does if a recorded listing, index or
+ * manifest names the file. Where listings name no files, as in Maven, it must be a file of a version that was known, and one that never
+ * changes.
+ */
+import { LRUCache } from 'lru-cache'
+import { entriesIn } from '../../../protocol/catalogue/list-entries.js'
+import { recordedLists } from '../../../protocol/catalogue/offers.js'
+import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
+import type { OfferSupport } from '../../../protocol/format/index-set.js'
+import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import type { ListingCache } from '../../../protocol/kinds/listings.js'
+import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
+import type { HeldFile, RepositoryRecord } from '../../../protocol/records.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
+
+export interface OfferedFilesParts {
+  metadata: Metadata
+  blobs: Pick<Blobs, 'open'>
+  listings: Pick<ListingCache, 'read'>
+}
+
+/** The owners of files by path, as JSON: parts of a list's text would keep all of it in memory. */
+type ListedFiles = Map<string, string>
+
+const FILES_REMEMBERED = 300_000
+const MOST_NEIGHBOURS = 5000
+
+export class OfferedFiles {
+  readonly #parts: OfferedFilesParts
+  readonly #lists = new LRUCache<string, ListedFiles, () => Promise<ListedFiles>>({
+    maxSize: FILES_REMEMBERED,
+    sizeCalculation: ({ size }) => size + 1,
+    ignoreFetchAbort: true,
+    fetchMethod: (_, __, { context }) => context(),
+  })
+
+  constructor(parts: OfferedFilesParts) {
+    this.#parts = parts
+  }
+
+  /** The version of the file, with the hashes that it must have; undefined: the snapshot does not offer it. */
+  async owner(
+    record: RepositoryRecord,
+    { mutable, indexSets, lookup, listing }: UpstreamProtocol,
+    wanted: OriginFileRequest,
+  ): Promise<OwningVersion | undefined> {
+    const { path } = wanted
+    if (mutable?.(path)) return undefined
+    if (indexSets?.offers) return this.#inIndexes(record, indexSets.offers, path)
+    const owner = await wanted.owner()
+    if (!owner) return undefined
+    const isOffered = lookup
+      ? await this.isMentioned(record, listing?.packageOf(path) ?? wanted.package, owner.version)
+      : await this.#isKnown(record, wanted, owner.version)
+    return isOffered ? owner : undefined
+  }
+
+  /** Whether a recorded document of the package, such as the manifest of an image, names the digest. */
+  async isMentioned({ scope }: RepositoryRecord, name: string, digest: string): Promise<boolean> {
+    const { metadata, blobs } = this.#parts
+    for await (const { files } of metadata.versions(scope, name))
+      for (const file of files)
+        if ('digest' in file && (await collect((await blobs.open(file, scope)).read(), file.size)).includes(digest))
+          return true
+    return false
+  }
+
+  async #isKnown({ scope }: RepositoryRecord, wanted: OriginFileRequest, version: string): Promise<boolean> {
+    const { metadata, blobs, listings } = this.#parts
+    const { path, package: name } = wanted
+    const { blob } = (await metadata.listing(scope, name)) ?? {}
+    const listing = blob && (await listings.read(name, blob, () => blobs.open(blob, scope)))
+    if (await listing?.version(version)) return true
+    const prefix = path.slice(0, path.lastIndexOf('/') + 1)
+    const neighbours = await metadata.files(scope, { prefix, limit: MOST_NEIGHBOURS })
+    return neighbours.some((file) => file.package === name && file.version === version)
+  }
+
+  async #inIndexes(record: RepositoryRecord, support: OfferSupport, path: string): Promise<OwningVersion | undefined> {
+    for (const list of await recordedLists(this.#parts.metadata, record, support)) {
+      const listed = await this.#lists.fetch(list.digest, { context: () => this.#read(record, support, list) })
+      const owner = listed?.get(path)
+      if (owner !== undefined) return JSON.parse(owner) as OwningVersion
+    }
+    return undefined
+  }
+
+  async #read({ scope }: RepositoryRecord, support: OfferSupport, list: HeldFile): Promise<ListedFiles> {
+    const listed: ListedFiles = new Map()
+    const text = unpackList(list.path, await this.#parts.blobs.open(list, scope))
+    for await (const entries of entriesIn(text, support.entries))
+      for (const entry of entries) {
+        const { version = '', files = [] } = support.read(entry) ?? {}
+        for (const { path, promised } of files)
+          listed.set(Buffer.from(path).toString(), JSON.stringify({ version, promised }))
+      }
+    return listed
+  }
+}

@@ -1,0 +1,135 @@
+/** Takes the snapshot of a repository (protocol/snapshots/snapshot.ts). All members of a virtual one are read at the same moment. */
+import { randomUUID } from 'node:crypto'
+import type pg from 'pg'
+import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { type Format, formatMissingError } from '../../../protocol/format.js'
+import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/rules/review.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
+import type { Registry } from '../../../protocol/serving/registry.js'
+import {
+  type FrozenRefusals,
+  NOT_FOR_OLDER_NODES,
+  type RepositorySnapshot,
+  type SnapshotRecord,
+} from '../../../protocol/snapshots/snapshot.js'
+import { inTransaction } from '../../database/postgres/transaction.js'
+import type { Indexer } from '../index-sets/indexer.js'
+import type { Repositories } from '../repositories/repositories.js'
+import { advisedVersions } from './advised.js'
+import { freeze } from './freeze.js'
+
+export interface SnapshotParts {
+  pool: pg.Pool
+  metadata: Metadata
+  blobs: Pick<Blobs, 'write'>
+  formats: readonly Format[]
+  repositories: Pick<Repositories, 'checkKey' | 'addSnapshots'>
+  registry: Pick<Registry, 'recorded'>
+  indexer: Pick<Indexer, 'caughtUp'>
+  advisories: Pick<KnownAdvisories, 'advisor'>
+  /** ISO 8601. */
+  now: () => string
+}
+
+export interface SnapshotDraft {
+  key: string
+  description?: string | undefined
+}
+
+export type TakeSnapshot = (source: RepositoryRecord, draft: SnapshotDraft, by: string) => Promise<SnapshotRecord>
+
+const KEY_LENGTH = 63
+const HASH_LENGTH = 8
+
+export async function takeSnapshot(
+  parts: SnapshotParts,
+  source: RepositoryRecord,
+  { key, description = '' }: SnapshotDraft,
+  by: string,
+): Promise<SnapshotRecord> {
+  const { pool, metadata, blobs, formats, repositories, indexer, now } = parts
+  if (source.snapshot) throw new RegistryError('invalid', `${source.key} is a snapshot already`)
+  if (!formats.some(({ name }) => name === source.format)) throw formatMissingError(source)
+  const members = membersBelow(source, metadata)
+  const keys = new Map([[source.key, key], ...members.map((one): [string, string] => [one.key, partKey(key, one.key)])])
+  for (const one of keys.values()) repositories.checkKey(one)
+  // Indexes follow publishes with a delay.
+  await Promise.all([source, ...members].map(({ scope }) => indexer.caughtUp(scope)))
+
+  const [whole, ...others] = await inTransaction(pool, async (client) => {
+    await client.query('set transaction isolation level repeatable read read only')
+    const createdAt = now()
+    const frozen = async (one: RepositoryRecord, more: Pick<RepositorySnapshot, 'partOf'>) => {
+      const [rows, refusals] = [await freeze(client, blobs, one), await refusalsIn(one, parts)]
+      const snapshot = { source: { key: one.key, scope: one.scope }, rows, refusals, ...more }
+      return { record: { ...recordFor(one, keys), description, createdAt, snapshot }, source: one }
+    }
+    const taken = []
+    for (const member of members) taken.push(await frozen(member, { partOf: key }))
+    return [await frozen(source, {}), ...taken] as const
+  })
+  await repositories.addSnapshots([...others, whole], by)
+  return whole.record
+}
+
+/** The members of a virtual repository and of those in it. Members that are snapshots stay as they are. */
+function membersBelow(source: RepositoryRecord, metadata: Pick<Metadata, 'repository'>): RepositoryRecord[] {
+  const found = new Set([source])
+  for (const { members } of found)
+    for (const key of members) {
+      const member = metadata.repository(key)
+      if (member && !member.snapshot) found.add(member)
+    }
+  return [...found].slice(1)
+}
+
+function partKey(whole: string, member: string): string {
+  const key = `${whole}.${member}`
+  if (key.length <= KEY_LENGTH) return key
+  return key.slice(0, KEY_LENGTH - HASH_LENGTH) + sha256(key).slice(0, HASH_LENGTH)
+}
+
+/** Rights and later blocks are added by followers.ts. `keys`: the keys of the snapshots by those of their sources. */
+function recordFor(
+  source: RepositoryRecord,
+  keys: ReadonlyMap<string, string>,
+): Omit<RepositoryRecord, 'description' | 'createdAt'> {
+  const { format, type, upstream, mirrors, settings, priorities, rules } = source
+  const key = keys.get(source.key) ?? source.key
+  const { reservedNames, mergedNames, holdsNew } = rules ?? NO_RULES
+  const lasting = { ...NO_RULES, reservedNames, mergedNames, ...(holdsNew && { holdsNew }) }
+  return {
+    scope: randomUUID(),
+    key,
+    name: key,
+    format,
+    type,
+    public: false,
+    redeploy: false,
+    maxStalenessSeconds: NOT_FOR_OLDER_NODES,
+    members: source.members.map((member) => keys.get(member) ?? member),
+    ...(priorities && { priorities }),
+    ...(upstream !== undefined && { upstream }),
+    ...(mirrors && { mirrors }),
+    ...(settings && { settings }),
+    ...(rules && { rules: hasReviews(source) ? withReviews(lasting) : lasting }),
+  }
+}
+
+async function refusalsIn(source: RepositoryRecord, parts: SnapshotParts): Promise<FrozenRefusals> {
+  const { metadata, formats, advisories, registry, now } = parts
+  const { rules, type } = source
+  const safeguards = type === 'remote' ? metadata.access('safeguards', 'registry') : undefined
+  const advisor = type === 'virtual' ? undefined : advisories.advisor(source)
+  const grammar = formats.find(({ name }) => name === source.format)?.grammar ?? {}
+  const nowMs = () => Date.parse(now())
+  const advised = advisor && (await advisedVersions(registry.recorded(source), { metadata, advisor, grammar, nowMs }))
+  return {
+    ...(rules && { rules: { ...rules, blocked: ownBlocks(rules) } }),
+    ...(safeguards && { safeguards }),
+    ...(advised?.length ? { advised } : {}),
+  }
+}
