@@ -1,0 +1,284 @@
+/** What changes a snapshot and what does not: rights, rules, upstreams, garbage collection and restores, at a primary and at a node. */
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
+import { collectGarbage } from '../../primary/packages/repositories/garbage.js'
+import { openStorage } from '../../primary/storage/open.js'
+import { logger } from '../../protocol/observe/log.js'
+import type { Digest } from '../../protocol/records.js'
+import { Lifetime } from '../../protocol/runtime/lifetime.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
+import { affected, archiveOf, downloadNpm, imported, osv, publishNpm } from '../advisories/osv.js'
+import { cairn } from '../deploy/scripted.js'
+import { debOf } from '../support/debian-package.js'
+import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { newDatabase } from '../support/shared-postgres.js'
+import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
+import { caughtUp } from './snapshot-fleet.js'
+
+const DAY_MS = 86_400_000
+const PASSWORD = 'a password for readers, 2026'
+
+describe('snapshots in a fleet', () => {
+  let fleet: TestFleet
+  let upstream: ScriptedUpstream
+  let databaseUrl: string
+  let node: string
+  before(async () => {
+    databaseUrl = await newDatabase()
+    upstream = await scriptedUpstream()
+    // With room for one byte, the cache evicts every file that nothing else keeps.
+    fleet = await testFleet({ nodes: 1, primary: { databaseUrl, upstreamAllow: ['127.0.0.1'], remoteCacheBytes: 1 } })
+    node = fleet.nodeUrls[0] ?? ''
+  })
+  after(() => Promise.allSettled([fleet?.close(), upstream?.close()]))
+
+  // biome-ignore lint/suspicious/noExplicitAny: the assertions check the replies
+  const api = (method: string, path: string, body?: object): Promise<any> => fleet.api(method, `/api/v1/${path}`, body)
+  const create = (key: string, format: string, more: object = {}) =>
+    api('POST', 'repositories', { key, format, is_public: true, ...more })
+  const remote = (key: string, format: string, more: object = {}) =>
+    create(key, format, { repo_type: 'remote', upstream_url: `${upstream.url}/${key}/`, ...more })
+  const take = (key: string, name: string) => api('POST', `repositories/${key}/snapshots`, { name })
+  const ask = async (path: string, init: RequestInit = {}, site = node) => {
+    await caughtUp(fleet)
+    const reply = await fetch(`${site}/repository/${path}`, init)
+    return `${reply.status} ${await reply.text()}`
+  }
+  const put = (path: string, body: BodyInit) =>
+    ask(path, { method: 'PUT', body, headers: { authorization: fleet.admin } }, fleet.primaryUrl)
+  const indexOf = async (path: string) => {
+    const { versions = {}, 'dist-tags': tags } = JSON.parse((await ask(path)).slice(4))
+    return [Object.keys(versions).join(' '), tags?.latest]
+  }
+  const run = (...args: string[]) =>
+    cairn(args, {
+      folder: fleet.dir,
+      environment: {
+        CAIRN_URL: fleet.primaryUrl,
+        CAIRN_TOKEN: fleet.admin.slice('Bearer '.length),
+        CAIRN_BACKUP: join(fleet.dir, 'place'),
+        CAIRN_DATA: join(fleet.dir, 'primary'),
+        CAIRN_DATABASE_URL: databaseUrl,
+      },
+    })
+  /** Lets an npm upstream list versions by their age in days. Their files lie where only the listing tells. */
+  const offer = (key: string, name: string, ages: Record<string, number>) => {
+    const versions = Object.keys(ages).map((version) => {
+      const integrity = `sha512-${createHash('sha512').update(version).digest('base64')}`
+      upstream.answer(`/files/${name}/${version}`, bytes(Buffer.from(version)))
+      return [version, { name, version, dist: { integrity, tarball: `${upstream.url}/files/${name}/${version}` } }]
+    })
+    const time = Object.entries(ages).map(([version, days]) => [version, new Date(Date.now() - days * DAY_MS)])
+    const listing = { name, versions: Object.fromEntries(versions), time: Object.fromEntries(time) }
+    const tags = { 'dist-tags': { latest: Object.keys(ages).at(-1) } }
+    upstream.answer(`/${key}/${name}`, bytes(Buffer.from(JSON.stringify({ ...listing, ...tags }))))
+  }
+
+  it('later publishes, removals and moved tags change nothing, and writes are refused with a sentence', async () => {
+    await create('libs', 'npm')
+    await publishNpm(fleet, 'libs', 'fern', '1.0.0', '1.1.0')
+    const { out } = await run('repo', 'snapshot', 'libs', 'spring')
+    assert.equal(out.trim(), `Took the snapshot spring of libs: ${fleet.primaryUrl}/repository/spring`)
+    await publishNpm(fleet, 'libs', 'fern', '2.0.0')
+    await publishNpm(fleet, 'libs', 'moss', '1.0.0')
+    await api('DELETE', 'repositories/libs/artifacts/fern/-/fern-1.0.0.tgz')
+    assert.deepEqual(await indexOf('libs/fern'), ['1.1.0 2.0.0', '2.0.0'])
+    assert.deepEqual(await indexOf('spring/fern'), ['1.0.0 1.1.0', '1.1.0'])
+    assert.equal(await downloadNpm(node, 'spring', 'fern', '1.0.0'), '200')
+    assert.match(await ask('spring/moss'), /^404/)
+
+    const sentence = /spring is a snapshot, and nothing in it can be changed/
+    await assert.rejects(publishNpm({ ...fleet, primaryUrl: node }, 'spring', 'fern', '3.0.0'), sentence)
+    await assert.rejects(api('DELETE', 'repositories/spring/artifacts/fern/-/fern-1.0.0.tgz'), sentence)
+    await assert.rejects(api('PATCH', 'repositories/spring', { allow_redeploy: true }), sentence)
+    await assert.rejects(take('libs', 'spring'), /409/)
+    await assert.rejects(take('libs', 'No Key'), /A key is 1 to 63/)
+    await assert.rejects(take('spring', 'again'), /spring is a snapshot already/)
+  })
+
+  it('a snapshot is listed, searched by name, found by its time, and can be a member of a virtual repository', async () => {
+    const { repo_type, snapshot_of, max_staleness_seconds } = await api('GET', 'repositories/spring')
+    assert.deepEqual([repo_type, snapshot_of, max_staleness_seconds], ['local', 'libs', null])
+    await until(async () => (await api('GET', 'search/packages?q=fern&repository=spring')).items.length === 1)
+    assert.doesNotMatch(JSON.stringify(await api('GET', 'search/packages?q=fern')), /spring/)
+    const [{ time }] = (await api('GET', 'repositories/libs/snapshots')).items
+    assert.deepEqual(await indexOf(`libs@${time}/fern`), ['1.0.0 1.1.0', '1.1.0'])
+    await take('libs', 'summer')
+    assert.deepEqual(await indexOf('libs@29990101T000000Z/fern'), ['1.1.0 2.0.0', '2.0.0'])
+    assert.match(await ask('libs@20200101T000000Z/fern'), /^401/)
+    await create('pinned', 'npm', { repo_type: 'virtual', members: ['spring'] })
+    assert.deepEqual(await indexOf('pinned/fern'), ['1.0.0 1.1.0', '1.1.0'])
+  })
+
+  it('versions that were held or blocked stay out, and later blocks and advisories apply', async () => {
+    await create('ruled', 'npm', { blocked: [{ name: 'ivy', versions: '1.0.0', reason: 'early' }] })
+    await publishNpm(fleet, 'ruled', 'ivy', '2.0.0', '3.0.0', '4.0.0', '5.0.0', '1.0.0')
+    const malware = (version: string) =>
+      imported(
+        fleet,
+        'files',
+        archiveOf([
+          osv('MAL-0000-1', affected('npm', 'ivy', '', { versions: [version] }), {
+            modified: new Date().toISOString(),
+          }),
+        ]),
+      )
+    await malware('2.0.0')
+    await api('PATCH', 'repositories/ruled', { hold_new_versions: true })
+    await publishNpm(fleet, 'ruled', 'ivy', '6.0.0')
+    await take('ruled', 'ruled-then')
+    assert.equal((await run('held', 'release', 'ruled', 'ivy', '6.0.0')).code, 0)
+    await api('PATCH', 'repositories/ruled', { blocked: [{ name: 'ivy', versions: '3.0.0', reason: 'late' }] })
+    await malware('4.0.0')
+    await until(async () => (await indexOf('ruled/ivy'))[0] === '2.0.0 5.0.0 1.0.0 6.0.0')
+    assert.deepEqual(await indexOf('ruled-then/ivy'), ['5.0.0', '5.0.0'])
+    await api('DELETE', 'repositories/ruled')
+    assert.match(await ask('ruled-then/ivy/-/ivy-3.0.0.tgz'), /^403 .*blocked in ruled-then: late/)
+  })
+
+  it('only readers of the source read a snapshot, also after the source was deleted and made again', async () => {
+    await create('open', 'generic')
+    await create('closed', 'generic', { is_public: false })
+    await create('both', 'generic', { repo_type: 'virtual', members: ['open', 'closed'] })
+    for (const path of ['open/a', 'closed/docs/b', 'closed/keys/c']) await put(path, path)
+    await take('both', 'both-then')
+    await take('closed', 'closed-then')
+    const grant = (user: string, repository: string, path = '') =>
+      api('POST', 'permissions', { user, repository, path, actions: ['read'] })
+    for (const username of ['ann', 'bob']) await api('POST', 'users', { username, password: PASSWORD })
+    await grant('ann', 'closed', 'docs/')
+    await grant('bob', '*-then')
+    const readable = async (user: string) => {
+      const headers = { authorization: `Basic ${btoa(`${user}:${PASSWORD}`)}` }
+      const found: string[] = []
+      for (const path of ['both-then/a', 'both-then/keys/c', 'closed-then/docs/b', 'closed-then/keys/c'])
+        if ((await ask(path, { headers })).startsWith('200')) found.push(path)
+      return found
+    }
+    const expected = [['both-then/a', 'closed-then/docs/b'], ['both-then/a']]
+    assert.deepEqual([await readable('ann'), await readable('bob')], expected)
+    await assert.rejects(api('PATCH', 'repositories/closed-then', { is_public: true }), /has the rights of closed/)
+    for (const key of ['both', 'closed']) await api('DELETE', `repositories/${key}`)
+    await create('closed', 'generic')
+    await grant('bob', 'closed')
+    assert.deepEqual([await readable('ann'), await readable('bob')], expected)
+    await api('PATCH', 'repositories/open', { is_public: false })
+    assert.deepEqual(await readable('bob'), [])
+    await assert.rejects(api('DELETE', 'repositories/both-then.open'), /deleted with that snapshot/)
+    await api('DELETE', 'repositories/both-then')
+    await assert.rejects(api('GET', 'repositories/both-then.open'), /404/)
+  })
+
+  it('the snapshot of a remote repository fetches listed files once, checks them, and knows no other names', async () => {
+    await remote('far', 'npm', { metadata_ttl_seconds: 0, cooldown_days: 7, upstream_auth: { token: 'for-upstream' } })
+    offer('far', 'reed', { '1.0.0': 30, '1.1.0': 20, '1.2.0': 10, '1.3.0': 1 })
+    offer('far', 'rush', { '1.0.0': 30 })
+    await ask('far/reed')
+    assert.match((await run('repo', 'snapshot', 'far', 'far-then')).out, /never requested are unknown/)
+    offer('far', 'reed', { '2.0.0': 9 })
+    await until(async () => (await indexOf('far/reed'))[1] === '2.0.0')
+    await api('DELETE', 'repositories/far')
+    const listings = upstream.count('/far/reed')
+    assert.deepEqual(await indexOf('far-then/reed'), ['1.0.0 1.1.0 1.2.0', '1.2.0'])
+    assert.equal(await ask('far-then/reed/-/reed-1.0.0.tgz'), '200 1.0.0')
+    assert.equal(upstream.asked.at(-1)?.headers.authorization, 'Bearer for-upstream')
+    upstream.answer('/files/reed/1.0.0', status(404))
+    upstream.answer('/files/reed/1.1.0', bytes(Buffer.from('other')))
+    assert.match(await ask('far-then/reed/-/reed-1.1.0.tgz', {}, fleet.primaryUrl), /^502/)
+    assert.match(await ask('far-then/reed/-/reed-1.3.0.tgz'), /^403 .*not in the snapshot far-then: it was too new/)
+    for (const path of ['reed/-/reed-2.0.0.tgz', 'rush', 'rush/-/rush-1.0.0.tgz'])
+      assert.match(await ask(`far-then/${path}`), /^404/)
+    assert.deepEqual([upstream.count('/far/reed'), upstream.count('/far/rush')], [listings, 0])
+  })
+
+  it('the snapshot of a Debian mirror fetches only the lists and packages that its Release file leads to', async () => {
+    const [listed, unlisted] = [debOf({ package: 'moss' }), debOf({ package: 'fern' })]
+    const list = Buffer.from(
+      `Package: moss\nVersion: 1.0\nFilename: pool/moss_1.0_amd64.deb\nSHA256: ${sha256(listed)}\n\n`,
+    )
+    const release = `Suite: stable\nSHA256:\n ${sha256(list)} ${list.length} main/binary-amd64/Packages\n`
+    upstream.answer('/mirror/dists/stable/Release', bytes(Buffer.from(release)))
+    upstream.answer('/mirror/dists/stable/main/binary-amd64/Packages', bytes(list))
+    upstream.answer('/mirror/pool/moss_1.0_amd64.deb', bytes(unlisted))
+    upstream.answer('/mirror/pool/fern_1.0_amd64.deb', bytes(unlisted))
+    await remote('mirror', 'debian')
+    await ask('mirror/dists/stable/Release')
+    await take('mirror', 'mirror-then')
+    upstream.answer('/mirror/dists/stable/Release', status(404))
+    assert.equal(await ask('mirror-then/dists/stable/Release'), `200 ${release}`)
+    assert.equal(await ask('mirror-then/dists/stable/main/binary-amd64/Packages'), `200 ${list}`)
+    assert.match(await ask('mirror-then/pool/moss_1.0_amd64.deb', {}, fleet.primaryUrl), /^502/)
+    upstream.answer('/mirror/pool/moss_1.0_amd64.deb', bytes(listed))
+    assert.equal(await ask('mirror-then/pool/moss_1.0_amd64.deb'), `200 ${listed}`)
+    assert.match(await ask('mirror-then/pool/fern_1.0_amd64.deb'), /^404/)
+  })
+
+  it('the snapshot of an image mirror fetches only what its manifests name', async () => {
+    const stored = (folder: string, text: string, type = '') => {
+      const digest = `sha256:${sha256(text)}`
+      upstream.answer(`/hub/v2/app/${folder}/${digest}`, bytes(Buffer.from(text), { 'content-type': type }))
+      return { mediaType: type, digest, size: text.length }
+    }
+    const [IMAGE, INDEX] = ['manifest', 'index'].map((kind) => `application/vnd.oci.image.${kind}.v1+json`)
+    const imageOf = (config: object) =>
+      stored('manifests', JSON.stringify({ schemaVersion: 2, mediaType: IMAGE, config, layers: [] }), IMAGE)
+    const [config, later] = ['{"a":1}', '{"a":2}'].map((text) => stored('blobs', text, 'application/json'))
+    const [image, other] = [imageOf({ ...config }), imageOf({ ...later })]
+    const index = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: INDEX, manifests: [image] }))
+    for (const tag of ['v1', 'v2'])
+      upstream.answer(`/hub/v2/app/manifests/${tag}`, bytes(index, { 'content-type': `${INDEX}` }))
+    await remote('hub', 'oci')
+    await ask('hub/v2/app/manifests/v1')
+    await take('hub', 'hub-then')
+    const found: string[] = []
+    for (const path of [
+      'manifests/v1',
+      `manifests/${image.digest}`,
+      `blobs/${config?.digest}`,
+      'manifests/v2',
+      `manifests/${other.digest}`,
+      `blobs/${later?.digest}`,
+    ])
+      found.push((await ask(`hub-then/v2/app/${path}`)).slice(0, 3))
+    assert.deepEqual(found, ['200', '200', '200', '404', '404', '404'])
+  })
+
+  it('files stay through garbage collection and a restore while a snapshot keeps them, and go with it', async () => {
+    await create('files', 'generic', { allow_redeploy: true })
+    await put('files/a', 'first')
+    await take('files', 'first')
+    await put('files/a', 'second')
+    await take('files', 'second')
+    for (const key of ['files', 'second']) await api('DELETE', `repositories/${key}`)
+    const created = await run('recovery', 'create', '--json')
+    await writeFile(join(fleet.dir, 'key'), JSON.parse(created.out).recovery_key)
+    await fleet.stopPrimary()
+
+    const life = new Lifetime(() => undefined)
+    const parts = { log: logger('primary', 'silent'), life, now: () => new Date().toISOString(), role: undefined }
+    const settings = await primaryAt(fleet.dir, { databaseUrl })
+    const { pool, blobs, state } = await life.begin(() => openStorage(settings, packageRoot(), parts))
+    try {
+      const times = { graceMs: DAY_MS, restoreMs: DAY_MS, nowMs: () => Date.now() + 400 * DAY_MS }
+      await collectGarbage({ pool, blobs, metadata: state, keeps: () => false, perSecond: 1e6, ...times })
+      const has = (text: string) => blobs.has(sha256(text) as Digest)
+      assert.deepEqual([await has('first'), await has('second')], [true, false])
+    } finally {
+      await life.close()
+    }
+
+    const backup = await run('backup', 'create')
+    assert.equal(backup.code, 0, backup.err)
+    await rm(join(fleet.dir, 'primary', 'blobs'), { recursive: true })
+    const restore = await run('backup', 'restore', '--recovery-key-file', 'key', '--in-place')
+    assert.equal(restore.code, 0, restore.err)
+    await fleet.stopNode(0)
+    await fleet.startPrimary()
+    const text = async (path: string) => (await fetch(`${fleet.primaryUrl}/repository/${path}`)).text()
+    assert.deepEqual([await text('first/a'), await text('far-then/reed/-/reed-1.0.0.tgz')], ['first', '1.0.0'])
+  })
+})
