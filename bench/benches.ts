@@ -18,6 +18,7 @@ import { packument } from './rows/packument.js'
 import { plugins } from './rows/plugins.js'
 import { promotion } from './rows/promotion.js'
 import { publishes } from './rows/publish.js'
+import { repoSnapshot } from './rows/repo-snapshot.js'
 import { simulation } from './rows/simulation.js'
 import { startAndIdle } from './rows/start.js'
 import { traces } from './rows/traces.js'
@@ -41,6 +42,7 @@ export const benches: readonly Bench[] = [
   upstreams,
   installs,
   indexSets,
+  repoSnapshot,
   backups,
   imports,
   meshSwarm,

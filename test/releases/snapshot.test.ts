@@ -1,7 +1,7 @@
 /** What changes a snapshot and what does not: rights, rules, upstreams, garbage collection and restores, at a primary and at a node. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { rm, writeFile } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
@@ -41,7 +41,7 @@ describe('snapshots in a fleet', () => {
   const create = (key: string, format: string, more: object = {}) =>
     api('POST', 'repositories', { key, format, is_public: true, ...more })
   const remote = (key: string, format: string, more: object = {}) =>
-    create(key, format, { repo_type: 'remote', upstream_url: `${upstream.url}/${key}/`, ...more })
+    create(key, format, { repo_type: 'remote', upstream_url: `${upstream.url}${key}/`, ...more })
   const take = (key: string, name: string) => api('POST', `repositories/${key}/snapshots`, { name })
   const ask = async (path: string, init: RequestInit = {}, site = node) => {
     await caughtUp(fleet)
@@ -70,7 +70,7 @@ describe('snapshots in a fleet', () => {
     const versions = Object.keys(ages).map((version) => {
       const integrity = `sha512-${createHash('sha512').update(version).digest('base64')}`
       upstream.answer(`/files/${name}/${version}`, bytes(Buffer.from(version)))
-      return [version, { name, version, dist: { integrity, tarball: `${upstream.url}/files/${name}/${version}` } }]
+      return [version, { name, version, dist: { integrity, tarball: `${upstream.url}files/${name}/${version}` } }]
     })
     const time = Object.entries(ages).map(([version, days]) => [version, new Date(Date.now() - days * DAY_MS)])
     const listing = { name, versions: Object.fromEntries(versions), time: Object.fromEntries(time) }
@@ -131,7 +131,7 @@ describe('snapshots in a fleet', () => {
     await api('PATCH', 'repositories/ruled', { hold_new_versions: true })
     await publishNpm(fleet, 'ruled', 'ivy', '6.0.0')
     await take('ruled', 'ruled-then')
-    assert.equal((await run('held', 'release', 'ruled', 'ivy', '6.0.0')).code, 0)
+    assert.equal((await run('held', 'release', 'ruled', 'ivy@6.0.0')).code, 0)
     await api('PATCH', 'repositories/ruled', { blocked: [{ name: 'ivy', versions: '3.0.0', reason: 'late' }] })
     await malware('4.0.0')
     await until(async () => (await indexOf('ruled/ivy'))[0] === '2.0.0 5.0.0 1.0.0 6.0.0')
@@ -148,7 +148,7 @@ describe('snapshots in a fleet', () => {
     await take('both', 'both-then')
     await take('closed', 'closed-then')
     const grant = (user: string, repository: string, path = '') =>
-      api('POST', 'permissions', { user, repository, path, actions: ['read'] })
+      api('POST', 'grants', { user, repository, path, actions: ['read'] })
     for (const username of ['ann', 'bob']) await api('POST', 'users', { username, password: PASSWORD })
     await grant('ann', 'closed', 'docs/')
     await grant('bob', '*-then')
@@ -254,8 +254,7 @@ describe('snapshots in a fleet', () => {
     await put('files/a', 'second')
     await take('files', 'second')
     for (const key of ['files', 'second']) await api('DELETE', `repositories/${key}`)
-    const created = await run('recovery', 'create', '--json')
-    await writeFile(join(fleet.dir, 'key'), JSON.parse(created.out).recovery_key)
+    await run('recovery', 'create', '--out', 'key')
     await fleet.stopPrimary()
 
     const life = new Lifetime(() => undefined)
