@@ -1,7 +1,7 @@
 /** What changes a snapshot and what does not: rights, rules, upstreams, garbage collection and restores, at a primary and at a node. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { rm } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
@@ -229,7 +229,7 @@ describe('snapshots in a fleet', () => {
     const [config, later] = ['{"a":1}', '{"a":2}'].map((text) => stored('blobs', text, 'application/json'))
     const [image, other] = [imageOf({ ...config }), imageOf({ ...later })]
     const index = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: INDEX, manifests: [image] }))
-    for (const tag of ['v1', 'v2'])
+    for (const tag of ['v1', 'v2', `sha256:${sha256(index)}`])
       upstream.answer(`/hub/v2/app/manifests/${tag}`, bytes(index, { 'content-type': `${INDEX}` }))
     await remote('hub', 'oci')
     await ask('hub/v2/app/manifests/v1')
@@ -270,6 +270,7 @@ describe('snapshots in a fleet', () => {
       await life.close()
     }
 
+    await writeFile(join(fleet.dir, 'primary', 'version'), 'cairn primary 1\n')
     const backup = await run('backup', 'create')
     assert.equal(backup.code, 0, backup.err)
     await rm(join(fleet.dir, 'primary', 'blobs'), { recursive: true })
