@@ -11,6 +11,7 @@ import { command } from '../../protocol/runtime/shell-command.js'
 export function clients({ base, key, user, isPublic, package: asked = ANY_PACKAGE }: GuideTarget): ClientGuide[] {
   const credentials = ` -u ${user}:${TOKEN}`
   const reading = isPublic ? '' : credentials
+  const { hostname, origin } = new URL(base)
   const file = asked.files?.[0]?.split('/').at(-1) ?? ''
   return [
     {
@@ -40,6 +41,21 @@ export function clients({ base, key, user, isPublic, package: asked = ANY_PACKAG
       installOnce: shell(
         `curl${reading}${command` -fO ${fileAddress(base, asked)} && sudo apt install ${`./${file}`}`}`,
       ),
+    },
+    {
+      client: 'apt --snapshot',
+      // A signed Release file cannot name the host at which a client reaches a node, so apt is told by the host.
+      configure: {
+        ...shell(
+          "sudo tee /etc/apt/apt.conf.d/50cairn-snapshots <<'END'",
+          `Acquire::Snapshots::URI::Host::${hostname} "${origin}/@PATH@@@SNAPSHOTID@/";`,
+          'END',
+          `# apt 2.7 also needs "Snapshot: enable" in ${key}.sources. Times: cairn repo snapshots ${key}`,
+          'sudo apt update --snapshot 20261226T020000Z',
+          command`sudo apt install --snapshot 20261226T020000Z ${asked.name}`,
+        ),
+        title: 'Install from the newest snapshot at or before a time (local and virtual repositories)',
+      },
     },
   ]
 }

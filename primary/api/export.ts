@@ -77,9 +77,12 @@ export function exportEndpoint(parts: ExportEndpointParts): ApiEndpoint {
   })
 }
 
-/** Throws `missing` for a glob that matches nothing. */
+/** Throws `missing` for a glob that matches nothing. An export follows the log, which does not have the versions of snapshots. */
 function selected({ metadata, gate }: ExportEndpointParts, principal: Principal, keys: string[]): RepositoryRecord[] {
-  const seen = metadata.repositories().filter((record) => gate.sees(principal, record))
+  const all = metadata.repositories().filter((record) => gate.sees(principal, record))
+  const named = all.find(({ key, snapshot }) => snapshot && keys.includes(key))
+  if (named) throw new RegistryError('invalid', `${named.key} is a snapshot, which cannot be exported`)
+  const seen = all.filter(({ snapshot }) => !snapshot)
   const unknown = keys.find((glob) => !seen.some(({ key }) => matches(glob, key)))
   if (unknown !== undefined) throw noRepository(unknown)
   return seen.filter(({ key }) => keys.length === 0 || matchesAny(keys, key))

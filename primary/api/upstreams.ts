@@ -38,8 +38,8 @@ export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsPart
       }),
       reply: upstreamList,
       handle: async ({ query }) => {
-        const remote = metadata.repositories().filter(({ type, key }) => {
-          return type === 'remote' && (query.repository === undefined || query.repository === key)
+        const remote = metadata.repositories().filter(({ type, key, snapshot }) => {
+          return type === 'remote' && !snapshot && (query.repository === undefined || query.repository === key)
         })
         const known = remote.map((record) => ({ record, hosts: hostsOf(record, client) }))
         const chosen = query.troubled === 'true' ? known.filter(({ hosts }) => isTroubled(hosts)) : known

@@ -23,7 +23,7 @@ const CONNECT_MS = 5_000
 
 /** `asks`: send a request to each upstream. Otherwise the last request of a client counts. */
 export async function checkUpstreams({ storage, upstreams }: UpstreamParts, asks: boolean): Promise<Diagnosis[]> {
-  const remote = storage.state.repositories().filter(({ type }) => type === 'remote')
+  const remote = storage.state.repositories().filter(({ type, snapshot }) => type === 'remote' && !snapshot)
   const [queue, late] = [new ParallelQueue(AT_ONCE), deadline(PROBES_MS)]
   const problems = remote.map(async (record) => {
     const reason = asks ? await queue.run(() => probe(record, upstreams, late)) : lastFailure(record, upstreams)

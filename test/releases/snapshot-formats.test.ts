@@ -16,7 +16,8 @@ interface KeptReply {
   summary: string
 }
 
-const KINDS = ['own', 'far', 'all'] as const
+/** A local repository, and a virtual one over a remote one whose upstream is the local one. */
+const KINDS = ['own', 'via'] as const
 
 describe('a snapshot answers as its source did', () => {
   let fleet: TestFleet
@@ -60,17 +61,18 @@ describe('a snapshot answers as its source did', () => {
         api('POST', '/api/v1/repositories', { key: `${format}-${kind}`, format, is_public: true, ...more })
       await make('own', {})
       await make('far', { repo_type: 'remote', upstream_url: `${primaryUrl}/repository/${format}-own${upstream}` })
-      await make('all', { repo_type: 'virtual', members: [`${format}-own`] })
+      await make('via', { repo_type: 'virtual', members: [`${format}-far`] })
       for (const step of script.writes) await step.run(placeOf(script, 'own'))
       for (const kind of KINDS)
         for (const step of script.reads)
-          if (kind !== 'far' || !step.hosted) await step.run(placeOf(script, kind, keeping(script)))
+          if (kind === 'own' || !step.hosted) await step.run(placeOf(script, kind, keeping(script)))
       const keys = KINDS.map((kind) => `${format}-${kind}`).reverse()
       for (const key of keys) await api('POST', `/api/v1/repositories/${key}/snapshots`, { name: `${key}-then` })
       for (const key of keys) {
         await api('DELETE', `/api/v1/repositories/${key}`)
         await api('PATCH', `/api/v1/repositories/${key}-then`, { former_names: [key] })
       }
+      await api('DELETE', `/api/v1/repositories/${format}-far`)
       await compare(script, primaryUrl)
     })
 

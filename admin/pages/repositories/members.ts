@@ -21,11 +21,11 @@ export interface MemberChoice {
   isSafe: boolean
 }
 
-/** Local repositories come first. Virtual ones are left out, since their members would be asked twice. */
+/** Local repositories come first. Virtual ones are left out, since their members would be asked twice, and so are snapshots. */
 export async function memberChoices(rest: RestReader, known: readonly RepositoryJson[]): Promise<MemberChoice[]> {
   const upstreams = await rest.get(api`/upstreams`, upstreamList, { limit: '1000' })
   const states = new Map(upstreams.items.map(({ repository, hosts }) => [repository, hosts[0]?.state]))
-  const ofType = (type: string) => known.filter(({ repo_type }) => repo_type === type)
+  const ofType = (type: string) => known.filter(({ repo_type, snapshot_of }) => repo_type === type && !snapshot_of)
   return [...ofType('local'), ...ofType('remote')].map(({ key, repo_type, is_public }) => {
     const state = repo_type === 'remote' ? (states.get(key) ?? 'not_asked') : 'answers'
     const doubt = state === 'not_asked' ? 'not asked lately' : 'its upstream has problems'

@@ -17,6 +17,9 @@ import {
 
 type Configuration = Pick<Metadata, 'repositories' | 'scope' | 'accessAll'>
 
+/** Replaces the fields of a snapshot that may change, for comparing the others. */
+const CHANGEABLE = { name: '', description: '', public: false, project: '', formerNames: [], hosts: [], mirrorOf: [] }
+
 export function withFollowers(steps: Step[], metadata: Configuration): Step[] {
   const before = new Map(metadata.repositories().map((record) => [record.key, record]))
   const after = new Map(before)
@@ -65,19 +68,11 @@ export function following(record: SnapshotRecord, was: RepositoryRecord, is: Rep
 export function checkSnapshotChange(before: RepositoryRecord, after: RepositoryRecord): void {
   const { key, snapshot } = before
   if (!snapshot) return
-  const contents = ({
-    redeploy,
-    quota,
-    upstream,
-    mirrors,
-    settings,
-    retention,
-    rules = NO_RULES,
-    ...rest
-  }: RepositoryRecord) => [
-    [redeploy, quota, upstream, mirrors, settings, retention, { ...rules, blocked: [] }],
-    [rest.immutableTags, rest.upstreamKeys, rest.metadataTtlSeconds, rest.maxStalenessSeconds],
-  ]
+  const contents = (record: RepositoryRecord) => ({
+    ...record,
+    ...CHANGEABLE,
+    rules: { ...NO_RULES, ...record.rules, blocked: [] },
+  })
   if (!isDeepStrictEqual(contents(before), contents(after)))
     throw new RegistryError('invalid', `${readOnlySentence(key)}. Only its names, description and blocks can`)
   if (!snapshot.source.isDeleted && (before.public !== after.public || before.project !== after.project))

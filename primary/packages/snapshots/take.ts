@@ -97,7 +97,7 @@ function recordFor(
   source: RepositoryRecord,
   keys: ReadonlyMap<string, string>,
 ): Omit<RepositoryRecord, 'description' | 'createdAt'> {
-  const { format, type, upstream, mirrors, settings, priorities, rules } = source
+  const { format, type, upstream, mirrors, settings, priorities, rules, signatures } = source
   const key = keys.get(source.key) ?? source.key
   const { reservedNames, mergedNames, holdsNew } = rules ?? NO_RULES
   const lasting = { ...NO_RULES, reservedNames, mergedNames, ...(holdsNew && { holdsNew }) }
@@ -115,6 +115,8 @@ function recordFor(
     ...(upstream !== undefined && { upstream }),
     ...(mirrors && { mirrors }),
     ...(settings && { settings }),
+    // Files that arrive later must be signed as they had to be.
+    ...(signatures && type === 'remote' && { signatures }),
     ...(rules && { rules: hasReviews(source) ? withReviews(lasting) : lasting }),
   }
 }

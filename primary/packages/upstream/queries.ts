@@ -2,11 +2,13 @@
  * Sends the queries of formats, such as searches and audits, to upstreams, and reads the answers whole. The client's guard, budget and
  * deadlines hold for them too. Credentials go to the upstream's own origin only. While the upstream is unavailable, its mirrors are tried.
  */
+
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
 import type { UpstreamAnswer, UpstreamGateway, UpstreamQuestion } from '../../../protocol/serving/upstream-questions.js'
+import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import { folderOf } from './addresses.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient } from './client.js'
@@ -50,13 +52,14 @@ export class UpstreamQueries implements UpstreamGateway {
 
   async #askAt(
     address: string,
-    { scope, format }: RepositoryRecord,
+    repository: RepositoryRecord,
     { path, headers, body }: UpstreamQuestion,
     signal: AbortSignal,
   ): Promise<UpstreamAnswer> {
     const { client, credentials, formats } = this.#parts
     const { upstream } = formats.find(({ name }) => name === format) ?? {}
     const url = new URL(path, folderOf(address, upstream?.entry))
+    const [scope, { format }] = [sourceScope(repository), repository]
     const authorization = await credentials.authorization(scope, url.origin)
     const own = await credentials.headers(scope, url.origin)
     const reply = await client.get(url, {
