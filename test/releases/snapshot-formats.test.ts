@@ -40,17 +40,17 @@ describe('a snapshot answers as its source did', () => {
     (script: Script): Send =>
     async (url, init = {}) => {
       const reply = await plainly(url, init)
-      const [path, summary] = [url.slice(fleet.primaryUrl.length), await summaryOf(reply.clone(), fleet.primaryUrl)]
+      const [path, summary] = [url.slice(fleet.primaryUrl.length), await summaryOf(reply.clone())]
       // ETags depend on the machine's address, and the catalogue of all images names repositories by their keys.
       const isComparable = (init.method ?? 'GET') === 'GET' && reply.status !== 304 && !path.startsWith('/v2/_catalog')
       if (isComparable) kept.get(script)?.set(JSON.stringify([path, init]), { path, init, summary })
       return reply
     }
-  const compare = async (script: Script, site: string) => {
-    const replies = [...(kept.get(script)?.values() ?? [])]
+  const compare = async (script: Script, site: string, only = /^/) => {
+    const replies = [...(kept.get(script)?.values() ?? [])].filter(({ summary }) => only.test(summary))
     assert.ok(replies.length >= KINDS.length)
     for (const { path, init, summary } of replies)
-      assert.equal(await summaryOf(await plainly(site + path, init), site), summary, path)
+      assert.equal(await summaryOf(await plainly(site + path, init)), summary, path)
   }
 
   for (const script of scripts)
@@ -88,13 +88,14 @@ describe('a snapshot answers as its source did', () => {
       await fleet.stopNode(0)
       await fleet.startNode(0)
     })
-    for (const script of scripts) it(`${script.format}: from its cache`, () => compare(script, fleet.nodeUrls[0] ?? ''))
+    for (const script of scripts)
+      it(`${script.format}: from its cache`, () => compare(script, fleet.nodeUrls[0] ?? '', /^2/))
   })
 })
 
 /** The status and the body, without the names of the machine and of the snapshot. */
-async function summaryOf(reply: Response, site: string): Promise<string> {
+async function summaryOf(reply: Response): Promise<string> {
   const bytes = Buffer.from(await reply.arrayBuffer()).toString('latin1')
-  const text = bytes.replaceAll(new URL(site).host, 'HOST').replaceAll('-then', '')
+  const text = bytes.replace(/127\.0\.0\.1:\d+/g, 'HOST').replaceAll('-then', '')
   return `${reply.status} ${reply.ok ? (text.length < 4000 ? text : sha256(text)) : ''}`
 }

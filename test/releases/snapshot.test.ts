@@ -273,7 +273,7 @@ describe('snapshots in a fleet', () => {
     await writeFile(join(fleet.dir, 'primary', 'version'), 'cairn primary 1\n')
     const backup = await run('backup', 'create')
     assert.equal(backup.code, 0, backup.err)
-    await rm(join(fleet.dir, 'primary', 'blobs'), { recursive: true })
+    await rm(join(fleet.dir, 'primary', 'store'), { recursive: true })
     const restore = await run('backup', 'restore', '--recovery-key-file', 'key', '--in-place')
     assert.equal(restore.code, 0, restore.err)
     await fleet.stopNode(0)
