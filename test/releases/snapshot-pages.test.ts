@@ -17,7 +17,7 @@ async function written(entries: PagedEntry[]) {
   const counted = { reads: 0 }
   const open = () => {
     counted.reads++
-    return blobs.open(blob, '')
+    return blobs.open(blob)
   }
   const read = async (prefix: string, from?: string) => {
     const found: PagedEntry[] = []

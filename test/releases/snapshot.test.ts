@@ -28,7 +28,7 @@ describe('snapshots in a fleet', () => {
   let databaseUrl: string
   let node: string
   before(async () => {
-    databaseUrl = await newDatabase()
+    databaseUrl = (await newDatabase()) ?? assert.fail('the run has no shared database server')
     upstream = await scriptedUpstream()
     // With room for one byte, the cache evicts every file that nothing else keeps.
     fleet = await testFleet({ nodes: 1, primary: { databaseUrl, upstreamAllow: ['127.0.0.1'], remoteCacheBytes: 1 } })
@@ -48,7 +48,7 @@ describe('snapshots in a fleet', () => {
     const reply = await fetch(`${site}/repository/${path}`, init)
     return `${reply.status} ${await reply.text()}`
   }
-  const put = (path: string, body: BodyInit) =>
+  const put = (path: string, body: string) =>
     ask(path, { method: 'PUT', body, headers: { authorization: fleet.admin } }, fleet.primaryUrl)
   const indexOf = async (path: string) => {
     const { versions = {}, 'dist-tags': tags } = JSON.parse((await ask(path)).slice(4))
