@@ -1,5 +1,5 @@
 /**
- * Reads Artifactory's build-info as a report. Files are found by their SHA-256. The properties are not read, since they hold the
+ * Reads Artifactory's build-info as a report. Files are found by their SHA-256, artifacts also by their path and SHA-1. The properties are not read, since they hold the
  * environment of the build with its secrets.
  */
 import { randomUUID } from 'node:crypto'
@@ -10,7 +10,8 @@ const text = z
   .string()
   .nullish()
   .transform((value) => value ?? undefined)
-const files = z.array(z.object({ sha256: text })).nullish()
+const file = z.object({ sha256: text, sha1: text, path: text, remotePath: text })
+const files = z.array(file).nullish()
 
 export const buildInfo = z.object({
   name: z.string().min(1),
@@ -31,8 +32,10 @@ const MOST = 20_000
 export function reportOf(info: z.output<typeof buildInfo>): BuildReport {
   const [vcs] = info.vcs ?? []
   const modules = info.modules ?? []
-  const made = digestsOf(modules.flatMap(({ artifacts }) => artifacts ?? []))
-  const used = digestsOf(modules.flatMap(({ dependencies }) => dependencies ?? []))
+  const made = namedAmong(
+    modules.flatMap(({ artifacts }) => artifacts ?? []).map((one) => byDigest(one) ?? byPath(one)),
+  )
+  const used = namedAmong(modules.flatMap(({ dependencies }) => dependencies ?? []).map(byDigest))
   const startedMs = /^\d{4}-/.test(info.started ?? '') ? Date.parse(info.started ?? '') : Number.NaN
   const after = (ms: number) => (Number.isNaN(startedMs) ? undefined : new Date(startedMs + ms).toISOString())
   return {
@@ -57,9 +60,22 @@ export function reportOf(info: z.output<typeof buildInfo>): BuildReport {
   }
 }
 
-function digestsOf(all: readonly { sha256?: string | undefined }[]): { named: { sha256: string }[]; leftOut: number } {
-  const given = all.map(({ sha256 = '' }) => sha256.toLowerCase()).filter((digest) => /^[0-9a-f]{64}$/.test(digest))
-  const distinct = [...new Set(given)]
-  const named = distinct.slice(0, MOST).map((sha256) => ({ sha256 }))
+function byDigest({ sha256 = '' }: z.output<typeof file>): { sha256: string } | undefined {
+  return /^[0-9a-f]{64}$/i.test(sha256) ? { sha256: sha256.toLowerCase() } : undefined
+}
+
+function byPath({
+  remotePath,
+  path = remotePath,
+  sha1,
+}: z.output<typeof file>): { path: string; sha1: string } | undefined {
+  return path && sha1 && !path.includes('\0') ? { path, sha1: sha1.toLowerCase() } : undefined
+}
+
+/** Modules repeat their dependencies. */
+function namedAmong<T>(all: readonly (T | undefined)[]): { named: T[]; leftOut: number } {
+  const given = all.filter((one) => one !== undefined)
+  const distinct = [...new Map(given.map((one) => [JSON.stringify(one), one])).values()]
+  const named = distinct.slice(0, MOST)
   return { named, leftOut: all.length - given.length + distinct.length - named.length }
 }

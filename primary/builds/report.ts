@@ -22,7 +22,7 @@ const LONGEST_KEY_BYTES = 2000
 
 /**
  * Throws `forbidden` for a version that the sender has not published, and `conflict` for one that another build has given out. Such an
- * output that is named by its digest alone is left out instead, since build tools list files that they never publish.
+ * output that is named without its repository is left out instead, since build tools list files that they never publish.
  */
 export async function recordBuild(
   parts: ReportedFileParts & { table: BuildTable },

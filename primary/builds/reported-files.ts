@@ -23,7 +23,7 @@ export type ReportedInput =
   | { repository: string; path: string; sha256?: string | undefined }
   | ({ repository: string } & VersionKey)
   | { sha256: string }
-export type ReportedOutput = ({ repository: string } & VersionKey) | { sha256: string }
+export type ReportedOutput = ({ repository: string } & VersionKey) | { sha256: string } | { path: string; sha1: string }
 
 interface PlacedFile {
   record: RepositoryRecord
@@ -54,9 +54,9 @@ export class ReportedFiles {
   }
 
   async output(named: ReportedOutput): Promise<BuildFile[] | undefined> {
-    const files = 'repository' in named ? await this.#ofVersion(named) : await this.#withDigest(named.sha256)
     const own: BuildFile[][] = []
-    for (const placed of files) if (await this.#isOwn(placed)) own.push((await this.#describe(placed)) ?? [])
+    for (const placed of await this.#meantBy(named))
+      if (await this.#isOwn(placed)) own.push((await this.#describe(placed)) ?? [])
     return own.length === 0 ? undefined : own.flat()
   }
 
@@ -84,6 +84,14 @@ export class ReportedFiles {
     const [only, other] = seen.filter(({ record }) => record.scope === holder?.scope)
     if (only && !other) return this.#describe(only)
     return buildFilesOf(this.#parts, (holder ?? named).scope, [{ ...key, path: null, digest: null }])
+  }
+
+  async #meantBy(named: ReportedOutput): Promise<PlacedFile[]> {
+    if ('repository' in named) return this.#ofVersion(named)
+    if ('sha256' in named) return this.#withDigest(named.sha256)
+    const scopes = this.#parts.metadata.repositories().map(({ scope }) => scope)
+    const files = await this.#files('scope = any($1) and name = $2', [scopes, named.path])
+    return files.filter(({ file }) => file.hashes.sha1 === named.sha1)
   }
 
   async #ofVersion(named: { repository: string } & VersionKey): Promise<PlacedFile[]> {

@@ -68,7 +68,7 @@ function fail(error: unknown, request: HttpRequest, log: Logger): Reply {
   return problem(error, request)
 }
 
-/** Answers `/health`, `/ready` and `/metrics`. */
+/** Answers `/health`, `/ready`, `/metrics`, and the question for Artifactory's version. */
 export function ownPaths(
   options: Pick<AppOptions, 'metrics' | 'seesHosts' | 'health' | 'ready' | 'impaired'>,
 ): AppHandler {
@@ -90,6 +90,9 @@ export function ownPaths(
         return Promise.resolve(options.seesHosts?.(request))
           .then((seesHosts) => options.metrics.text(seesHosts))
           .then((body) => ({ status: 200, headers: { 'content-type': options.metrics.contentType }, body }))
+      // JFrog's clients ask before or after they send their build-info. They expect little of an old version.
+      case '/artifactory/api/system/version':
+        return reply({ version: '6.0.0', product: 'Cairn' })
       default:
         return undefined
     }

@@ -232,6 +232,9 @@ describe('build records', () => {
   it("accepts Artifactory's build-info, and leaves out its environment and the artifacts of others", async () => {
     await send(tokens.ci, 'PUT', '/repository/files/mine.jar', 'mine')
     await send(tokens.admin, 'PUT', '/repository/files/theirs.jar', 'theirs')
+    const sha1 = createHash('sha1').update('small').digest('hex')
+    const headers = { authorization: `Bearer ${tokens.ci}`, 'x-checksum-sha1': sha1 }
+    await fetch(`${fleet.primaryUrl}/artifactory/files/a/small.bin`, { method: 'PUT', headers, body: 'small' })
     const [mine, theirs] = [{ sha256: sha256('mine') }, { sha256: sha256('theirs') }]
     const info = {
       name: 'legacy',
@@ -240,13 +243,19 @@ describe('build records', () => {
       durationMillis: 2000,
       properties: { 'buildInfo.env.TOKEN': 'hunter2' },
       vcs: [{ url: 'https://me:hunter2@git.example/legacy.git', revision: COMMIT }],
-      modules: [{ id: 'a', artifacts: [mine, theirs], dependencies: [theirs, { sha1: 'only' }] }],
+      modules: [
+        { id: 'a', artifacts: [mine, theirs, { path: 'a/small.bin', sha1 }], dependencies: [theirs, { sha1: 'only' }] },
+      ],
     }
     const put = (token: string) =>
       send(token, 'PUT', '/artifactory/api/build?project=x', info, 'application/vnd.org.jfrog.artifactory+json')
     assert.deepEqual([(await put('')).status, (await put(tokens.ci)).status], [401, 204])
     const build = await newest()
-    assert.deepEqual([labels(build.files), labels(build.inputs)], [['files mine.jar@'], ['files theirs.jar@']])
+    assert.deepEqual(
+      [labels(build.files), labels(build.inputs)],
+      [['files mine.jar@', 'files a/small.bin@'], ['files theirs.jar@']],
+    )
+    assert.match(await (await send('', 'GET', '/artifactory/api/system/version')).text(), /"version":"6/)
     assert.deepEqual([build.left_out, build.ended_at], [2, '2026-09-30T09:00:21.893Z'])
     assert.doesNotMatch(JSON.stringify(build), /hunter2/)
   })
@@ -314,8 +323,8 @@ describe('build records', () => {
     nowMs += 91 * 86_400_000
     await table.prune()
     const left = (await builds()).map(({ name, number }) => `${name} ${number}`)
-    assert.deepEqual(left, ['plain null', 'acme/tool/release 12', 'shop/web 9', 'shop/web 7'])
-    assert.equal((await pool.query('select from build_input')).rowCount, 1)
+    assert.deepEqual(left, ['legacy 28', 'plain null', 'acme/tool/release 12', 'shop/web 9', 'shop/web 7'])
+    assert.equal((await pool.query('select from build_input')).rowCount, 2)
     assert.equal((await command(tokens.admin, ['build', 'remove', '1'])).code, 0)
     assert.deepEqual((await ofVersion('own', 'web', '1.0.0')).built_by, [])
   })
