@@ -50,8 +50,8 @@ export interface ResolvedSettings {
 
 const MAX_FILE_BYTES = 1024 * 1024
 const DEFAULT_FILE = 'cairn.config.json'
-/** Variables that an orchestrator sets for a service named "cairn", and those of tests and benches. */
-const FOREIGN_VARIABLE = /^CAIRN_(CONFIG$|TEST_|BENCH_|(\w+_)?SERVICE_(HOST|PORT)|(\w+_)?PORT_\d+_(TCP|UDP))/
+/** Variables that an orchestrator sets for a service named "cairn", and those of `cairn run`, tests and benches. */
+const FOREIGN_VARIABLE = /^CAIRN_(CONFIG$|IMAGES$|TEST_|BENCH_|(\w+_)?SERVICE_(HOST|PORT)|(\w+_)?PORT_\d+_(TCP|UDP))/
 const LINKED_PORT = /^(tcp|udp):\/\//
 
 /**

@@ -26,11 +26,12 @@ export function headOf({ user, token }: BuildSender, reported: BuildFacts = {}, 
   const { name, number, url } = reported
   const named = number === undefined ? [workload ? token.id : (step ?? randomUUID())] : [name, number, url]
   const run = workload?.run ?? [workload?.subject, ...named]
+  const stated: BuildFacts = { ...(workload && name === undefined && { name: workload.subject }), ...workload?.facts }
   return {
     identity: hashOf(user, workload?.issuer, run),
     owner: user,
-    facts: { ...reported, ...workload?.facts },
-    verified: BUILD_FACTS.filter((fact) => workload?.facts[fact] !== undefined),
+    facts: { ...reported, ...stated },
+    verified: BUILD_FACTS.filter((fact) => stated[fact] !== undefined),
     issuer: cleanFacts({ source: workload?.issuer }).source ?? null,
   }
 }

@@ -123,7 +123,8 @@ export class ReportedFiles {
 
   async #isOwn({ record, file }: PlacedFile): Promise<boolean> {
     const { user } = this.#principal
-    if (!user || record.type !== 'local' || !this.#parts.gate.sees(this.#principal, record)) return false
+    if (!user || record.type !== 'local' || record.snapshot || !this.#parts.gate.sees(this.#principal, record))
+      return false
     return await isPublishedBy(this.#parts, user, record.scope, file.path)
   }
 

@@ -7,6 +7,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { fileURLToPath } from 'node:url'
 import pg from 'pg'
 import { BuildTable } from '../../primary/builds/build-table.js'
 import { headOf } from '../../primary/builds/identity.js'
@@ -26,6 +27,7 @@ import { publishDocument } from '../support/npm-package.js'
 import { digestOf, IMAGE } from '../support/oci-registry.js'
 import { newDatabase } from '../support/shared-postgres.js'
 
+const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 const PASSWORD = 'a password of the builders, 2026'
 const COMMIT = '0123456789abcdef0123456789abcdef01234567'
 const sha256 = (bytes: string | Uint8Array) => createHash('sha256').update(bytes).digest('hex')
@@ -83,8 +85,6 @@ describe('build records', () => {
     return command(tokens.ci, ['run', ...words], { ...machine, ...variables })
   }
   const script = (text: string) => [process.execPath, '--input-type=module', '-e', text]
-  const upload = (path: string) => `await fetch(process.env.CAIRN_URL + '/repository/files/${path}',
-    { method: 'PUT', body: '${path}', headers: { authorization: 'Bearer ' + process.env.CAIRN_TOKEN } })`
   const exchanged = async (claims: object) => {
     const token = await issuer.sign({ sub: 'job', aud: '127.0.0.1', repository_owner: 'acme', ...claims })
     return ((await api('POST', 'auth/oidc/exchange', { token })) as { access_token: string }).access_token
@@ -180,7 +180,13 @@ describe('build records', () => {
   })
 
   it('keeps the publishes of parallel builds of one account apart', async () => {
-    await Promise.all([8, 9].map((number) => run(pipeline(number), ...script(upload(`of-${number}`)))))
+    const put = `await fetch(process.env.CAIRN_URL + '/repository/files/of-8',
+      { method: 'PUT', body: '8', headers: { authorization: 'Bearer ' + process.env.CAIRN_TOKEN } })`
+    const file = join(fleet.dir, 'of-9')
+    await writeFile(file, '9')
+    // `cairn upload` publishes through REST.
+    const upload = ['sh', '-c', '"$@" >/dev/null', 'sh', process.execPath, PROGRAM, 'upload', 'files', file]
+    await Promise.all([run(pipeline(8), ...script(put)), run(pipeline(9), ...upload)])
     const found = (await builds('limit=2')).map(({ number, outputs }) => `${number}: ${labels(outputs)}`)
     assert.deepEqual(found.sort(), ['8: files of-8@', '9: files of-9@'])
   })
@@ -285,6 +291,18 @@ describe('build records', () => {
     const { id = '' } = (await builds('name=legacy'))[0] ?? {}
     const { err } = await command(tokens.admin, ['release', 'create', 'second', '--build', id])
     assert.match(err, /files\/mine\.jar was replaced after the build/)
+  })
+
+  it('names a build after the subject of a token that knows no run, and takes inputs from a snapshot', async () => {
+    const pod = await exchanged({ sub: 'system:serviceaccount:ci:pod' })
+    const taken = await command(tokens.admin, ['repo', 'snapshot', 'outside', 'then', '--json'])
+    const { key } = JSON.parse(taken.out) as { key: string }
+    await report(pod, { inputs: [{ repository: key, path: 'left/-/left-1.0.0.tgz' }] })
+    const { name, verified, inputs } = await newest()
+    assert.deepEqual(
+      [name, verified, labels(inputs)],
+      ['system:serviceaccount:ci:pod', ['name'], [`${key} left@1.0.0`]],
+    )
   })
 
   it('says that a build was not recorded, and keeps its exit code, without a token or without the primary', async () => {

@@ -115,25 +115,28 @@ function shortCommit({ commit }: Build): Content {
 }
 
 function versionLink({ repository, package: name, version }: Build['outputs'][number]): Html {
-  const label = /^sha\d+:/.test(version) ? version.slice(0, 19) : version
-  return html`<a href="${address.package(repository, name, version)}">${name}</a> ${label}`
+  return html`<a href="${address.package(repository, name, version)}">${name}</a> ${shortened(version)}`
+}
+
+/** Images and their manifests are named by digests. */
+function shortened(name: string): string {
+  return /^sha\d+:/.test(name) ? name.slice(0, 19) : name
 }
 
 function factsOf(build: BuildDetails): Html {
-  const facts = Object.entries(FACTS).flatMap(([fact, title]): [string, Content][] => {
+  const rows = Object.entries(FACTS).flatMap(([fact, title]) => {
     const value = build[fact as keyof typeof FACTS]
     if (value === null) return []
     const isLink = (fact === 'url' || fact === 'source') && /^https?:\/\//.test(value)
     const shown = isLink ? html`<a href="${value}" rel="noopener noreferrer nofollow">${value}</a>` : value
-    return [
-      [title, html`${shown} <small>${build.verified.some((one) => one === fact) ? 'verified' : 'reported'}</small>`],
-    ]
+    return row(title, shown, build.verified.some((one) => one === fact) ? html`<strong>verified</strong>` : 'reported')
   })
   const note =
     build.issuer === null
       ? `${build.owner} has reported these facts. Cairn cannot check them.`
       : `Verified facts are from a token that ${build.issuer} has signed. Steps and inputs are reported by the build.`
-  return html`${properties(['Account', build.owner], ['Started', moment(build.started_at)], ['Result', result(build)], ...facts)}<p class="note">${note}</p>`
+  const head = properties(['Result', result(build)], ['Started', moment(build.started_at)], ['Account', build.owner])
+  return html`${head}${rows.length > 0 && html`<section><h2>Origin</h2>${table(['Fact', 'Value', 'Known as'], rows, '')}<p class="note">${note}</p></section>`}`
 }
 
 function stepsOf({ steps }: BuildDetails): Content {
@@ -164,5 +167,5 @@ async function inputsOf({ rest, params, query, path }: PageContext): Promise<Htm
 function fileCells(file: z.output<typeof buildInputShape>): [Content, ...Content[]] {
   const { repository, path, sha256 } = file
   const digest = sha256 === null ? '—' : html`<code title="${sha256}">${sha256.slice(0, 12)}</code>`
-  return [versionLink(file), repository, path?.split('/').at(-1) ?? '—', digest]
+  return [versionLink(file), repository, shortened(path?.split('/').at(-1) ?? '—'), digest]
 }

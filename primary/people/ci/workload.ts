@@ -1,6 +1,7 @@
 /** Reads what the verified token of a CI system says about its run. A token of another kind names only its subject. */
 import type { JWTPayload } from 'jose'
-import { type BuildFact, cleanFacts, LONGEST_FACT, type Workload } from '../../../protocol/builds.js'
+import { type BuildFact, cleanFacts, type Workload } from '../../../protocol/builds.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
 
 /** Joins claims and text. undefined: one of the claims is missing. */
 type ClaimText = (parts: TemplateStringsArray, ...names: string[]) => string | undefined
@@ -71,6 +72,6 @@ export function workloadOf(claims: JWTPayload): Workload {
   }
   const issuer = String(claims.iss)
   const { run, ...facts } = SYSTEMS.map((read) => read(claim, issuer)).find((one) => one.run !== undefined) ?? {}
-  const subject = String(claims.sub).slice(0, LONGEST_FACT)
-  return { issuer, subject, ...(run !== undefined && { run }), facts: cleanFacts(facts) }
+  const { name: subject = '' } = cleanFacts({ name: String(claims.sub) })
+  return { issuer, subject, ...(run !== undefined && { run: sha256(run) }), facts: cleanFacts(facts) }
 }
