@@ -68,8 +68,7 @@ export class ReleaseHistory {
   /** The group of changes that an entry begins. */
   async changesOf({ number }: LoggedEntry): Promise<Change[]> {
     const [{ groupEnd = number } = {}] = await this.#changes(number, number)
-    // A restore may have ended within the group.
-    return (await this.#changes(number, groupEnd)).filter((change) => change.groupEnd === groupEnd)
+    return this.#changes(number, groupEnd)
   }
 
   /** Reads rows as they were after the change with this number, and returns a function that looks them up. */
@@ -115,7 +114,7 @@ export class ReleaseHistory {
 export type PastRows = <T extends Table>(key: RowKey<T>) => Tables[T] | undefined
 
 /** `entries`: oldest first. */
-export function staysOf(entries: readonly LoggedEntry[]): StageStay[] {
+function staysOf(entries: readonly LoggedEntry[]): StageStay[] {
   const stays: StageStay[] = []
   const open = new Map<string, StageStay>()
   for (const entry of entries) {

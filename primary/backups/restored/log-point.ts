@@ -1,5 +1,6 @@
 /** Finds the change of a backed up log to which a restore goes back. */
 import { RegistryError } from '../../../protocol/errors.js'
+import { decodeChange } from '../../../protocol/log/entry.js'
 import type { VaultManifest, VaultTable } from '../contents/manifest.js'
 import type { BackupContents } from '../contents/sealed-backup.js'
 
@@ -21,15 +22,23 @@ export async function logPoint(
 ): Promise<LogPoint> {
   const table = tableIn(manifest, 'log')
   const [numberAt, timeAt] = [table.columns.indexOf('number'), table.columns.indexOf('at')]
+  const bodyAt = table.columns.indexOf('body')
   let first: LogPoint | undefined
   // The newest changes are in the last chunks.
   for await (const rows of contents.rows({ ...table, chunks: table.chunks.toReversed() }))
     for (const line of rows.toString('latin1').split('\n').slice(0, -1).reverse()) {
       const columns = line.split('\t')
       first = { number: Number(columns[numberAt]), at: isoOf(columns[timeAt] ?? '') }
-      if (!target || ('time' in target ? first.at <= target.time : first.number <= target.number)) return first
+      if (!target || ('time' in target && first.at <= target.time)) return first
+      if ('number' in target && first.number <= target.number && !isWithinGroup(first, columns[bodyAt])) return first
     }
   throw nothingBefore(first?.at ?? manifest.at)
+}
+
+/** A restore never ends in the middle of a promotion. `body`: the change as Postgres copies bytes, in hexadecimal after a prefix. */
+function isWithinGroup({ number }: LogPoint, body = ''): boolean {
+  const bytes = Buffer.from(body.slice(body.indexOf('x') + 1), 'hex')
+  return bytes.length > 0 && (decodeChange(bytes).groupEnd ?? number) > number
 }
 
 /** `at`: time of the first change. */
