@@ -59,7 +59,8 @@ export interface PromotionRequest {
 }
 
 const PAGE = 100
-const REASONS_SHOWN = 10
+/** An error names this many reasons, each with one example. A dry run lists everything. */
+const REASONS_SHOWN = 4
 
 export class Releases {
   readonly context: ReleaseContext
@@ -198,9 +199,13 @@ export class Releases {
     const result = { release, stage, conditions, problems, changes }
     if (isDryRun) return { ...result, outcome: reasons.length === 0 ? 'possible' : 'refused' }
     if (reasons.length > 0)
-      throw new RegistryError('conflict', `${release.name} cannot enter ${stage.id}: ${listed(reasons)}`, {
-        code: problems.length > 0 ? 'release_conflict' : 'conditions_unmet',
-      })
+      throw new RegistryError(
+        'conflict',
+        `${release.name} cannot enter ${stage.id}: ${listed(reasons, REASONS_SHOWN)}`,
+        {
+          code: problems.length > 0 ? 'release_conflict' : 'conditions_unmet',
+        },
+      )
     await group.commit()
     return { ...result, outcome: 'promoted' }
   }
@@ -215,12 +220,12 @@ function isIn(release: Release, { id }: StageRecord): boolean {
 }
 
 function reasonOf({ kind, sentence, details }: CheckedCondition): string {
-  return kind === 'approvals' || details.length === 0 ? sentence : `${sentence} (${listed(details)})`
+  return kind === 'approvals' || details.length === 0 ? sentence : `${sentence} (${listed(details, 1)})`
 }
 
-function listed(lines: readonly string[]): string {
-  const more = lines.length - REASONS_SHOWN
-  return [...lines.slice(0, REASONS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
+function listed(lines: readonly string[], most: number): string {
+  const more = lines.length - most
+  return [...lines.slice(0, most), ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
 }
 
 /** A failure of the database is no answer to a dry run. */

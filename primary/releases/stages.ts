@@ -59,12 +59,11 @@ export class Stages {
     return this.#parts.metadata.accessAll('stage').find(({ repositories }) => repositories.includes(key))
   }
 
-  /** Without those that were removed. */
+  /** Without those that were removed, or were created again so that they do not fit. */
   repositoriesOf({ repositories }: StageRecord): RepositoryRecord[] {
-    return repositories.flatMap((key) => {
-      const record = this.#parts.metadata.repository(key)
-      return record?.type === 'local' ? [record] : []
-    })
+    const records = repositories.flatMap((key) => this.#parts.metadata.repository(key) ?? [])
+    const local = records.filter(({ type }) => type === 'local')
+    return local.filter((record) => local.find(({ format }) => format === record.format) === record)
   }
 
   create(name: string, changes: StageChanges, by: string): Promise<StageRecord> {
@@ -121,6 +120,7 @@ export class Stages {
     if (!record) throw noRepository(key)
     if (record.type !== 'local')
       throw new RegistryError('invalid', `${key} is a ${record.type} repository; stages consist of local ones`)
+    if (record.snapshot) throw new RegistryError('invalid', `${key} is a snapshot, which never changes`)
     const other = this.of(key)
     if (other && other.id !== stage) throw new RegistryError('conflict', `${key} belongs to the stage ${other.id}`)
     return record

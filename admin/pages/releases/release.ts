@@ -83,9 +83,8 @@ function nextSection(next: ShownRelease['next'][number], { forms }: PageContext)
 function detailsOf(details: readonly string[]): Content {
   if (details.length === 0) return '—'
   const more = details.length - DETAILS_SHOWN
-  return [...details.slice(0, DETAILS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])].map(
-    (line) => html`<div>${line}</div>`,
-  )
+  const lines = [...details.slice(0, DETAILS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])]
+  return html`<ul>${lines.map((line) => html`<li>${line}</li>`)}</ul>`
 }
 
 function contents({ versions }: ShownRelease, { signOf }: PageContext): Content {

@@ -5,7 +5,7 @@ import type { FieldBuilder } from '../../fields.js'
 import { filledValue, listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { properties, row, table } from '../../table.js'
+import { row, table } from '../../table.js'
 import { count } from '../../units.js'
 import { address } from '../address.js'
 import { type AdminPage, adminPath } from '../page.js'
@@ -58,7 +58,7 @@ const one: AdminPage = {
     ]
     return {
       title: `Stage ${stage.name}`,
-      content: html`${properties(['Repositories', repositoriesOf(stage)], ['Conditions', conditionsOf(stage)], ['Promoted last', releaseOf(stage)])}
+      content: html`${table(['Repositories', 'Conditions', 'Promoted last'], [row(repositoriesOf(stage), conditionsOf(stage), releaseOf(stage))], '')}
 <p><a href="${adminPath`/releases`}?stage=${stage.name}">All releases in ${stage.name}</a></p>
 ${administers && html`<section><h2>Settings</h2>${changes}</section>`}`,
     }
