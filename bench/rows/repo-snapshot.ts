@@ -5,12 +5,13 @@ import type { Bench, Context, Row } from '../bench.js'
 import { startCairn } from '../rig/cairn.js'
 import { load } from '../rig/load.js'
 import { get } from '../rig/rest.js'
-import { until } from '../rig/until.js'
+import { pause, until } from '../rig/until.js'
 import { median } from '../statistics.js'
 
 export const repoSnapshot: Bench = { name: 'repo-snapshot', title: 'taking a snapshot of a repository', run }
 
 const SNAPSHOTS = 3
+const [QUIET_MS, MOST_ROUNDS] = [10_000, 6]
 const MIB = 1024 ** 2
 
 async function run({ rig, quick, say }: Context): Promise<Row[]> {
@@ -18,8 +19,14 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
   const { primary: url, rest, dir } = await startCairn(rig, { nodes: 0 })
   const { authorization } = rest
   say(`publishing ${count} packages`)
-  const packages = { count, tarballBytes: 1000, prefix: 'kept', versionsPerPackage: 1 }
-  await load('publish', { url, authorization, clients: 32, registry: '/repository/npm-local', ...packages })
+  const publishing = {
+    url,
+    authorization,
+    registry: '/repository/npm-local',
+    tarballBytes: 1000,
+    versionsPerPackage: 1,
+  }
+  await load('publish', { ...publishing, count, clients: 32, prefix: 'kept' })
   // The catalogue is made in the order of names.
   const last = Array.from({ length: count }, (_, i) => `kept-${i}`).sort()[count - 1]
   const searchable = (key: string) => {
@@ -29,9 +36,11 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
   }
   await searchable('npm-local')
 
-  const before = await bytesIn(join(dir, 'primary'))
+  const before = await whenQuiet(join(dir, 'primary'))
   const seconds: number[] = []
   for (let i = 0; i < SNAPSHOTS; i++) {
+    // Snapshots with equal contents would share their bytes.
+    await load('publish', { ...publishing, count: 1, clients: 1, prefix: `between-${i}` })
     const body = Buffer.from(JSON.stringify({ name: `then-${i}` }))
     const startMs = performance.now()
     await rest.send('POST', '/api/v1/repositories/npm-local/snapshots', body, 'application/json')
@@ -39,7 +48,7 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
     await searchable(`then-${i}`)
   }
   await get(`${url}/repository/then-0/${last}/-/${last}-1.0.0.tgz`, { authorization })
-  const after = await bytesIn(join(dir, 'primary'))
+  const after = await whenQuiet(join(dir, 'primary'))
   const grown = [...after].map(([folder, bytes]) => ({
     folder,
     mib: (bytes - (before.get(folder) ?? 0)) / MIB / SNAPSHOTS,
@@ -64,6 +73,18 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
       notes: [`The growth of the primary's whole folder, as the mean of ${SNAPSHOTS} snapshots. 19 MiB are 20 MB.`],
     },
   ]
+}
+
+/** The sizes once the primary has stopped writing: its background work follows publishes with a delay. */
+async function whenQuiet(folder: string): Promise<Map<string, number>> {
+  let sizes = await bytesIn(folder)
+  for (let round = 0; round < MOST_ROUNDS; round++) {
+    const before = sizes
+    await pause(QUIET_MS)
+    sizes = await bytesIn(folder)
+    if ([...sizes].every(([name, bytes]) => bytes - (before.get(name) ?? 0) < MIB / 10)) break
+  }
+  return sizes
 }
 
 /** The size of each entry of a folder, with all that is in it. */

@@ -1,23 +1,20 @@
 /**
- * Snapshots of every format and kind. Each format's script reads the sources, and all replies are kept. Then the snapshots are taken, and
- * the sources are deleted, upstreams included. Under the sources' names, the snapshots must give the same replies.
+ * Snapshots of every format and kind. Each format's script reads the sources, and its requests are noted. The snapshots are taken, and the
+ * sources answer these requests once more before they are deleted, upstreams included. Under the sources' names, the snapshots must then
+ * give the same replies.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { sha256 } from '../../protocol/runtime/sha256.js'
-import type { Place, Script, Send, SendOptions } from '../formats/script.js'
+import type { Place, Script, SendOptions } from '../formats/script.js'
 import { scripts } from '../formats/scripts.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { caughtUp } from './snapshot-fleet.js'
 
-interface KeptReply {
+interface NotedRequest {
   path: string
   init: SendOptions
-  summary: string
 }
-
-/** A local repository, and a virtual one over a remote one whose upstream is the local one. */
-const KINDS = ['own', 'via'] as const
 
 describe('a snapshot answers as its source did', () => {
   let fleet: TestFleet
@@ -26,53 +23,55 @@ describe('a snapshot answers as its source did', () => {
   })
   after(() => fleet?.close())
 
-  const kept = new Map(scripts.map((script) => [script, new Map<string, KeptReply>()]))
-  const plainly: Send = (url, init = {}) => fetch(url, init as RequestInit)
-  const placeOf = ({ format }: Script, kind: string, send = plainly): Place => ({
+  const replies = new Map<Script, (NotedRequest & { summary: string })[]>()
+  const placeOf = ({ format }: Script, kind: string, noted?: Map<string, NotedRequest>): Place => ({
     writeTo: `${fleet.primaryUrl}/repository/${format}-own`,
     readFrom: `${fleet.primaryUrl}/repository/${format}-${kind}`,
-    send,
+    send: (url, init = {}) => {
+      const request = { path: url.slice(fleet.primaryUrl.length), init }
+      // The catalogue of all images names repositories by their keys.
+      if ((init.method ?? 'GET') === 'GET' && !url.includes('/v2/_catalog'))
+        noted?.set(JSON.stringify(request), request)
+      return fetch(url, init as RequestInit)
+    },
     authorization: fleet.admin,
     user: { name: 'admin', password: ADMIN_PASSWORD },
   })
-  /** Of equal requests the last one counts, since scripts ask until an index is built. */
-  const keeping =
-    (script: Script): Send =>
-    async (url, init = {}) => {
-      const reply = await plainly(url, init)
-      const [path, summary] = [url.slice(fleet.primaryUrl.length), await summaryOf(reply.clone())]
-      // ETags depend on the machine's address, and the catalogue of all images names repositories by their keys.
-      const isComparable = (init.method ?? 'GET') === 'GET' && reply.status !== 304 && !path.startsWith('/v2/_catalog')
-      if (isComparable) kept.get(script)?.set(JSON.stringify([path, init]), { path, init, summary })
-      return reply
-    }
-  const compare = async (script: Script, site: string, only = /^/) => {
-    const replies = [...(kept.get(script)?.values() ?? [])].filter(({ summary }) => only.test(summary))
-    assert.ok(replies.length >= KINDS.length)
-    for (const { path, init, summary } of replies)
-      assert.equal(await summaryOf(await plainly(site + path, init)), summary, path)
+  const compare = async (script: Script, site: string, statuses = /^/) => {
+    const expected = replies.get(script)?.filter(({ summary }) => statuses.test(summary)) ?? []
+    assert.ok(expected.length > 2)
+    for (const request of expected) assert.equal(await summaryOf(site, request), request.summary, request.path)
   }
 
   for (const script of scripts)
     it(`${script.format}: at the primary, after the sources were deleted`, async () => {
-      const { api, primaryUrl } = fleet
       const { format, upstream = '' } = script
-      const make = (kind: string, more: object) =>
-        api('POST', '/api/v1/repositories', { key: `${format}-${kind}`, format, is_public: true, ...more })
-      await make('own', {})
-      await make('far', { repo_type: 'remote', upstream_url: `${primaryUrl}/repository/${format}-own${upstream}` })
-      await make('via', { repo_type: 'virtual', members: [`${format}-far`] })
+      const { primaryUrl } = fleet
+      const api = (method: string, path: string, body?: object) =>
+        fleet.api(method, `/api/v1/repositories${path}`, body)
+      const [own, far, via] = ['own', 'far', 'via'].map((kind) => `${format}-${kind}`)
+      const common = { format, is_public: true }
+      await api('POST', '', { ...common, key: own })
       for (const step of script.writes) await step.run(placeOf(script, 'own'))
-      for (const kind of KINDS)
-        for (const step of script.reads)
-          if (kind === 'own' || !step.hosted) await step.run(placeOf(script, kind, keeping(script)))
-      const keys = KINDS.map((kind) => `${format}-${kind}`).reverse()
-      for (const key of keys) await api('POST', `/api/v1/repositories/${key}/snapshots`, { name: `${key}-then` })
-      for (const key of keys) {
-        await api('DELETE', `/api/v1/repositories/${key}`)
-        await api('PATCH', `/api/v1/repositories/${key}-then`, { former_names: [key] })
-      }
-      await api('DELETE', `/api/v1/repositories/${format}-far`)
+      // This also waits for indexes that the last writes have outdated.
+      await api('POST', `/${own}/snapshots`, { name: `${own}-then` })
+      const upstream_url = `${primaryUrl}/repository/${own}${upstream}`
+      await api('POST', '', { ...common, key: far, repo_type: 'remote', upstream_url })
+      await api('POST', '', { ...common, key: via, repo_type: 'virtual', members: [far] })
+      const noted = new Map<string, NotedRequest>()
+      for (const step of script.reads) await step.run(placeOf(script, 'own', noted))
+      for (const step of script.reads) if (!step.hosted) await step.run(placeOf(script, 'via', noted))
+      await api('POST', `/${via}/snapshots`, { name: `${via}-then` })
+
+      const given = []
+      for (const request of noted.values()) given.push({ ...request, summary: await summaryOf(primaryUrl, request) })
+      // ETags depend on the address of the machine.
+      replies.set(
+        script,
+        given.filter(({ summary }) => !summary.startsWith('304')),
+      )
+      for (const key of [via, far, own]) await api('DELETE', `/${key}`)
+      for (const key of [via, own]) await api('PATCH', `/${key}-then`, { former_names: [key] })
       await compare(script, primaryUrl)
     })
 
@@ -93,8 +92,9 @@ describe('a snapshot answers as its source did', () => {
   })
 })
 
-/** The status and the body, without the names of the machine and of the snapshot. */
-async function summaryOf(reply: Response): Promise<string> {
+/** The status and the body of a reply, without the names of machines and of snapshots. */
+async function summaryOf(site: string, { path, init }: NotedRequest): Promise<string> {
+  const reply = await fetch(site + path, init as RequestInit)
   const bytes = Buffer.from(await reply.arrayBuffer()).toString('latin1')
   const text = bytes.replace(/127\.0\.0\.1:\d+/g, 'HOST').replaceAll('-then', '')
   return `${reply.status} ${reply.ok ? (text.length < 4000 ? text : sha256(text)) : ''}`

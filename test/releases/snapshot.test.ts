@@ -1,7 +1,7 @@
 /** What changes a snapshot and what does not: rights, rules, upstreams, garbage collection and restores, at a primary and at a node. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { rm, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
@@ -31,7 +31,10 @@ describe('snapshots in a fleet', () => {
     databaseUrl = (await newDatabase()) ?? assert.fail('the run has no shared database server')
     upstream = await scriptedUpstream()
     // With room for one byte, the cache evicts every file that nothing else keeps.
-    fleet = await testFleet({ nodes: 1, primary: { databaseUrl, upstreamAllow: ['127.0.0.1'], remoteCacheBytes: 1 } })
+    fleet = await testFleet({
+      nodes: 1,
+      primary: { databaseUrl, upstreamAllow: ['127.0.0.1'], remoteCacheBytes: 1, scrubRate: 1e9 },
+    })
     node = fleet.nodeUrls[0] ?? ''
   })
   after(() => Promise.allSettled([fleet?.close(), upstream?.close()]))
@@ -195,6 +198,16 @@ describe('snapshots in a fleet', () => {
     assert.deepEqual([upstream.count('/far/reed'), upstream.count('/far/rush')], [listings, 0])
   })
 
+  it('a file that arrives after the snapshot is held for review where its source would have held it', async () => {
+    await remote('wary', 'npm', { hold_new_versions: true })
+    offer('wary', 'sedge', { '1.0.0': 30 })
+    await ask('wary/sedge')
+    await take('wary', 'wary-then')
+    assert.match(await ask('wary-then/sedge/-/sedge-1.0.0.tgz'), /^403 .*held for review in wary-then/)
+    assert.equal((await run('held', 'release', 'wary-then', 'sedge@1.0.0')).code, 0)
+    assert.equal(await ask('wary-then/sedge/-/sedge-1.0.0.tgz'), '200 1.0.0')
+  })
+
   it('the snapshot of a Debian mirror fetches only the lists and packages that its Release file leads to', async () => {
     const [listed, unlisted] = [debOf({ package: 'moss' }), debOf({ package: 'fern' })]
     const list = Buffer.from(
@@ -245,6 +258,27 @@ describe('snapshots in a fleet', () => {
     ])
       found.push((await ask(`hub-then/v2/app/${path}`)).slice(0, 3))
     assert.deepEqual(found, ['200', '200', '200', '404', '404', '404'])
+  })
+
+  it('a sync policy fetches the files of a snapshot, and the scrub repairs them from the node', async () => {
+    await create('fragile', 'generic')
+    await put('fragile/a', 'only in a snapshot')
+    await take('fragile', 'ahead')
+    await api('DELETE', 'repositories/fragile/artifacts/a')
+    const [{ id }] = (await api('GET', 'edge-nodes')).items
+    await api('PATCH', `edge-nodes/${id}`, { sync_policies: [{ repository: 'ahead', mode: 'eager' }] })
+    const fileIn = async (folder: string) => {
+      const paths = await readdir(join(fleet.dir, folder), { recursive: true })
+      const found = paths.find((path) => path.endsWith(sha256('only in a snapshot').slice(8)))
+      return found && join(fleet.dir, folder, found)
+    }
+    await until(async () => (await fileIn('node-1')) !== undefined)
+    const stored = (await fileIn('primary/store')) ?? assert.fail()
+    await rm(stored)
+    await writeFile(stored, 'ONLY IN A SNAPSHOT')
+    const job = await api('POST', 'jobs', { kind: 'scrub' })
+    await until(async () => !['waiting', 'running'].includes((await api('GET', `jobs/${job.id}`)).state))
+    assert.equal(await readFile(stored, 'utf8'), 'only in a snapshot')
   })
 
   it('files stay through garbage collection and a restore while a snapshot keeps them, and go with it', async () => {
