@@ -118,6 +118,7 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
           ...actionsOrRole(body, body.effect, metadata),
         }
         refusePointless(record, metadata)
+        refuseOnSnapshot(record, metadata)
         if (query.unknown === 'refuse') refuseUnknown(record, metadata)
         Object.assign(note, {
           subject: `${subject.kind} ${subject.name}`,
@@ -247,6 +248,12 @@ function unknownIn(
       : [{ code: 'group_missing', sentence: `There is no group ${subject.name}` }]),
     ...(isKnown ? [] : [{ code: 'repository_missing', sentence: `There is no ${some} ${repository}` }]),
   ]
+}
+
+function refuseOnSnapshot({ repository, effect }: GrantRecord, metadata: Metadata): void {
+  const source = metadata.repository(repository)?.snapshot?.source
+  if (source && !source.isDeleted && effect !== 'deny')
+    throw new RegistryError('invalid', `The snapshot ${repository} has the rights of ${source.key}; give access there`)
 }
 
 function refuseUnknown(grant: GrantRecord, metadata: Metadata): void {

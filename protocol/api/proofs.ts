@@ -76,6 +76,8 @@ export function proofEndpoints(options: ProofOptions): ApiEndpoint[] {
           throw new RegistryError('missing', `${repository.key} has no file ${path}`, { code: 'artifact_missing' })
         const proof = await prover.prove(scope, path)
         if (proof) return proof
+        if (options.metadata.scope(scope)?.snapshot)
+          throw new RegistryError('missing', `${path} is in a snapshot; the log records it for the snapshot's source`)
         throw new RegistryError('unavailable', `The change that recorded ${path} is not held here`, {
           code: 'proof_not_held',
         })

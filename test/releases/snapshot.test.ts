@@ -165,6 +165,7 @@ describe('snapshots in a fleet', () => {
     const expected = [['both-then/a', 'closed-then/docs/b'], ['both-then/a']]
     assert.deepEqual([await readable('ann'), await readable('bob')], expected)
     await assert.rejects(api('PATCH', 'repositories/closed-then', { is_public: true }), /has the rights of closed/)
+    await assert.rejects(grant('bob', 'closed-then'), /has the rights of closed/)
     for (const key of ['both', 'closed']) await api('DELETE', `repositories/${key}`)
     await create('closed', 'generic')
     await grant('bob', 'closed')

@@ -88,8 +88,8 @@ async function packages(
   const after = query.get('after')
   const page = { after: after ?? undefined, limit: '50', tags: isPlain ? undefined : 'true' }
   const found = await rest.get(api`/repositories/${known.key}/packages`, packageList, { ...wanted, ...page })
-  // A node does not know sizes and downloads.
-  const hasFigures = found.items.some((item) => item.bytes !== null)
+  // A node does not know sizes and downloads, and nobody adds them up for a snapshot.
+  const hasFigures = !known.snapshot_of && found.items.some((item) => item.bytes !== null)
   const [first, ...others] = COLUMNS.slice(0, hasFigures ? undefined : 2)
   const rows = found.items.map((item) =>
     row(

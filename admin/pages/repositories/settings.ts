@@ -60,6 +60,7 @@ function description(known: RepositoryJson, { forms }: PageContext): Content {
     fields.text('description', 'Description', { value: known.description }),
     fields.check('public', 'Anybody can read it, also without an account', { on: known.is_public }),
     known.repo_type === 'local' &&
+      !known.snapshot_of &&
       html`<input type="hidden" name="redeploys" value="yes">${fields.check('redeploy', 'Published files may be overwritten', { on: known.allow_redeploy, hint })}`,
     fields.more(
       'More',
@@ -78,9 +79,9 @@ function described({ name, description, is_public, repo_type, allow_redeploy }: 
   )
 }
 
-/** Virtual repositories store nothing, so they need no quota. */
+/** Virtual repositories and snapshots do not grow, so they need no quota. */
 function systemSettings(known: RepositoryJson, { forms }: PageContext): Content {
-  const stores = known.repo_type !== 'virtual'
+  const stores = known.repo_type !== 'virtual' && !known.snapshot_of
   const hidden = { used: String(known.used_bytes ?? 0) }
   return html`<section id="quota"><h2>${stores ? 'Project and quota' : 'Project'}</h2>${forms.form(
     'system',
@@ -93,7 +94,7 @@ function systemSettings(known: RepositoryJson, { forms }: PageContext): Content 
       stores && quotaField(fields, known.quota_bytes),
     ],
   )}</section>
-${forms.form('remove', { button: `Remove ${known.key}`, danger: stores ? 'Remove this repository and everything in it' : 'Remove this repository; its members stay' })}`
+${forms.form('remove', { button: `Remove ${known.key}`, danger: stores || known.snapshot_of ? 'Remove this repository and everything in it' : 'Remove this repository; its members stay' })}`
 }
 
 function systemFacts({ project, quota_bytes, created_at }: RepositoryJson): Content {

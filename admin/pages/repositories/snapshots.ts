@@ -9,7 +9,8 @@ import type { AdminPage, FormResult } from '../page.js'
 import { repositoryOf } from './kinds.js'
 import { brief } from './sections.js'
 
-const ABOUT = 'A snapshot keeps what this repository offers at one moment. Whoever may read here may read it.'
+const ABOUT =
+  'A snapshot keeps what this repository offers at one moment, with all files, until it is deleted. Everybody who may read here may read it.'
 const UPSTREAMS =
   'Of upstreams it knows only the names that had been requested. Listed files are fetched on their first use, and then kept.'
 
@@ -28,10 +29,10 @@ export const snapshotPages: readonly AdminPage[] = [
           html`<code>${one.url}</code>`,
           administers &&
             forms.form('delete', {
-              button: 'Delete',
+              button: 'Delete for good',
               of: one.key,
-              label: `Delete ${one.key}`,
-              danger: `Delete ${one.key}, and the files that only it keeps`,
+              label: `Delete for good: ${one.key}`,
+              danger: 'Delete',
             }),
         ),
       )
