@@ -64,7 +64,9 @@ async function accompanies(
     return listed.every(({ digest }) => referrers.has(stringIn(digest))) && (listed.length > 0 || subject !== undefined)
   }
   const types = objectsIn(manifest.layers).map((layer) => stringIn(layer.mediaType))
-  const isImage = isObject(manifest.config) && IMAGE_CONFIG.test(stringIn(manifest.config.mediaType))
+  const config = isObject(manifest.config) ? manifest.config : {}
+  // Nothing runs with the empty configuration, '{}'.
+  const isImage = IMAGE_CONFIG.test(stringIn(config.mediaType)) && config.size !== 2
   if (isImage && types.some((type) => FILE_SYSTEM.test(type))) return false
   const isStatement = types.length > 0 && types.every((type) => isSignatureLayer(type) || STATEMENT.test(type))
   return isStatement || subject !== undefined

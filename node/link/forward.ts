@@ -7,7 +7,7 @@ import { peek } from '../../protocol/http/peek.js'
 import { reasonPhrase } from '../../protocol/http/reason.js'
 import { endToEnd, onward } from '../../protocol/http/relayed.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { HttpRequest } from '../../protocol/http/request.js'
+import { type HttpRequest, isRead } from '../../protocol/http/request.js'
 import type { Position } from '../../protocol/records.js'
 import { NODE_HEADER, ORIGIN_HEADER, POSITION_HEADER } from '../../protocol/wire/identity.js'
 import type { PrimaryLink } from './link.js'
@@ -49,6 +49,7 @@ export async function forward(request: HttpRequest, { link, reached }: ForwardOp
   })
   const position = parsePosition(reply.headers[POSITION_HEADER])
   const seen = position === undefined || reply.status >= 400 || (await reached(position, OWN_WRITE_MS))
+  const size = Number(reply.headers['content-length'])
   return {
     status: reply.status,
     reason: reasonPhrase(reply.reason ?? ''),
@@ -57,7 +58,8 @@ export async function forward(request: HttpRequest, { link, reached }: ForwardOp
       'x-cairn-source': 'primary',
       ...(seen ? {} : NOT_SEEN),
     },
-    body: reply.body,
+    // Clients that sign an image need the length of its manifest.
+    body: isRead(request) && size >= 0 ? Object.assign(reply.body, { size }) : reply.body,
   }
 }
 

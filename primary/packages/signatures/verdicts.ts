@@ -5,6 +5,7 @@ import type { Manifest, RepositoryRecord, VersionKey } from '../../../protocol/r
 import { labelOf } from '../../../protocol/rules/reason.js'
 import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
+import { lru } from '../../../protocol/runtime/lru.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Admission } from '../admission/admission.js'
 import type { AdmissionContext } from '../admission/context.js'
@@ -36,9 +37,12 @@ export interface StoredPackage {
   tagsOf(version: string): Promise<string[]>
 }
 
+const MOST_VERIFIERS = 50
+
 export class SignatureVerdicts {
   readonly #parts: VerdictParts
-  readonly #verifiers = new WeakMap<SignaturePolicy, { root: string | undefined; verifier: PolicyVerifier }>()
+  /** By their signers and trust root, so that stages with the same policy share what was verified. */
+  readonly #verifiers = lru<PolicyVerifier>(MOST_VERIFIERS)
 
   constructor(parts: VerdictParts) {
     this.#parts = parts
@@ -62,7 +66,7 @@ export class SignatureVerdicts {
     return this.checkStored(context, manifest, { policy, asks: 'never' })
   }
 
-  /** The verdict by the repository's own policy: the stored one if it is good and nothing has changed since. */
+  /** The verdict by the repository's own policy: the stored one, unless something has changed since. */
   async current(repository: RepositoryRecord, version: VersionKey): Promise<SignatureVerdict & { checkedAt?: string }> {
     const { admission, tables } = this.#parts
     const { signatures: policy, scope } = repository
@@ -71,10 +75,8 @@ export class SignatureVerdicts {
     const manifest = await this.stored(context, version)
     if (!manifest) return unchecked('It is verified when its first file is requested')
     const known = await tables.verdict(scope, version)
-    const isSame = known?.basis === this.#basisOf(policy, manifest)
-    if (isSame && known.state === 'verified') return known
-    const verdict = await this.checkStored(context, manifest, { policy, asks: 'never' })
-    return isSame && known.sentence === verdict.sentence ? known : this.keep(context, manifest, verdict)
+    if (known && known.basis === (await this.#basisOf(context, manifest))) return known
+    return this.keep(context, manifest, await this.checkStored(context, manifest, { policy, asks: 'never' }))
   }
 
   /** A version with the files that are stored of it. `paths`: files that its record may not name. */
@@ -119,36 +121,37 @@ export class SignatureVerdicts {
   }
 
   /** Stores a verdict by the repository's own policy. */
-  async keep(
-    { repository, format }: AdmissionContext,
-    manifest: Manifest,
-    verdict: SignatureVerdict,
-  ): Promise<StoredVerdict> {
+  async keep(context: AdmissionContext, manifest: Manifest, verdict: SignatureVerdict): Promise<StoredVerdict> {
+    const { repository, format } = context
     const stored: StoredVerdict = {
       ...verdict,
       package: manifest.package,
       version: manifest.version,
       shown: shownAs(format, manifest).version,
-      basis: this.#basisOf(repository.signatures, manifest),
+      basis: await this.#basisOf(context, manifest),
       checkedAt: this.#parts.now(),
     }
     if (verdict.state !== 'unchecked') await this.#parts.tables.putVerdict(repository.scope, stored)
     return stored
   }
 
-  #basisOf(policy: SignaturePolicy | undefined, { files }: Manifest): string {
-    const digests = storedFiles(files).map(({ digest }) => digest)
-    return sha256(JSON.stringify([policy, this.#parts.metadata.access('trustRoot', 'sigstore')?.at, digests.sort()]))
+  async #basisOf({ repository, format, metadata }: AdmissionContext, manifest: Manifest): Promise<string> {
+    const digests = storedFiles(manifest.files).map(({ digest }) => digest)
+    // Where signatures are versions of their own, any change to the package may change a verdict.
+    const stamp =
+      (await format.signatures?.())?.vouchesFor && (await metadata.stamp(repository.scope, manifest.package))
+    return sha256(
+      JSON.stringify([repository.signatures, metadata.access('trustRoot', 'sigstore')?.at, digests.sort(), stamp]),
+    )
   }
 
   async #verifierOf(policy: SignaturePolicy): Promise<PolicyVerifier> {
     const { metadata, now } = this.#parts
-    const root = metadata.access('trustRoot', 'sigstore')?.document
-    const known = this.#verifiers.get(policy)
-    if (known && known.root === root) return known.verifier
     const { PolicyVerifier } = await import('./verifier.js')
-    const verifier = new PolicyVerifier(policy, root, () => Date.parse(now()))
-    this.#verifiers.set(policy, { root, verifier })
+    const root = metadata.access('trustRoot', 'sigstore')?.document
+    const key = sha256(JSON.stringify([policy.signers, policy.needsProvenance, root]))
+    const verifier = this.#verifiers.get(key) ?? new PolicyVerifier(policy, root, () => Date.parse(now()))
+    this.#verifiers.set(key, verifier)
     return verifier
   }
 }

@@ -3,11 +3,11 @@
  * and Sigstore's libraries are loaded when the first version is verified.
  */
 import { setImmediate } from 'node:timers/promises'
-import { LRUCache } from 'lru-cache'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Signature, SignatureDocument, SignedFile } from '../../../protocol/format/signatures.js'
 import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
 import { matches } from '../../../protocol/runtime/glob.js'
+import { lru } from '../../../protocol/runtime/lru.js'
 import { oneLine } from '../admission/panel.js'
 import { signingKeyOf } from '../openpgp/verify.js'
 import { verifyNotation } from './notation.js'
@@ -21,14 +21,14 @@ const MOST_DOCUMENTS = 100
 const MOST_SIGNATURES = 20
 const MOST_REASONS = 3
 /** A version that arrives file by file, or is promoted, is verified several times in a row. */
-const RECENT = { max: 2000, ttl: 60_000 }
+const REMEMBERED = 1000
 
 export class PolicyVerifier {
   readonly #signers: ParsedSigner[]
   readonly #needsProvenance: boolean
   readonly #root: TrustRoot | undefined
   readonly #nowMs: () => number
-  readonly #recent = new LRUCache<string, VerifiedSignature>(RECENT)
+  readonly #recent = lru<VerifiedSignature>(REMEMBERED)
 
   /** `trustRoot`: the text of trusted_root.json. */
   constructor(policy: SignaturePolicy, trustRoot: string | undefined, nowMs: () => number) {
@@ -50,7 +50,8 @@ export class PolicyVerifier {
         const key = document.file && `${name}\0${file.path}\0${file.digest}\0${document.file.digest}`
         const found = (key && this.#recent.get(key)) || (await this.#firstGood(document, name))
         if (!Array.isArray(found)) {
-          if (key && !this.#recent.has(key)) this.#recent.set(key, found)
+          // Only notation's signatures stop being good as time passes.
+          if (key && found.scheme !== 'notation') this.#recent.set(key, found)
           return {
             ...about,
             state: 'verified',
