@@ -4,17 +4,23 @@
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
+import { to as copyTo } from 'pg-copy-streams'
 import { catchUp } from '../../node/replica/catch-up.js'
 import type { FetchedRange } from '../../node/replica/range-fetch.js'
 import { Replica } from '../../node/replica/replica.js'
+import type { VaultManifest } from '../../primary/backups/contents/manifest.js'
+import { logPoint } from '../../primary/backups/restored/log-point.js'
 import { readWholeGroups } from '../../primary/database/log/signer.js'
 import { notesOf } from '../../primary/packages/index-sets/generation.js'
 import { decodeChange, type LogItem, leafOf } from '../../protocol/log/entry.js'
 import { ProvedRange } from '../../protocol/log/range.js'
 import { shownTo } from '../../protocol/log/ranges.js'
 import { changedPackage } from '../../protocol/metadata/reduce.js'
+import { over } from '../access/over.js'
 import { until } from '../support/fleet.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { newDatabase } from '../support/shared-postgres.js'
@@ -124,6 +130,17 @@ describe('a node that is cut off', () => {
     const { first, last } = spans[0] ?? assert.fail()
     for (const limit of [1, 2, last - first])
       assert.equal((await readWholeGroups(pool, first - 1, limit)).at(-1)?.item.number, last)
+  })
+
+  it('a restore to a change in the middle of a promotion ends before it', async () => {
+    const { first, last } = spans[0] ?? assert.fail()
+    const client = await pool.connect()
+    const copy = client.query(copyTo('copy (select number, at, body from log order by number) to stdout'))
+    const rows = await buffer(copy).finally(() => client.release())
+    const manifest = over({ tables: [{ name: 'log', columns: ['number', 'at', 'body'], chunks: [] }] }) as VaultManifest
+    const endOf = async (number: number) =>
+      (await logPoint(manifest, { rows: () => Readable.from([rows]) }, { number })).number
+    assert.deepEqual(await Promise.all([first, last - 1, last].map(endOf)), [first - 1, first - 1, last])
   })
 
   it('has the old or the new state, after whichever entry it is cut off, also when it restarts', async () => {

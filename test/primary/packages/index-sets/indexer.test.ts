@@ -4,10 +4,11 @@ import { describe, it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import { Indexer } from '../../../../primary/packages/index-sets/indexer.js'
-import { packagesOf } from '../../../../primary/packages/index-sets/packages.js'
+import { packagesOf, proposedMember } from '../../../../primary/packages/index-sets/packages.js'
 import { RepositoryIndex } from '../../../../primary/packages/index-sets/repository-index.js'
 import type { IndexSetSupport } from '../../../../protocol/format/index-set.js'
 import { HostedRepository } from '../../../../protocol/kinds/hosted.js'
+import type { Metadata } from '../../../../protocol/ports.js'
 import { FLEET, type RepositoryRecord, type Step } from '../../../../protocol/records.js'
 import { collect } from '../../../../protocol/runtime/chunks.js'
 import { MemoryBlobs } from '../../../support/memory-blobs.js'
@@ -60,6 +61,19 @@ describe('the indexes of a repository', () => {
     await index.build(['ba'])
     assert.match(await read('lists/all'), /lists\/b\.gz 0\n$/)
     assert.equal(await list('lists/b.gz'), '')
+  })
+
+  it('forget what was proposed with a change that the ledger refuses', async () => {
+    const [{ index, publish, read, list }, proposed] = [await world(), await world()]
+    await publish('ab', '1')
+    await proposed.publish('ab', '2', 'ba', '1')
+    const refused = index.propose(['ab', 'ba'], proposed.ledger.state, async (sets) => {
+      throw new Error(`refused with ${JSON.stringify(sets).includes('lists/b.gz') ? 'the new' : 'no new'} list`)
+    })
+    await assert.rejects(refused, /refused with the new list/)
+    await index.build([])
+    assert.match(await read('lists/all'), /Z\nlists\/a\.gz 1\n$/)
+    assert.equal(await list('lists/a.gz'), 'ab 1\n')
   })
 
   it('never have the same second in two generations, so that a question for changes since a second has one answer', async () => {
@@ -226,7 +240,13 @@ async function world(more: Partial<RepositoryRecord> = {}) {
     ledger,
     now,
   }
-  const open = () => new RepositoryIndex({ record: own, support, packages, ...signing })
+  const packagesIn = (metadata: Metadata) =>
+    packagesOf(own, {
+      metadata,
+      members: members.map((one) => proposedMember(one, metadata, blobs)),
+      merges: () => false,
+    })
+  const open = () => new RepositoryIndex({ record: own, support, packages, packagesIn, ...signing })
   const read = async (path: string) => {
     const file = await repository.file(path)
     assert.ok(file, path)
