@@ -174,6 +174,8 @@ function versionEndpoint(parts: BuildEndpointParts): ApiEndpoint {
     query: z.strictObject({ package: packageName, version: z.string().max(512).default('') }),
     reply: versionBuildsShape,
     handle: async ({ repository, principal, query }) => {
+      // Every page of a version asks.
+      if (await parts.builds.table.isEmpty()) return { built_by: [], used_by: [], has_more: false }
       refuseStale(parts.gate, repository)
       const view = CatalogueView.ofHeld(parts, repository, principal)
       const canonical = (name: string) => view.format?.grammar?.name?.(name) ?? name

@@ -127,6 +127,10 @@ export class BuildTable {
     return new Set(files.filter((file) => taken.has(placeOf(file))))
   }
 
+  async isEmpty(): Promise<boolean> {
+    return (await this.#pool.query('select id from build order by id limit 1')).rowCount === 0
+  }
+
   /** Returns false if there is no such record. */
   async remove(id: string): Promise<boolean> {
     return (await this.#pool.query('delete from build where id = $1', [id])).rowCount === 1

@@ -100,7 +100,7 @@ export const buildDetailsShape = buildShape.extend({
 })
 
 export const buildInputShape = version.extend({ path: fact, sha256: fact })
-export const buildOutputShape = buildInputShape.extend({
+const buildOutputShape = buildInputShape.extend({
   is_verified: z.boolean().meta({ description: 'False: its publisher named the build only after the publish' }),
 })
 
