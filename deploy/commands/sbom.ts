@@ -29,41 +29,40 @@ type VersionWords = [string, string | undefined, string | undefined]
 const MOST_BYTES = 32 * 1024 * 1024
 
 export function sbomCommand(terminal: Terminal): Command {
+  const get = downloading('get', 'print the bill of a version, an image or a repository')
+  const release = downloading('release', 'print the bill of a release').argument('<name>')
+  const listing = clientCommand('list', 'list the bills of a version: those of Cairn, and uploaded ones')
+  const attaching = clientCommand('attach', 'keep a bill with a version; an image gets a referrer')
+  const detaching = clientCommand('detach', 'remove an attached bill from a version that is no image')
   return commandGroup('sbom', 'get and attach bills of materials (CycloneDX, SPDX)', terminal, [
-    aboutVersion(
-      clientCommand('get', 'print the bill of a version, an image or a repository; exit with 1 if it has gaps'),
-      '[package]',
-    )
-      .addOption(
-        new Option('--format <format>', 'CycloneDX 1.6 or SPDX 2.3')
-          .choices(['cyclonedx', 'spdx'])
-          .default('cyclonedx'),
-      )
-      .addOption(
-        new Option('--id <id>', 'an uploaded bill from `cairn sbom list`, in its own format').conflicts('format'),
-      )
+    aboutVersion(get, '[package]')
+      .addOption(new Option('--id <id>', 'an uploaded bill from `cairn sbom list`').conflicts('format'))
       .option('--contents', 'in the bill of a repository, list the packages of each image, too')
-      .option('-o, --output <file>', 'write to this file')
-      .action((key, name, version, flags: GetFlags) => get([key, name, version], flags, terminal)),
-    aboutVersion(clientCommand('list', 'list the bills of a version: those of Cairn, and uploaded ones')).action(
-      (key, name, version, flags: VersionFlags) => list([key, name, version], flags, terminal),
-    ),
-    aboutVersion(
-      clientCommand('attach', 'keep a bill with a version; an image gets a referrer').argument(
-        '<file>',
-        'CycloneDX or SPDX in JSON, at most 32 MiB',
+      .action((key, name, version, flags: GetFlags) =>
+        download(addressOfBill([key, name, version], flags), flags, terminal),
       ),
-    ).action((file: string, key, name, version, flags: VersionFlags) =>
-      attach(file, [key, name, version], flags, terminal),
+    release.action((name: string, flags: GetFlags) =>
+      download(`/api/v1/releases/${encodeURIComponent(name)}/sbom?format=${flags.format}`, flags, terminal),
     ),
-    aboutVersion(
-      clientCommand('detach', 'remove an attached bill from a version that is no image').argument('<id>'),
-    ).action(async (id: string, key, name, version, flags: VersionFlags) => {
-      const client = await connect(flags, terminal)
-      await client.json('DELETE', addressOf([key, name, version], `sboms/${encodeURIComponent(id)}`, flags))
-      print(terminal, flags, { id, removed: true }, () => `Removed ${id}`)
-    }),
+    aboutVersion(listing).action((key, name, version, flags) => list([key, name, version], flags, terminal)),
+    aboutVersion(attaching.argument('<file>', 'CycloneDX or SPDX in JSON, at most 32 MiB')).action(
+      (file, key, name, version, flags) => attach(file, [key, name, version], flags, terminal),
+    ),
+    aboutVersion(detaching.argument('<id>')).action((id, key, name, version, flags) =>
+      detach(id, [key, name, version], flags, terminal),
+    ),
   ])
+}
+
+function downloading(name: string, summary: string): Command {
+  const format = new Option('--format <format>', 'CycloneDX 1.6 or SPDX 2.3, as JSON')
+  return clientCommand(name, summary)
+    .addOption(format.choices(['cyclonedx', 'spdx']).default('cyclonedx'))
+    .option('-o, --output <file>', 'write to this file')
+    .addHelpText(
+      'after',
+      '\nA bill names what could not be read. That of a version or a release then ends the command with 1.',
+    )
 }
 
 function aboutVersion(command: Command, packageWord = '<package>'): Command {
@@ -91,8 +90,7 @@ function addressOfBill(words: VersionWords, flags: GetFlags): string {
     : addressOf(words, `sboms/${encodeURIComponent(id)}`, flags)
 }
 
-async function get(words: VersionWords, flags: GetFlags, terminal: Terminal): Promise<void> {
-  const address = addressOfBill(words, flags)
+async function download(address: string, flags: GetFlags, terminal: Terminal): Promise<void> {
   const reply = await (await connect(flags, terminal)).raw('GET', address)
   const { output } = flags
   if (output === undefined) await pipeline(bodyBytes(reply), terminal.out, { end: false })
@@ -136,4 +134,10 @@ async function attach(file: string, words: VersionWords, flags: VersionFlags, te
   const reply = await client.raw('POST', addressOf(words, 'sboms', flags), { body })
   const bill = record(JSON.parse(await readText(reply, 64 * 1024)))
   print(terminal, flags, bill, () => `Attached ${bill.id} to ${`${bill.package} ${bill.version}`.trim()}`)
+}
+
+async function detach(id: string, words: VersionWords, flags: VersionFlags, terminal: Terminal): Promise<void> {
+  const client = await connect(flags, terminal)
+  await client.json('DELETE', addressOf(words, `sboms/${encodeURIComponent(id)}`, flags))
+  print(terminal, flags, { id, removed: true }, () => `Removed ${id}`)
 }

@@ -1,6 +1,6 @@
 /**
  * The crates in an ELF program that cargo-auditable has built: compressed JSON in the section `.dep-v0`. Only the table of sections at the
- * end of the file says where that is. Linkers put the section behind the code, so the end of the file is kept.
+ * end of the file says where that is. The section is not loaded into memory, so what follows the loaded parts is kept.
  */
 import { inflateSync } from 'node:zlib'
 import type { InstalledPackage, InstalledProgram, ProgramScanner, ReportGap } from '../../protocol/format/installed.js'
@@ -8,7 +8,10 @@ import { objectsIn } from '../text/facts.js'
 
 const SECTION = Buffer.from('.dep-v0\0')
 const ELF_HEADER = 64
+/** Enough for the header and the list of segments. */
+const HEAD_BYTES = 4096
 const TAIL_BYTES = 16 * 1024 * 1024
+const LOADED = 1
 const MOST_JSON = 8 * 1024 * 1024
 
 export const installed: readonly InstalledProgram[] = [
@@ -26,21 +29,26 @@ interface ElfSection {
 }
 
 class SectionScanner implements ProgramScanner {
-  readonly #header = Buffer.alloc(ELF_HEADER)
-  readonly #tail: Buffer
-  readonly #tailStart: number
+  readonly #size: number
+  readonly #head: Buffer
+  #tail: Buffer | undefined
   #position = 0
 
   constructor(size: number) {
-    this.#tail = Buffer.allocUnsafe(Math.min(size, TAIL_BYTES))
-    this.#tailStart = size - this.#tail.length
+    this.#size = size
+    this.#head = Buffer.alloc(Math.min(size, HEAD_BYTES))
   }
 
   write(chunk: Buffer): void {
-    if (this.#position < ELF_HEADER) chunk.copy(this.#header, this.#position)
-    const at = this.#position - this.#tailStart
-    if (at + chunk.length > 0) chunk.copy(this.#tail, Math.max(0, at), Math.max(0, -at))
+    const start = this.#position
     this.#position += chunk.length
+    if (start < this.#head.length) chunk.copy(this.#head, start)
+    if (this.#position < this.#head.length) return
+    if (!this.#tail) {
+      this.#tail = Buffer.alloc(Math.min(TAIL_BYTES, Math.max(0, this.#size - this.#endOfLoaded())))
+      this.#keep(this.#tail, this.#head, 0)
+    }
+    this.#keep(this.#tail, chunk, start)
   }
 
   end(report: ReportGap): InstalledPackage[] {
@@ -58,30 +66,54 @@ class SectionScanner implements ProgramScanner {
     )
   }
 
+  #keep(tail: Buffer, bytes: Buffer, start: number): void {
+    const at = start - (this.#size - tail.length)
+    if (at + bytes.length > 0) bytes.copy(tail, Math.max(0, at), Math.max(0, -at))
+  }
+
+  /** Bytes of an address or an offset. */
+  get #word(): 4 | 8 {
+    return this.#head[4] === 2 ? 8 : 4
+  }
+
+  #numberAt(bytes: Buffer, at: number, width: number): number {
+    const isLittle = this.#head[5] === 1
+    if (width === 8) return Number(isLittle ? bytes.readBigUInt64LE(at) : bytes.readBigUInt64BE(at))
+    return isLittle ? bytes.readUIntLE(at, width) : bytes.readUIntBE(at, width)
+  }
+
+  #endOfLoaded(): number {
+    const [head, word] = [this.#head, this.#word]
+    const [entry, count] = [8 + 6 * word, this.#numberAt(head, 32 + 3 * word, 2)]
+    let end = 0
+    for (
+      let i = 0, at = this.#numberAt(head, 24 + word, word);
+      i < count && at + entry <= head.length;
+      i++, at += entry
+    )
+      if (this.#numberAt(head, at, 4) === LOADED)
+        end = Math.max(end, this.#numberAt(head, at + word, word) + this.#numberAt(head, at + 4 * word, word))
+    return end
+  }
+
   #find(): ElfSection | undefined {
-    const header = this.#header
-    const [isWide, isLittle] = [header[4] === 2, header[5] === 1]
-    const numberAt = (bytes: Buffer, at: number, width: number) => {
-      if (width === 8) return Number(isLittle ? bytes.readBigUInt64LE(at) : bytes.readBigUInt64BE(at))
-      return isLittle ? bytes.readUIntLE(at, width) : bytes.readUIntBE(at, width)
-    }
-    const [word, entry, counts] = isWide ? [8, 64, 60] : [4, 40, 48]
-    const count = numberAt(header, counts, 2)
-    const table = this.#bytesOf({ start: numberAt(header, 24 + 2 * word, word), size: count * entry })
+    const [head, word] = [this.#head, this.#word]
+    const [entry, count] = [16 + 6 * word, this.#numberAt(head, 36 + 3 * word, 2)]
+    const table = this.#bytesOf({ start: this.#numberAt(head, 24 + 2 * word, word), size: count * entry })
     if (!table) return undefined
     const sections = Array.from({ length: count }, (_, i) => ({
-      name: numberAt(table, i * entry, 4),
-      start: numberAt(table, i * entry + 8 + 2 * word, word),
-      size: numberAt(table, i * entry + 8 + 3 * word, word),
+      name: this.#numberAt(table, i * entry, 4),
+      start: this.#numberAt(table, i * entry + 8 + 2 * word, word),
+      size: this.#numberAt(table, i * entry + 8 + 3 * word, word),
     }))
-    const ofNames = sections[numberAt(header, counts + 2, 2)]
+    const ofNames = sections[this.#numberAt(head, 38 + 3 * word, 2)]
     const names = ofNames && this.#bytesOf(ofNames)
     return sections.find(({ name }) => names?.subarray(name, name + SECTION.length).equals(SECTION))
   }
 
   /** undefined: they were not kept. */
   #bytesOf({ start, size }: Omit<ElfSection, 'name'>): Buffer | undefined {
-    const at = start - this.#tailStart
-    return at >= 0 && at + size <= this.#tail.length ? this.#tail.subarray(at, at + size) : undefined
+    const at = start - (this.#size - (this.#tail?.length ?? 0))
+    return at >= 0 && start + size <= this.#size ? this.#tail?.subarray(at, at + size) : undefined
   }
 }

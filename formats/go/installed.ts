@@ -17,8 +17,9 @@ class BuildInfoScanner implements ProgramScanner {
   /** The bytes from the mark on, once it is found. */
   readonly #kept: Buffer[] = []
   #keptBytes = 0
-  /** The bytes after the last multiple of 16. */
-  #rest = Buffer.alloc(0)
+  #position = 0
+  /** The end of the last chunk, if a mark may begin there. */
+  #cut: Buffer | undefined
 
   write(chunk: Buffer): void {
     if (this.#keptBytes >= MOST_BYTES) return
@@ -43,14 +44,18 @@ class BuildInfoScanner implements ProgramScanner {
   }
 
   #fromMark(chunk: Buffer): Buffer | undefined {
-    const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
-    const whole = bytes.length - (bytes.length % ALIGNMENT)
-    for (let at = bytes.indexOf(MARK); at >= 0 && at < whole; at = bytes.indexOf(MARK, at + 1)) {
+    const bytes = this.#cut ? Buffer.concat([this.#cut, chunk]) : chunk
+    const first = this.#cut ? 0 : (ALIGNMENT - (this.#position % ALIGNMENT)) % ALIGNMENT
+    this.#position += chunk.length
+    this.#cut = undefined
+    for (let at = first; at < bytes.length; at += ALIGNMENT) {
+      if (bytes[at] !== MARK[0]) continue
+      if (at + ALIGNMENT > bytes.length) this.#cut = Buffer.from(bytes.subarray(at))
       // Programs that read this information have the mark among their own texts, without the size of a pointer behind it.
       const pointer = bytes[at + MARK.length]
-      if (at % ALIGNMENT === 0 && (pointer === 4 || pointer === 8)) return bytes.subarray(at)
+      if (!this.#cut && (pointer === 4 || pointer === 8) && MARK.compare(bytes, at, at + MARK.length) === 0)
+        return bytes.subarray(at)
     }
-    this.#rest = Buffer.from(bytes.subarray(whole))
     return undefined
   }
 }

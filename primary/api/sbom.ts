@@ -13,7 +13,8 @@ const ofVersion = z.strictObject({
 })
 
 export function sbomEndpoints(parts: BillParts): ApiEndpoint[] {
-  const replies = async (call: BillCall) => new (await import('../sbom/replies.js')).BillReplies(parts, call)
+  const load = () => import('../sbom/replies.js')
+  const replies = async (call: BillCall) => new (await load()).BillReplies(parts, call)
   return [
     endpoint({
       name: 'sbom.of_repository',
@@ -37,6 +38,16 @@ export function sbomEndpoints(parts: BillParts): ApiEndpoint[] {
       query: ofVersion.extend({ format }),
       reply: 'raw',
       handle: async (call) => (await replies(call)).ofVersion(call.query, call.query.format),
+    }),
+    endpoint({
+      name: 'sbom.of_release',
+      method: 'GET',
+      path: `${API}/releases/{name}/sbom`,
+      summary: 'The bill of materials of a release: its versions, and the packages in its images',
+      access: 'authenticated',
+      query: z.strictObject({ format }),
+      reply: 'raw',
+      handle: async (call) => (await load()).releaseReply(parts, call, call.params.name, call.query.format),
     }),
     endpoint({
       name: 'sbom.list',

@@ -134,7 +134,8 @@ export async function detachBill({ gate, view, version, principal }: BillChange,
   await target.commit([{ kind: 'withdraw', package: holder.package, version: holder.version, path }], principal)
 }
 
-function targetOf({ repository: { target, key, record } }: CatalogueView): PublishTarget {
+/** Throws `unsupported`. */
+export function targetOf({ repository: { target, key, record } }: CatalogueView): PublishTarget {
   if (target) return target
   throw new RegistryError('unsupported', `${key} is a ${record.type} repository that cannot be written to`, {
     code: 'not_writable',

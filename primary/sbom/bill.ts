@@ -7,7 +7,7 @@ import type { PromisedHashes } from '../../protocol/records.js'
 
 /** Texts are those of publishers, and may contain anything. */
 export interface BillComponent {
-  kind: 'library' | 'container' | 'operating-system' | 'file' | 'repository'
+  kind: 'library' | 'container' | 'operating-system' | 'file' | 'collection'
   name: string
   version?: string | undefined
   purl?: string | undefined
@@ -44,7 +44,7 @@ export interface BillRemarks {
 
 /** The sentences that a document has about its gaps. */
 export function gapSentences({ gaps }: BillRemarks): string[] {
-  const all = [...new Set(gaps)]
+  const all = [...new Set(gaps)].sort()
   return all.length <= MOST_GAPS ? all : [...all.slice(0, MOST_GAPS), `There are ${all.length - MOST_GAPS} more gaps`]
 }
 

@@ -61,7 +61,7 @@ class CycloneDxWriter {
     ]
     return {
       'bom-ref': refOf(number),
-      type: kind === 'repository' ? 'data' : kind,
+      type: kind === 'collection' ? 'data' : kind,
       name,
       version,
       purl,

@@ -1,4 +1,5 @@
 /** What an image contains: its operating system and the packages in its layers, or the images of an index. Nothing is fetched for it. */
+
 import { type CatalogueView, ignoreRefusal } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { ImageParts, ImageSupport } from '../../protocol/format/images.js'
@@ -7,6 +8,7 @@ import type { Format } from '../../protocol/format.js'
 import type { VersionRecord } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { byBytes } from '../../protocol/runtime/byte-order.js'
+import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import type { LayerStore } from '../who-uses/layer-store.js'
 import { type LayerContents, packagesIn } from '../who-uses/layers.js'
 import type { BillComponent } from './bill.js'
@@ -25,11 +27,15 @@ export interface ImageContentsParts {
 
 /** Indexes may list each other many times over. */
 const MOST_IMAGES = 100
+/** For all layers of all images of an index together. */
+const MOST_FINDINGS = 500_000
+const AT_ONCE = 2
 
 export class ImageContents {
   readonly #parts: ImageContentsParts
   readonly #held: Repository
   #images = 0
+  #findings = 0
 
   constructor(parts: ImageContentsParts) {
     this.#parts = parts
@@ -57,15 +63,9 @@ export class ImageContents {
     return component
   }
 
-  async #installed(digests: ImageParts['layers']): Promise<BillComponent[]> {
-    const { gaps, ecosystems, signal } = this.#parts
-    const layers: LayerContents[] = []
-    for (const { digest, path } of digests) {
-      signal.throwIfAborted()
-      const layer = await this.#orGap(`The layer ${digest}`, this.#layer(path))
-      if (layer) layers.push(layer)
-      if (layer?.problem !== undefined) gaps.push(`The layer ${digest} was not read to its end: ${layer.problem}`)
-    }
+  async #installed(named: ImageParts['layers']): Promise<BillComponent[]> {
+    const { gaps, ecosystems } = this.#parts
+    const layers = await this.#layers(named)
     const system = layers.findLast((layer) => layer.system)?.system
     const found = packagesIn(layers)
     for (const gap of found.gaps) gaps.push(gap)
@@ -87,6 +87,28 @@ export class ImageContents {
       { kind: 'operating-system', name: system.id, version: system.version, description: system.title },
       ...packages,
     ]
+  }
+
+  /** Reads some at a time, and takes their results in order, so that the gaps have the same order every time. */
+  async #layers(named: ImageParts['layers']): Promise<LayerContents[]> {
+    const { gaps, signal } = this.#parts
+    const queue = new ParallelQueue(AT_ONCE)
+    const read = async (path: string) => {
+      signal.throwIfAborted()
+      if (this.#findings > MOST_FINDINGS) throw new RegistryError('too_large', 'The image names too many packages')
+      const layer = await this.#layer(path)
+      this.#findings += layer.files.reduce((sum, { packages }) => sum + 1 + packages.length, 1 + layer.deleted.length)
+      return layer
+    }
+    const readings = named.map(({ digest, path }) => ({ digest, reading: queue.run(() => read(path)) }))
+    await Promise.allSettled(readings.map(({ reading }) => reading))
+    const layers: LayerContents[] = []
+    for (const { digest, reading } of readings) {
+      const layer = await this.#orGap(`The layer ${digest}`, reading)
+      if (layer) layers.push(layer)
+      if (layer?.problem !== undefined) gaps.push(`The layer ${digest} was not read to its end: ${layer.problem}`)
+    }
+    return layers
   }
 
   /** A manifest can name any digest, so the store is asked only about a layer that this repository has and shows. */

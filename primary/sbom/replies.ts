@@ -11,14 +11,23 @@ import type { BillKind } from '../../protocol/format/attachment.js'
 import { formatMissingError } from '../../protocol/format.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../protocol/http/request.js'
-import type { Principal } from '../../protocol/ports.js'
+import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records.js'
-import { collect } from '../../protocol/runtime/chunks.js'
 import type { BareFilesOptions } from '../packages/repositories/bare-files.js'
+import type { OpenReleases } from '../releases/open.js'
 import type { LayerStore } from '../who-uses/layer-store.js'
-import { type AttachedBill, attachBill, attachedBills, type BillChange, detachBill, idOfBill } from './attached.js'
+import {
+  type AttachedBill,
+  attachBill,
+  attachedBills,
+  type BillChange,
+  detachBill,
+  idOfBill,
+  targetOf,
+} from './attached.js'
 import type { Bill } from './bill.js'
 import { cyclonedxOf } from './cyclonedx.js'
+import { releaseBill } from './release.js'
 import { repositoryBill } from './repository.js'
 import { spdxOf } from './spdx.js'
 import { billInAttestation, collectBill } from './uploaded.js'
@@ -26,6 +35,8 @@ import { type BillSource, versionBill } from './version.js'
 
 export interface BillParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
   whoUses: { layers: Pick<LayerStore, 'contentsOf'> }
+  releases: Pick<OpenReleases, 'load'>
+  metadata: Pick<Metadata, 'scope'>
   /** The version of Cairn. */
   version: string
 }
@@ -60,17 +71,21 @@ export class BillReplies {
   }
 
   ofRepository(kind: BillKind, withContents: boolean): Reply {
-    const { repository, principal } = this.#call
-    const bill = repositoryBill(this.#source(CatalogueView.ofHeld(this.#parts, repository, principal)), withContents)
-    return { status: 200, headers: headersOf(kind, repository.key), body: this.#written(bill, kind) }
+    const { repository, principal, request } = this.#call
+    const view = CatalogueView.ofHeld(this.#parts, repository, principal)
+    const bill = repositoryBill(sourceOf(this.#parts, view, request), withContents)
+    return {
+      status: 200,
+      headers: headersOf(kind, repository.key),
+      body: STANDARDS[kind].write(bill, this.#parts.version),
+    }
   }
 
   async ofVersion(query: VersionQuery, kind: BillKind): Promise<Reply> {
     const view = this.#readerView()
     const version = await this.#find(view, query)
-    const bill = await versionBill(this.#source(view), version)
-    const headers = { ...headersOf(kind, nameOf(version)), 'x-cairn-complete': String(bill.remarks.gaps.length === 0) }
-    return { status: 200, headers, body: await collect(this.#written(bill, kind)) }
+    const bill = await versionBill(sourceOf(this.#parts, view, this.#call.request), version)
+    return wholeReply(this.#parts, bill, kind, nameOf(version))
   }
 
   async list(query: VersionQuery): Promise<z.input<typeof sbomList>> {
@@ -120,7 +135,8 @@ export class BillReplies {
   async #change(query: VersionQuery): Promise<BillChange> {
     const { gate, registry, handleFor } = this.#parts
     const { repository, principal, request } = this.#call
-    const view = new CatalogueView(this.#parts, registry.writable(repository, principal).held(), principal)
+    const view = new CatalogueView(this.#parts, registry.writable(repository, principal), principal)
+    targetOf(view)
     return { gate, handleFor, principal, request, view, version: await this.#find(view, query) }
   }
 
@@ -137,23 +153,33 @@ export class BillReplies {
     if (!chosen) throw noPackage(this.#call.repository, `${label} for ${platform}`)
     return chosen
   }
+}
 
-  #source(view: CatalogueView): BillSource {
-    const { format } = view
-    if (!format) throw formatMissingError(this.#call.repository)
-    const { whoUses, formats } = this.#parts
-    return {
-      view,
-      format,
-      layers: whoUses.layers,
-      ecosystems: ecosystemsOf(formats),
-      signal: this.#call.request.signal,
-    }
-  }
+export async function releaseReply(
+  parts: BillParts,
+  { principal, request }: Omit<BillCall, 'repository'>,
+  name: string,
+  kind: BillKind,
+): Promise<Reply> {
+  const release = await (await parts.releases.load()).get(name, principal)
+  const bill = await releaseBill(release, (scope) => {
+    const record = parts.metadata.scope(scope)
+    if (!record || !parts.gate.sees(principal, record)) return undefined
+    return sourceOf(parts, CatalogueView.ofHeld(parts, record, principal), request)
+  })
+  return wholeReply(parts, bill, kind, release.name)
+}
 
-  #written(bill: Bill, kind: BillKind): AsyncIterable<Uint8Array> {
-    return STANDARDS[kind].write(bill, this.#parts.version)
-  }
+function sourceOf({ whoUses, formats }: BillParts, view: CatalogueView, { signal }: HttpRequest): BillSource {
+  const { format } = view
+  if (!format) throw formatMissingError(view.repository.record)
+  return { view, format, layers: whoUses.layers, ecosystems: ecosystemsOf(formats), signal }
+}
+
+/** For a bill whose components are all read, so that its gaps are known. */
+function wholeReply({ version }: BillParts, bill: Bill, kind: BillKind, name: string): Reply {
+  const headers = { ...headersOf(kind, name), 'x-cairn-complete': String(bill.remarks.gaps.length === 0) }
+  return { status: 200, headers, body: STANDARDS[kind].write(bill, version) }
 }
 
 /** `linux/arm64` also finds `linux/arm64/v8`. */

@@ -1,19 +1,23 @@
 /**
- * The bill of a repository: each version of which it holds a file that the reader may see and use. It is read a page of packages at a time,
- * and no upstream is asked. Declared dependencies are left out, since the repository need not have them.
+ * The bill of a repository: each version of which it holds a file that the reader may see and use. It follows the files a page at a time,
+ * because only they tell what a remote repository holds. No upstream is asked. Declared dependencies are left out, since the repository
+ * need not have them.
  */
 import { readVisible } from '../../protocol/api/artifacts.js'
-import type { ShownVersion } from '../../protocol/catalogue/reader.js'
-import type { CatalogueView } from '../../protocol/catalogue/view.js'
-import { RegistryError } from '../../protocol/errors.js'
-import { isIndexSet } from '../../protocol/format/index-set.js'
+import { type ShownVersion, shownVersion } from '../../protocol/catalogue/reader.js'
+import { answeringFor } from '../../protocol/catalogue/refused.js'
+import { ignoreRefusal } from '../../protocol/catalogue/view.js'
+import { isAttachment } from '../../protocol/format/attachment.js'
+import type { FileRecord } from '../../protocol/records.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import type { Bill, BillComponent, BillRemarks } from './bill.js'
-import { type BillSource, componentOf, contentsOf, ownFiles } from './version.js'
+import { type BillSource, componentOf, contentsOf, ownFiles, unlistedFiles } from './version.js'
 
-const PAGE = 100
 /** Packages that are read at the same time, so that other requests still get connections to the database. */
 const AT_ONCE = 4
+
+/** Files by version, by package. */
+type FilePage = Map<string, Map<string, FileRecord[]>>
 
 interface HeldVersion {
   version: ShownVersion
@@ -24,7 +28,7 @@ interface HeldVersion {
 export function repositoryBill(source: BillSource, withContents: boolean): Bill {
   const { key, description, createdAt } = source.view.repository.record
   const remarks = { at: createdAt, gaps: [] }
-  const subject: BillComponent = { kind: 'repository', name: key, description: description || undefined }
+  const subject: BillComponent = { kind: 'collection', name: key, description: description || undefined }
   return { subject, components: componentsOf(source, withContents, remarks), remarks }
 }
 
@@ -34,47 +38,79 @@ async function* componentsOf(
   remarks: BillRemarks,
 ): AsyncIterable<BillComponent> {
   const queue = new ParallelQueue(AT_ONCE)
-  for (let after: string | undefined = ''; after !== undefined; ) {
-    source.signal.throwIfAborted()
-    const page = await source.view.repository.packages({ limit: PAGE, ...(after !== '' && { after }) })
-    const found = await Promise.all(page.map(({ name }) => queue.run(() => heldVersions(source, name, remarks))))
+  for await (const page of pagesOf(source)) {
+    const found = await Promise.all(
+      [...page].map(([name, files]) => queue.run(() => heldVersions(source, name, files))),
+    )
     for (const { version, component } of found.flat()) {
       const { publishedAt } = version.record
       if (Date.parse(publishedAt) > Date.parse(remarks.at)) remarks.at = publishedAt
       const contents = withContents ? await contentsOf(source, version, remarks.gaps) : []
       yield contents.length > 0 ? { ...component, parts: contents } : component
     }
-    after = page[PAGE - 1]?.name
   }
 }
 
-async function heldVersions({ view, format }: BillSource, name: string, remarks: BillRemarks): Promise<HeldVersion[]> {
-  if (isIndexSet(name)) return []
-  const found = await view.package(name).catch((error: unknown) => {
-    if (!(error instanceof RegistryError)) throw error
-    // Rules refuse all its versions, or a remote member has never been asked for it.
-    if (error.kind !== 'forbidden' && error.kind !== 'unavailable') remarks.gaps.push(`${name}: ${error.message}`)
-  })
-  const versions = (found?.versions ?? []).filter(({ record }) => format.isPlain || record.version !== '')
-  const fetched = await fetchedPaths(view, versions)
+/** Each version is in one page, with the files that follow its first one. Only the names of earlier versions stay in memory. */
+async function* pagesOf({ view, format, signal }: BillSource): AsyncIterable<FilePage> {
+  const seen = new Set<string>()
+  let page: FilePage = new Map()
+  const request = { allowedPrefixes: view.allowedPrefixes, signal }
+  for await (const files of readVisible(view.repository, request, (path) => view.mayLook(path))) {
+    let isNewPage = true
+    for (const file of files) {
+      const isOfVersion = format.isPlain || (file.version !== '' && format.isVersion?.(file) !== false)
+      const key = format.grammar?.release?.(file.package) ?? (isOfVersion ? file : undefined)
+      if (!key || isAttachment(file)) continue
+      const name = JSON.stringify([key.package, key.version])
+      if (seen.has(name)) {
+        page.get(key.package)?.get(key.version)?.push(file)
+        continue
+      }
+      if (isNewPage) {
+        yield page
+        page = new Map()
+        isNewPage = false
+      }
+      seen.add(name)
+      page.set(key.package, (page.get(key.package) ?? new Map()).set(key.version, [file]))
+    }
+  }
+  yield page
+}
+
+async function heldVersions(
+  source: BillSource,
+  name: string,
+  files: Map<string, FileRecord[]>,
+): Promise<HeldVersion[]> {
+  const { view, format } = source
+  const found = await view.package(name).catch(ignoreRefusal)
+  const listed = new Map(found?.versions.map((one) => [one.record.version, one]))
   const held: HeldVersion[] = []
-  for (const version of versions) {
-    const { files: listed } = version.record
-    if (listed.length > 0 && listed.every((file) => 'offered' in file && !fetched.has(file.path))) continue
-    const files = (await ownFiles(view, version)).filter((file) => !('offered' in file))
-    if (files.length > 0) held.push({ version, component: componentOf(format, version, files, found?.entry) })
+  for (const [key, passed] of files) {
+    const version = listed.get(key) ?? (await unlistedVersion(source, name, key, passed))
+    if (!version) continue
+    const named = (await ownFiles(view, version)).filter((file) => !('offered' in file))
+    const own = named.length > 0 ? named : unlistedFiles(format, passed)
+    if (own.length > 0) held.push({ version, component: componentOf(format, version, own, found?.entry) })
   }
   return held
 }
 
-/** An upstream may offer thousands of versions, so the few files that were fetched are listed in one go. */
-async function fetchedPaths(view: CatalogueView, versions: readonly ShownVersion[]): Promise<Set<string>> {
-  const offered = versions.flatMap(({ record }) => record.files.flatMap((file) => ('offered' in file ? file.path : [])))
-  const fetched = new Set<string>()
-  let [prefix] = offered
-  if (prefix === undefined) return fetched
-  for (const path of offered) while (!path.startsWith(prefix)) prefix = prefix.slice(0, -1)
-  for await (const files of readVisible(view.repository, { prefix }, () => true))
-    for (const { path } of files) fetched.add(path)
-  return fetched
+/** Clients may fetch a file from an upstream without its list. Other files without a version are parts of images, or hidden by a member. */
+async function unlistedVersion(
+  { view, format }: BillSource,
+  name: string,
+  version: string,
+  [file]: FileRecord[],
+): Promise<ShownVersion | undefined> {
+  if (!file || format.images || view.repository.record.type === 'local') return undefined
+  const answering = await answeringFor(view.repository, name).catch(ignoreRefusal)
+  if (answering?.some(({ record }) => record.type === 'local')) return undefined
+  return shownVersion(
+    format,
+    { package: name, version, files: [], meta: '', publishedAt: file.publishedAt, first: 0 },
+    [],
+  )
 }

@@ -12,7 +12,7 @@ const PURPOSES = {
   container: 'CONTAINER',
   'operating-system': 'OPERATING_SYSTEM',
   file: 'FILE',
-  repository: 'OTHER',
+  collection: 'OTHER',
 }
 /** What a dependency is to the subject. */
 const ROLES = {

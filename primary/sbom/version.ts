@@ -1,11 +1,12 @@
 /** The bill of one version: what its entry and its files say, its declared dependencies, and the contents of an image. */
+import { readVisible } from '../../protocol/api/artifacts.js'
 import { filesOf } from '../../protocol/api/packages.js'
 import type { ShownVersion } from '../../protocol/catalogue/reader.js'
 import type { CatalogueView } from '../../protocol/catalogue/view.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { VersionDependency } from '../../protocol/format/facts.js'
 import type { Format } from '../../protocol/format.js'
-import type { Package, PackageFile } from '../../protocol/records.js'
+import type { FileRecord, Package, PackageFile } from '../../protocol/records.js'
 import type { Bill, BillComponent } from './bill.js'
 import { identityOf } from './identity.js'
 import { containerOf, ImageContents, type ImageContentsParts } from './image.js'
@@ -19,7 +20,9 @@ export interface BillSource extends Pick<ImageContentsParts, 'layers' | 'ecosyst
 export async function versionBill(source: BillSource, version: ShownVersion): Promise<Bill> {
   const { view, format } = source
   const entry = await view.repository.package(version.record.package)
-  const { parts = [], ...subject } = componentOf(format, version, await ownFiles(view, version), entry)
+  const named = await ownFiles(view, version)
+  const files = named.length > 0 ? named : await fetchedFiles(source, version)
+  const { parts = [], ...subject } = componentOf(format, version, files, entry)
   const { dependencies = [] } = format.facts?.(version.record, entry) ?? {}
   const gaps: string[] = []
   const needed = dependencies.filter(({ name }) => name !== '').map((one) => dependencyOf(format, one))
@@ -40,6 +43,21 @@ export async function contentsOf(
 /** The files that the reader may see, without layers and attached bills. */
 export async function ownFiles(view: CatalogueView, version: ShownVersion): Promise<PackageFile[]> {
   return (await filesOf(view, { ...version, needs: [] })).filter((file) => !isAttachment(file))
+}
+
+/** For upstreams that list versions without their files, as those of Maven do. */
+async function fetchedFiles({ view, format, signal }: BillSource, { record }: ShownVersion): Promise<FileRecord[]> {
+  const prefix = format.grammar?.path?.(record.package)
+  if (prefix === undefined) return []
+  const found: FileRecord[] = []
+  for await (const files of readVisible(view.repository.held(), { prefix, signal }, (path) => view.mayLook(path)))
+    found.push(...files.filter((file) => file.package === record.package && file.version === record.version))
+  return unlistedFiles(format, found)
+}
+
+/** Leaves out documents that change. The artifact has the shortest name. */
+export function unlistedFiles({ upstream }: Format, files: readonly FileRecord[]): FileRecord[] {
+  return files.filter(({ path }) => !upstream?.mutable?.(path)).sort((a, b) => a.path.length - b.path.length)
 }
 
 /** The hashes are those of the artifact. If there are several files, each is a part. */

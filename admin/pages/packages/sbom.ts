@@ -1,11 +1,11 @@
-/** Links to the bills of materials of versions and repositories, and the page that sends one. Only the primary makes them. */
+/** Links to the bills of materials of versions, repositories and releases, and the pages that send one. Only the primary makes them. */
 import { sbomList } from '../../../protocol/api/shapes/sbom.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestQuery } from '../../rest.js'
 import { properties } from '../../table.js'
 import { bytes } from '../../units.js'
 import { address } from '../address.js'
-import type { AdminPage, PageContext } from '../page.js'
+import { type AdminPage, adminPath, type PageContext } from '../page.js'
 import { ignoreRefusal } from './refusal.js'
 import type { PackageVersion } from './version.js'
 
@@ -25,38 +25,50 @@ export const sbomPages: readonly AdminPage[] = [
       return { download: await rest.raw(asked.package ? ofVersion : api`/repositories/${repository}/sbom`, asked) }
     },
   },
+  {
+    path: '/admin/releases/{name}/sbom',
+    show: async ({ rest, params: { name = '' }, query }) => ({
+      download: await rest.raw(api`/releases/${name}/sbom`, Object.fromEntries(query)),
+    }),
+  },
 ]
 
 export function repositoryBills({ hasAccounts }: PageContext, key: string): Content {
-  return hasAccounts && html`<p class="note">Bill of materials: ${generated(key, {})}</p>`
+  return hasAccounts && html`<p class="note">Bill of materials: ${generated(address.repository(key), {})}</p>`
+}
+
+export function releaseBills(name: string): Html {
+  return generated(adminPath`/releases/${name}`, {})
 }
 
 export async function versionBills({ rest, hasAccounts }: PageContext, version: PackageVersion): Promise<Content> {
   if (!hasAccounts) return undefined
   const { repository: key, parts } = version
+  const page = address.repository(key)
   const asked = { package: version.package, version: version.id }
   const found = await rest.get(api`/repositories/${key}/version/sboms`, sbomList, asked).catch(ignoreRefusal)
   if (!found) return undefined
   const ofPlatforms = parts.flatMap(({ id, platforms: [platform] }): [string, Content][] =>
-    platform === undefined ? [] : [[platform, generated(key, { ...asked, version: id })]],
+    platform === undefined ? [] : [[platform, generated(page, { ...asked, version: id })]],
   )
   const uploaded = Object.entries(ORIGINS).flatMap(([origin, label]): [string, Content][] => {
     const bills = found.items.filter((bill) => bill.origin === origin).slice(-MOST_SHOWN)
     const links = bills.map(({ id, format, subject, bytes: size }) => {
       const platform = parts.find((part) => part.id === subject)?.platforms[0]
-      return html`<div>${link(key, { ...asked, id: id ?? '' }, STANDARDS[format])} <small>${platform && `${platform}, `}${bytes(size ?? 0)}</small></div>`
+      return html`<div>${link(page, { ...asked, id: id ?? '' }, STANDARDS[format])} <small>${platform && `${platform}, `}${bytes(size ?? 0)}</small></div>`
     })
     return links.length === 0 ? [] : [[label, links]]
   })
-  const own = properties(['Made by Cairn', generated(key, asked)], ...ofPlatforms.slice(0, MOST_SHOWN), ...uploaded)
+  const own = properties(['Made by Cairn', generated(page, asked)], ...ofPlatforms.slice(0, MOST_SHOWN), ...uploaded)
   return html`<section><h2>Bills of materials</h2>${own}</section>`
 }
 
-function generated(key: string, asked: RestQuery): Html {
-  const links = Object.entries(STANDARDS).map(([format, text]) => link(key, { ...asked, format }, text))
+/** `page`: the address of the repository or the release. */
+function generated(page: string, asked: RestQuery): Html {
+  const links = Object.entries(STANDARDS).map(([format, text]) => link(page, { ...asked, format }, text))
   return html`${links[0]} · ${links[1]}`
 }
 
-function link(key: string, query: RestQuery, text: string): Html {
-  return html`<a href="${address.repository(key)}/sbom?${queryOf(query)}" rel="nofollow" download>${text}</a>`
+function link(page: string, query: RestQuery, text: string): Html {
+  return html`<a href="${page}/sbom?${queryOf(query)}" rel="nofollow" download>${text}</a>`
 }

@@ -1,0 +1,245 @@
+/** What is found in layers, compared with what syft finds in the same files; and how gaps and licences are told. */
+import assert from 'node:assert/strict'
+import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { compareVersions } from '../../formats/alpine/version.js'
+import { ecosystemsOf } from '../../formats/ecosystems.js'
+import { formats } from '../../formats/index.js'
+import { identityOf } from '../../primary/sbom/identity.js'
+import { spdxExpression } from '../../primary/sbom/licence.js'
+import { packagesIn, readLayer } from '../../primary/who-uses/layers.js'
+import type { Bytes } from '../../protocol/ports.js'
+import { built, missing, newHome, program, succeeds } from '../clients/client.js'
+import {
+  auditableProgram,
+  berkeleyOf,
+  goProgram,
+  ndbOf,
+  sqliteStatements,
+  storedHeader,
+} from '../support/installed-files.js'
+import { type Entry, tar } from '../support/tar-writer.js'
+import { zip } from '../support/zip-writer.js'
+
+const [syft, sqlite, oras] = [built('syft'), program('sqlite3'), built('oras')]
+const ecosystems = ecosystemsOf(formats)
+const headers = (prefix: string, count: number) =>
+  Array.from({ length: count }, (_, i) => storedHeader(`${prefix}${i}`, i * 97))
+const jarOf = (name: string, more: { name: string; content: Buffer }[] = []) =>
+  zip([
+    { name: 'META-INF/MANIFEST.MF', content: 'Manifest-Version: 1.0\n' },
+    {
+      name: `META-INF/maven/org.acme/${name}/pom.properties`,
+      content: `groupId=org.acme\nartifactId=${name}\nversion=1.5\n`,
+    },
+    ...more,
+  ])
+const CRATES = [
+  { name: 'tool', version: '0.3.0', source: 'local', root: true },
+  { name: 'serde_json', version: '1.0.1', source: 'registry' },
+  { name: 'cc', version: '1.0.0', source: 'registry', kind: 'build' },
+]
+const MODULES = ['mod\tgo.example/app\t(devel)\t', 'dep\tgo.example/old\tv1.0.0\t', '=>\tgo.example/Fork\tv1.0.1\th1:x']
+const FILES: Entry[] = Object.entries({
+  'etc/os-release': 'ID=rocky\nVERSION_ID="9.3"\n',
+  'usr/lib/sysimage/rpm/Packages.db': ndbOf(headers('ndb', 3)),
+  'var/lib/rpm/Packages': berkeleyOf(headers('berkeley', 60)),
+  'usr/bin/tool': auditableProgram(CRATES),
+  'app/package.json': '{"name":"shop","version":"1.0.0"}',
+  'app/node_modules/@acme/left/package.json': '{"name":"@acme/left","version":"1.0.0+a"}',
+  'app/shop-1.5.war': jarOf('shop', [{ name: 'WEB-INF/lib/logs-1.5.jar', content: jarOf('logs') }]),
+  'site-packages/Some_Tool-2.0.dist-info/METADATA': 'Name: Some_Tool\nVersion: 2.0\n',
+  'gems/specifications/shine-1.0.gemspec':
+    'Gem::Specification.new do |s|\n  s.name = "shine"\n  s.version = "1.0"\nend\n',
+}).map(([name, content]) => ({ name, content }))
+
+/** `step`: bytes of each chunk. */
+function read(layer: Buffer, step = 65_536) {
+  const bytes: Bytes = {
+    size: layer.length,
+    source: 'cache',
+    async *read({ start, end } = { start: 0, end: layer.length }) {
+      for (let at = start; at < end; at += step) yield layer.subarray(at, Math.min(end, at + step))
+    },
+  }
+  return readLayer(bytes, ecosystems, new AbortController().signal)
+}
+
+async function found(layers: Entry[][], step?: number) {
+  const contents = await Promise.all(layers.map((entries) => read(tar(entries), step)))
+  const { packages, gaps } = packagesIn(contents)
+  const urls = packages.map((one) => {
+    const format = ecosystems.find(({ name }) => name === one.format) ?? assert.fail(one.format)
+    return identityOf(format, one, contents[0]?.system).purl ?? `${one.package} ${one.version}`
+  })
+  return { urls: [...new Set(urls)].sort(), packages, gaps }
+}
+
+describe('packages in layers', () => {
+  let dir: string
+  before(async () => {
+    dir = await mkdtemp(join(tmpdir(), 'cairn-layers-'))
+  })
+  after(() => rm(dir, { recursive: true, force: true }).catch(() => undefined))
+
+  async function foundBySyft(entries: Entry[]): Promise<string[]> {
+    const root = await mkdtemp(join(dir, 'root-'))
+    for (const { name, content = '' } of entries) {
+      await mkdir(dirname(join(root, name)), { recursive: true })
+      await writeFile(join(root, name), content)
+      await chmod(join(root, name), 0o755)
+    }
+    const args = [`dir:${root}`, '--override-default-catalogers', 'image', '-q', '-o', 'purls']
+    const variables = { SYFT_CHECK_FOR_APP_UPDATE: 'false' }
+    const urls = await succeeds(syft, args, { cwd: dir, home: await newHome(dir), variables })
+    return [...new Set(urls.replaceAll('%3A', ':').trim().split('\n'))].sort()
+  }
+
+  const skip = missing(syft).skip || missing(sqlite).skip || missing(oras).skip
+  it('finds the same packages as syft in three databases of rpm, programs, jars and scripts', { skip }, async () => {
+    await writeFile(join(dir, 'rows.sql'), sqliteStatements(headers('sqlite', 200)))
+    await succeeds(sqlite, ['rpmdb.sqlite', '.read rows.sql'], { cwd: dir, home: await newHome(dir) })
+    const entries = [
+      ...FILES,
+      { name: 'var/lib/rpm/rpmdb.sqlite', content: await readFile(join(dir, 'rpmdb.sqlite')) },
+      { name: 'opt/oras', content: await readFile(oras.command?.[0] ?? '') },
+    ]
+    const { urls, gaps } = await found([entries])
+    assert.deepEqual([urls, gaps], [await foundBySyft(entries), []])
+    assert.ok(urls.length > 280, String(urls.length))
+  })
+
+  for (const [system, database, content] of [
+    [
+      'ID=alpine\nVERSION_ID=3.20.1\n',
+      'lib/apk/db/installed',
+      'P:libcrypto3\nV:3.3.1-r0\nA:x86_64\no:openssl\n\nP:musl\nV:1.2.5-r0\nA:x86_64\no:musl\n\n',
+    ],
+    [
+      'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n',
+      'var/lib/dpkg/status.d/libhole3',
+      'Package: libhole3\nSource: hole (1:3.0-1)\nVersion: 1:3.0-1+b1\nArchitecture: arm64\n',
+    ],
+  ] as const)
+    it(`writes the same package URLs as syft for ${database}`, missing(syft), async () => {
+      const entries = [
+        { name: 'etc/os-release', content: system },
+        { name: database, content },
+      ]
+      assert.deepEqual((await found([entries])).urls, await foundBySyft(entries))
+    })
+
+  it('reads programs in chunks of any size, and follows replaced modules', async () => {
+    const entries = [
+      { name: 'a', content: goProgram(MODULES) },
+      { name: 'b', content: auditableProgram(CRATES, 5000) },
+    ]
+    const expected = [
+      'pkg:cargo/serde_json@1.0.1',
+      'pkg:cargo/tool@0.3.0',
+      'pkg:golang/go.example/Fork@v1.0.1',
+      'pkg:golang/go.example/app',
+      'pkg:golang/stdlib@1.22.3',
+    ]
+    for (const step of [1, 7, 130, 4096]) assert.deepEqual((await found([entries], step)).urls, expected, String(step))
+  })
+
+  it('forgets a program that an upper layer replaces by another program, a script or a link', async () => {
+    const lower = ['opt/one', 'bin/two', 'bin/three'].map((name) => ({ name, content: goProgram(MODULES) }))
+    const upper = [
+      { name: 'opt/one', content: auditableProgram([]) },
+      { name: 'bin/two', content: '#!/bin/sh\n' },
+      { name: 'bin/three', type: '2', target: 'two' },
+    ]
+    assert.deepEqual((await found([lower, upper])).urls, [])
+  })
+
+  it('takes licences from the packages themselves, and from the copyright files of Debian', async () => {
+    const { packages } = await found([
+      Object.entries({
+        'usr/share/doc/hole/copyright':
+          'Files: *\nLicense: GPL-2+\n\nFiles: a\nLicense: MIT\n\nLicense: Other\n text\n',
+        'var/lib/dpkg/status': 'Package: hole\nVersion: 1\n',
+        'node_modules/old/package.json': '{"name":"old","version":"1.0.0","licenses":[{"type":"MIT"},"ISC"]}',
+        'a.dist-info/METADATA':
+          'Name: a\nVersion: 1\nLicense: Copyright\n  by us\nClassifier: License :: OSI Approved :: BSD License\n',
+      }).map(([name, content]) => ({ name, content })),
+    ])
+    assert.deepEqual(
+      packages.map(({ licences }) => licences),
+      [['GPL-2+', 'MIT'], ['MIT OR ISC'], ['BSD License']],
+    )
+  })
+
+  it('lists a jar without pom.properties by its name, and does not guess its group', async () => {
+    const content = zip([{ name: 'META-INF/MANIFEST.MF', content: 'Implementation-Version: 2.1\n' }])
+    const { urls } = await found([['lib/core-6.1.0.jar', 'lib/plain.jar'].map((name) => ({ name, content }))])
+    assert.deepEqual(urls, ['core 6.1.0', 'plain 2.1'])
+  })
+
+  it('names each file that it cannot read, until an upper layer deletes the file', async () => {
+    const circle = berkeleyOf(headers('berkeley', 1))
+    circle.writeUInt32LE(2, 2 * 4096 + 16)
+    const lower = Object.entries({
+      'var/lib/rpm/Packages': circle,
+      'var/lib/rpm/Packages.db': ndbOf(headers('ndb', 2)).subarray(0, 4200),
+      'var/lib/rpm/rpmdb.sqlite': 'no database',
+      'var/lib/rpm/rpmdb.sqlite-wal': 'changes',
+      'a.jar': jarOf('a').subarray(0, 60),
+      'package.json': ' '.repeat(1024 * 1024 + 1),
+      old: goProgram(MODULES, 0),
+      large: auditableProgram(CRATES, 17 * 1024 * 1024),
+    }).map(([name, content]) => ({ name, content }))
+    const { urls, gaps } = await found([lower])
+    assert.deepEqual([urls, gaps.map((gap) => gap.split(' ')[0])], [[], lower.map(({ name }) => `/${name}`)])
+    assert.deepEqual((await found([lower, [{ name: '.wh..wh..opq' }]])).gaps, [])
+  })
+
+  it('keeps what it found before a layer breaks off, and takes an empty layer for complete', async () => {
+    const whole = tar([
+      { name: 'package.json', content: '{"name":"a","version":"1"}' },
+      { name: 'b', content: 'b'.repeat(9000) },
+    ])
+    const [cut, empty, other] = await Promise.all(
+      [whole.subarray(0, 3000), Buffer.alloc(1024), Buffer.from('text')].map((one) => read(one)),
+    )
+    assert.deepEqual(
+      [cut?.files.length, cut?.problem, empty?.problem, other?.problem],
+      [1, 'The archive ends inside an entry', undefined, 'It is no archive'],
+    )
+  })
+})
+
+it('tells SPDX expressions from other names of licences', () => {
+  const expressions = {
+    mit: 'MIT',
+    'GPL-2.0+': 'GPL-2.0-or-later',
+    '( MIT or Apache-2.0 ) and ISC': '(MIT OR Apache-2.0) AND ISC',
+    'GPL-2.0 WITH Classpath-exception-2.0': 'GPL-2.0-only WITH Classpath-exception-2.0',
+  }
+  for (const [text, expected] of Object.entries(expressions)) assert.equal(spdxExpression(text), expected)
+  for (const text of [
+    '',
+    'BSD',
+    'MIT ISC',
+    'MIT OR',
+    '(MIT',
+    'MIT)',
+    '()',
+    'MIT WITH ISC',
+    '(MIT) WITH LLVM-exception',
+    'LicenseRef-a',
+  ])
+    assert.equal(spdxExpression(text), undefined, text)
+})
+
+it('orders versions as apk does', () => {
+  const sorted = ['1.2_alpha1', '1.2_rc2', '1.2-r1', '1.2-r10', '1.2_p1', '1.2a', '1.2.1', '1.10']
+  assert.deepEqual(
+    sorted.toReversed().sort((a, b) => compareVersions(a, b) ?? 0),
+    sorted,
+  )
+  assert.equal(compareVersions('1.2', 'latest'), undefined)
+})
