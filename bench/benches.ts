@@ -19,6 +19,7 @@ import { plugins } from './rows/plugins.js'
 import { promotion } from './rows/promotion.js'
 import { publishes } from './rows/publish.js'
 import { repoSnapshot } from './rows/repo-snapshot.js'
+import { sbom } from './rows/sbom.js'
 import { simulation } from './rows/simulation.js'
 import { startAndIdle } from './rows/start.js'
 import { traces } from './rows/traces.js'
@@ -35,6 +36,7 @@ export const benches: readonly Bench[] = [
   plugins,
   advisories,
   whoUses,
+  sbom,
   promotion,
   fanout,
   mirror,

@@ -1,5 +1,7 @@
 /** Project names (PEP 503, PEP 508) and the paths of their files. Records always use the normalised name. */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { isAttachment } from '../../protocol/format/attachment.js'
 import { quoted } from '../text/quoted.js'
 
 /** 'Zope.Interface' and 'zope_interface' become 'zope-interface'. */
@@ -36,7 +38,7 @@ export function provenancePath(path: string): string {
 
 /** All other files belong to a distribution. */
 export function isDistribution(path: string): boolean {
-  return !/\.(?:metadata|provenance)$/.test(path)
+  return !/\.(?:metadata|provenance)$/.test(path) && !isAttachment({ path })
 }
 
 export function encodePath(path: string): string {

@@ -116,6 +116,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/nodes/lock-files': { shows: 'auditor', does: { create: 'reads all of a repository' } },
   '/admin/nodes/lock-files/{name}': { shows: 'auditor', does: { fetch: 'administrator' } },
   '/admin/nodes/{name}': { shows: 'auditor', does: all('administrator', 'edit create drop sync remove') },
+  '/admin/releases/{name}/sbom': { shows: 'authenticated', does: {} },
   '/admin/releases': { shows: 'authenticated', does: { create: 'authenticated' } },
   '/admin/releases/{name}': { shows: 'authenticated', does: all('authenticated', 'approve promote rollback') },
   '/admin/stages': { shows: 'authenticated', does: { create: 'administrator' } },

@@ -89,6 +89,7 @@ const ASKS: Record<string, Asks> = {
   'stages.list': 'authenticated',
   'stages.get': 'authenticated',
   'releases.list': 'authenticated',
+  'sbom.of_release': 'authenticated',
   'releases.get': 'authenticated',
   'releases.create': 'authenticated',
   'releases.approve': 'authenticated',

@@ -28,6 +28,7 @@ const RULES = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22a', 'wcag22aa'
 const ABSENT = [
   '/browse/{repository}/download/{path*}',
   '/browse/{repository}/sbom',
+  '/admin/releases/{name}/sbom',
   '/admin/identity-providers/{name}',
   '/admin/nodes/lock-files/{name}',
   '/admin/trust-rules/{name}',
