@@ -7,7 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { BillKind } from '../../protocol/format/attachment.js'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImageParts, ImageSupport, ReferringBill } from '../../protocol/format/images.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { HeldFile, VersionRecord } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'
@@ -23,6 +23,8 @@ const MEDIA_TYPES = { cyclonedx: 'application/vnd.cyclonedx+json', spdx: 'applic
 const PREDICATE = ['in-toto.io/predicate-type', 'predicateType', 'dev.sigstore.bundle.predicateType']
 /** Manifests that are read for one image. */
 const MOST_REFERRERS = 200
+/** Enough for the certificates of a bundle and the beginning of its statement. */
+const BUNDLE_BYTES = 64 * 1024
 
 export const images: ImageSupport = { partsOf, billsOf, attach }
 
@@ -71,12 +73,23 @@ async function billsOf(repository: Repository, image: VersionRecord): Promise<Re
     for (const layer of objectsIn(manifest.layers).slice(0, MOST_REFERRERS)) {
       const annotations = { ...annotationsOf(manifest), ...annotationsOf(layer) }
       const predicate = PREDICATE.map((key) => annotations[key]).find(Boolean)
-      const kind = predicate ? kindIn(predicate) : (kindIn(layer.mediaType) ?? kindIn(manifest.artifactType))
-      const file = kind && (await repository.file(blobPath(name, String(layer.digest))).catch(ignoreRefusal))
-      if (file) bills.push({ ...reference, kind, file, isAttestation: predicate !== undefined })
+      const named = predicate ? kindIn(predicate) : (kindIn(layer.mediaType) ?? kindIn(manifest.artifactType))
+      const isBundle = String(layer.mediaType).startsWith('application/vnd.dev.sigstore.bundle')
+      if (!named && !isBundle) continue
+      const file = await repository.file(blobPath(name, String(layer.digest))).catch(ignoreRefusal)
+      const kind = file && (named ?? (await kindInBundle(repository, file).catch(ignoreRefusal)))
+      if (file && kind) bills.push({ ...reference, kind, file, isAttestation: isBundle || predicate !== undefined })
     }
   }
   return bills
+}
+
+/** cosign 3.0 may annotate an attestation as a signature. The statement itself names its type before its predicate. */
+async function kindInBundle(repository: Repository, file: HeldFile): Promise<BillKind | undefined> {
+  const bytes = await repository.open(file)
+  const beginning = await collect(bytes.read({ start: 0, end: Math.min(file.size, BUNDLE_BYTES) }))
+  const [, payload = ''] = /"payload"\s*:\s*"([^"]*)/.exec(String(beginning)) ?? []
+  return kindIn(/"predicateType"\s*:\s*"([^"]*)/.exec(String(Buffer.from(payload, 'base64')))?.[1])
 }
 
 async function referencesTo(repository: Repository, image: VersionRecord): Promise<Reference[]> {

@@ -279,9 +279,9 @@ describe('bills of materials', () => {
     })
 
   it('lists the platforms of an index, and the bills that BuildKit and cosign have pushed', async () => {
-    const statement = (name: string) => JSON.stringify({ predicate: { ...OWN_SPDX, name } })
-    const signed = (name: string) => ({ payload: Buffer.from(statement(name)).toString('base64') })
     const type = 'https://spdx.example/Document'
+    const statement = (name: string) => JSON.stringify({ predicateType: type, predicate: { ...OWN_SPDX, name } })
+    const signed = (name: string) => ({ payload: Buffer.from(statement(name)).toString('base64') })
     const arm = await push([await blob(LAYER, BASE)], undefined, {}, 'arm64')
     const attestation = await push([
       await blob('application/vnd.in-toto+json', statement('buildkit'), { 'in-toto.io/predicate-type': type }),
@@ -299,7 +299,10 @@ describe('bills of materials', () => {
       'application/vnd.dev.sigstore.bundle.v0.3+json',
       JSON.stringify({ dsseEnvelope: signed('bundle') }),
     )
-    await push([bundle], undefined, { subject, annotations: { 'dev.sigstore.bundle.predicateType': type } })
+    await push([bundle], undefined, {
+      subject,
+      annotations: { 'dev.sigstore.bundle.predicateType': 'https://cosign.example/sign/v1' },
+    })
     const envelope = await blob('application/vnd.dsse.envelope.v1+json', JSON.stringify(signed('tag')), {
       predicateType: type,
     })

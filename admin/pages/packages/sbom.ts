@@ -66,7 +66,7 @@ export async function versionBills({ rest, hasAccounts }: PageContext, version: 
 /** `page`: the address of the repository or the release. */
 function generated(page: string, asked: RestQuery): Html {
   const links = Object.entries(STANDARDS).map(([format, text]) => link(page, { ...asked, format }, text))
-  return html`${links[0]} · ${links[1]}`
+  return html`${links[0]}, ${links[1]}`
 }
 
 function link(page: string, query: RestQuery, text: string): Html {
