@@ -11,7 +11,8 @@ import { median } from '../statistics.js'
 export const repoSnapshot: Bench = { name: 'repo-snapshot', title: 'taking a snapshot of a repository', run }
 
 const SNAPSHOTS = 3
-const [QUIET_MS, MOST_ROUNDS] = [10_000, 6]
+const [QUIET_MS, MOST_ROUNDS] = [10_000, 3]
+const PUBLISHING_MS = 600_000
 const MIB = 1024 ** 2
 
 async function run({ rig, quick, say }: Context): Promise<Row[]> {
@@ -26,7 +27,7 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
     tarballBytes: 1000,
     versionsPerPackage: 1,
   }
-  await load('publish', { ...publishing, count, clients: 32, prefix: 'kept' })
+  await load('publish', { ...publishing, count, clients: 32, prefix: 'kept' }, PUBLISHING_MS)
   // The catalogue is made in the order of names.
   const last = Array.from({ length: count }, (_, i) => `kept-${i}`).sort()[count - 1]
   const searchable = (key: string) => {
