@@ -64,6 +64,8 @@ export class StageRepository {
   /** The keys, and all that follow from them by the given kinds of relations. Some may name no record. */
   async closure(keys: readonly VersionKey[], kinds: readonly (keyof RecordRelations)[]): Promise<VersionKey[]> {
     const found = new Map(keys.map((key) => [keyText(key), key]))
+    // Their packages are read side by side, so that they share queries.
+    await Promise.all(keys.map((key) => this.relationsOf(key)))
     // The loop also visits keys that are added on the way.
     for (const key of found.values()) {
       const relations = await this.relationsOf(key)

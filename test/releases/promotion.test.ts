@@ -1,5 +1,6 @@
 /** Releases as people use them: what moves, what stops them, what a rollback returns, and who may do and see what. */
 import assert from 'node:assert/strict'
+import { generateKeyPairSync, sign } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
@@ -10,12 +11,13 @@ import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { installing, pluginSource } from '../support/plugin.js'
 import { openReceiver } from '../support/receiver.js'
+import { tar } from '../support/tar-writer.js'
 import { type Commands, StagedFleet } from './staged-fleet.js'
 
 let staged: StagedFleet
 let admin: Commands
 before(async () => {
-  staged = await StagedFleet.open({ primary: { upstreamAllow: ['127.0.0.1'] } })
+  staged = await StagedFleet.open({ primary: { upstreamAllow: ['127.0.0.1'], readImages: true } })
   admin = staged.admin
 })
 after(() => staged?.fleet.close())
@@ -80,6 +82,18 @@ describe('the contents of a release', () => {
     assert.match(await admin.refused('release create named npm-n1/@acme/web@1.0.0'), /^5 .*with other contents/)
     assert.match(await admin.refused('release create other npm-n1/left@1.0.0'), /^3 .*There is no npm-n1\/left@1.0.0/)
     assert.match(await admin.refused('release create other npm-n1/@acme/web@1.0.0 generic-n2/moss/file.txt'), /^3 /)
+  })
+
+  it('a release takes what a build gave out, and a bill of materials that is attached later goes with it', async () => {
+    await staged.stages('u', ['npm'])
+    await staged.npm('npm-u1', 'web', '1.0.0')
+    const { id } = await admin.json('build record --name shop --number 7 --output npm-u1:web@1.0.0')
+    await admin.run(`release create built --build ${id}`)
+    const bill = { bomFormat: 'CycloneDX', specVersion: '1.5', version: 1, components: [] }
+    await writeFile(join(staged.fleet.dir, 'bill.json'), JSON.stringify(bill))
+    await admin.run('sbom attach bill.json npm-u1 web 1.0.0')
+    await admin.run('release promote built')
+    assert.match(await admin.run('ls npm-u2'), /web-1.0.0.tgz.sbom/)
   })
 
   it('an image brings its platforms and later signatures, and a referrer brings no other tag', async () => {
@@ -201,6 +215,66 @@ describe('conditions', () => {
       until,
     })
     assert.match(await admin.run('release promote npm-v1/leaky@1.0.0'), /TEST-1 \(critical\) has an exception/)
+  })
+
+  it('advisories about the packages in an image stop it, also right after its push', async () => {
+    await staged.stages('w', ['oci'], '--advisories-from critical')
+    await imported(
+      staged.fleet,
+      'test',
+      osv('TEST-3', affected('npm', 'inner', 'introduced:0 fixed:2.0.0'), rated('CRITICAL')),
+    )
+    for (const version of ['1.0.0', '2.0.0']) {
+      const content = JSON.stringify({ name: 'inner', version })
+      await staged.image(
+        'oci-w1',
+        'shop',
+        [version],
+        [String(tar([{ name: 'app/node_modules/inner/package.json', content }]))],
+      )
+    }
+    const check = async (tag: string) => {
+      await admin.run(`release create inner-${tag} oci-w1/shop:${tag}`)
+      const shown = async () => (await admin.json(`release show inner-${tag}`)).next[0].conditions[0]
+      await until(async () => (await shown()).state !== 'unknown')
+      const { state, details } = await shown()
+      return [state, ...details]
+    }
+    assert.deepEqual(await check('1.0.0'), ['unmet', 'inner@1.0.0 in shop@1.0.0: TEST-3 (critical)'])
+    assert.deepEqual(await check('2.0.0'), ['met'])
+  })
+
+  it('provenance goes by the policy of the target, which accepts a signature that comes with the release', async () => {
+    await staged.stages('e', ['oci'], '--provenance')
+    const digest = await staged.image('oci-e1', 'shop', ['1.0'], ['signed'])
+    await admin.run('release create signed oci-e1/shop:1.0')
+    assert.match(await admin.refused('release promote signed'), /oci-e2 has no signature policy/)
+    const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+    const signers = [{ key: publicKey.export({ type: 'spki', format: 'pem' }) }]
+    await staged.fleet.api('PUT', '/api/v1/repositories/oci-e2/signature-policy', { signers })
+    assert.match(
+      await admin.refused('release promote signed'),
+      /1 of 1 versions lack verified provenance.*would be held in oci-e2/,
+    )
+
+    const critical = {
+      identity: { 'docker-reference': 'cairn.example/oci-e1/shop' },
+      image: { 'docker-manifest-digest': digest },
+    }
+    const payload = JSON.stringify({
+      critical: { ...critical, type: 'cosign container image signature' },
+      optional: null,
+    })
+    const manifest = JSON.parse(imageOf([payload]))
+    Object.assign(manifest.layers[0], {
+      mediaType: 'application/vnd.dev.cosign.simplesigning.v1+json',
+      annotations: {
+        'dev.cosignproject.cosign/signature': sign('sha256', Buffer.from(payload), privateKey).toString('base64'),
+      },
+    })
+    await staged.image('oci-e1', 'shop', [`${digest.replace(':', '-')}.sig`], [payload], JSON.stringify(manifest))
+    assert.match(await admin.run('release promote signed'), /met +Every version has verified provenance/)
+    assert.equal(await staged.imageState('oci-e2', 'shop', '1.0'), digest)
   })
 
   it('a named validator and those of the target judge every version', async () => {
