@@ -5,7 +5,7 @@ import { chmod, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { before, describe, it } from 'node:test'
 import { programCommit } from '../../deploy/version.js'
-import { succeeds } from '../clients/client.js'
+import { built, succeeds } from '../clients/client.js'
 import { selfSigned } from '../support/certificate.js'
 import {
   asAdmin,
@@ -16,7 +16,6 @@ import {
   engineMissing,
   IMAGES,
   inspect,
-  ofConda,
   request,
   scratch,
   tryDocker,
@@ -143,7 +142,7 @@ describe('the image', engineMissing, () => {
   it('the image has a bill of materials in which syft finds the bundled packages, Node, Postgres and those of Debian', async () => {
     await docker('cp', 'primary:/cairn/about/bill.cdx.json', scratch)
     const options = withEngine({ SYFT_CHECK_FOR_APP_UPDATE: 'false' })
-    const read = await succeeds(ofConda('syft'), ['convert', 'bill.cdx.json', '-o', 'purls'], options)
+    const read = await succeeds(built('syft'), ['convert', 'bill.cdx.json', '-o', 'purls'], options)
     for (const name of ['npm/pg', 'npm/libp2p', 'generic/node', 'generic/postgresql', 'deb/debian/libc6'])
       assert.ok(read.includes(`pkg:${name}@`), name)
     assert.doesNotMatch(await shell('cairn:without-postgres', 'cat about/bill.cdx.json'), /generic\/postgresql/)
