@@ -9,7 +9,7 @@ export const ISSUER = 'https://ci.example'
 export const SOURCE = 'https://git.example/team/app'
 export const WORKFLOW = `${SOURCE}/.ci/release.yml@refs/tags/v1`
 export const COMMIT = '0123456789abcdef0123456789abcdef01234567'
-export const SLSA = 'https://slsa.dev/provenance/v1'
+const SLSA = 'https://slsa.dev/provenance/v1'
 const IN_TOTO = 'application/vnd.in-toto+json'
 const SINCE = { start: '2000-01-01T00:00:00Z' }
 

@@ -55,7 +55,7 @@ export function policySection(
       }),
     ])
   const lacksRoot = !settings.has_trust_root && signers.some(({ issuer }) => issuer !== undefined)
-  return html`<section class="signatures"><h2>Policy</h2>
+  return html`<section class="signatures"><h2>Signature policy</h2>
 ${lacksRoot && html`<p class="notice">No keyless signature can be verified until an administrator of the registry pins a trust root, under Settings.</p>`}
 <p>${mode === 'enforce' ? `New versions need ${wanted} from one of these signers${except}.` : `Every version gets in. Cairn only reports whether it has ${wanted} from one of these signers${except}.`}</p>
 ${sentences(listed, '')}

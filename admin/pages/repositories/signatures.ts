@@ -33,7 +33,7 @@ const signatures: AdminPage = {
       title,
       ...create,
       content: html`${policySection(key, policy, settings, context)}
-<section class="signatures"><h2>Stored versions</h2>${configures(key) && forms.form('verify', { button: 'Verify again' })}${live(`${path}?${query}`, await verdicts(context))}</section>`,
+<section class="signatures"><h2>Stored versions</h2>${live(`${path}?${query}`, await verdicts(context))}${configures(key) && forms.form('verify', { button: 'Verify again' })}</section>`,
     }
   },
   live: verdicts,

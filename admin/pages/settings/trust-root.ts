@@ -3,10 +3,16 @@ import { trustRootShape } from '../../../protocol/api/shapes/signatures.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'
-import { moment, properties } from '../../table.js'
+import { moment, row, table } from '../../table.js'
 import type { AdminPage } from '../page.js'
 
 const PATH = '/admin/trust-root'
+const SERVICES = [
+  ['certificate_authorities', 'Certificate authorities'],
+  ['transparency_logs', 'Transparency logs'],
+  ['certificate_logs', 'Certificate logs'],
+  ['timestamp_authorities', 'Timestamp authorities'],
+] as const
 
 const trustRoot: AdminPage = {
   path: PATH,
@@ -30,13 +36,8 @@ const trustRoot: AdminPage = {
       ...(administers && { create: { text: root ? 'Replace the trust root' : 'Pin a trust root', form: form() } }),
       content: root
         ? html`<p>Keyless signatures are verified with the keys of these services, without asking them. When they get new keys, replace the trust root.</p>
-${properties(
-  ['Certificate authorities', listed(root.certificate_authorities)],
-  ['Transparency logs', listed(root.transparency_logs)],
-  ['Certificate logs', listed(root.certificate_logs)],
-  ['Timestamp authorities', listed(root.timestamp_authorities)],
-  ['Pinned', html`${moment(root.pinned_at)} by ${root.pinned_by}`],
-)}
+${table(['Service', 'Addresses'], SERVICES.map(([field, name]) => row(name, listed(root[field]))), '')}
+<p class="note">Pinned on ${moment(root.pinned_at)} by ${root.pinned_by}.</p>
 ${administers && forms.form('remove', { button: 'Remove the trust root', danger: 'Remove the trust root' })}`
         : html`<p class="empty">No trust root of Sigstore is pinned, so no keyless signature can be verified. Signatures by keys need none.</p>`,
     }
