@@ -4,7 +4,9 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { built, missing, newHome, succeeds } from '../clients/client.js'
+import { until } from '../support/fleet.js'
 import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
+import { openReceiver } from '../support/receiver.js'
 import { type SignedFleet, signedFleet } from './signature-fleet.js'
 import { type CertifiedKey, certified, coseEnvelope, jwsEnvelope } from './signature-notary.js'
 import { COMMIT, ISSUER, type SigstoreServices, SOURCE, sigstoreServices, WORKFLOW } from './signature-services.js'
@@ -343,6 +345,29 @@ describe('signatures of images as policy', () => {
       )
       await manifest('notary/early', fields, 'latest')
       assert.deepEqual([await pull('notary/early', 'latest'), await pull('notary/early', part.digest)], ['200', '200'])
+    })
+
+    it('an image that a scanner has allowed is released when its signature arrives', async (t) => {
+      const scanner = await openReceiver()
+      t.after(() => scanner.close())
+      scanner.answer = (response) => response.end('{"verdict":"allow"}')
+      const { admin } = signed.staged
+      await signed.create('scanned', 'oci', policy)
+      await admin.run('repo update scanned --hold')
+      await admin.run(`webhook create scanner --to ${scanner.url} --event version.published --plugin`)
+      const image = await push('scanned/app', 'scanned')
+      await until(async () => /in scanned: signatures: /.test(await pull('scanned/app', image.digest)))
+      await admin.run('webhook delete scanner')
+      await notate('scanned/app', image, await jwsEnvelope(acme, image.digest))
+      assert.equal(await pull('scanned/app', image.digest), '200')
+    })
+
+    it('an enforced policy and leases exclude each other, since nodes verify nothing', async () => {
+      const { admin } = signed.staged
+      assert.match(await admin.refused('lease create notary a* --node node-1'), /signatures must agree/)
+      await signed.create('leased', 'oci', { ...policy, mode: 'report' })
+      await admin.run('lease create leased a* --node node-1')
+      await signed.refusesPolicy('leased', policy, /409.*end lease/)
     })
 
     it('a promotion brings an index with its signature into a repository that demands one', async () => {

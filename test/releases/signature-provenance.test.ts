@@ -256,7 +256,7 @@ describe('provenance as policy', () => {
     assert.equal(await post({ do: 'verify' }), 303)
     await signed.settled('paged')
     const { text } = await session.get('/browse/paged/signatures')
-    for (const words of ['New versions need provenance', 'except for free', '/&lt;b&gt;', '1 not signed'])
+    for (const words of ['New versions need provenance', 'except for free', '/&#60;b&#62;', '1 not signed'])
       assert.ok(text.includes(words), words)
     assert.equal(await post({ do: 'off', sure: 'yes' }), 303)
     assert.match(await publish('paged', 'late'), /^201/)

@@ -36,7 +36,11 @@ const trustRoot: AdminPage = {
       ...(administers && { create: { text: root ? 'Replace the trust root' : 'Pin a trust root', form: form() } }),
       content: root
         ? html`<p>Keyless signatures are verified with the keys of these services, without asking them. When they get new keys, replace the trust root.</p>
-${table(['Service', 'Addresses'], SERVICES.map(([field, name]) => row(name, listed(root[field]))), '')}
+${table(
+  ['Service', 'Addresses'],
+  SERVICES.map(([field, name]) => row(name, listed(root[field]))),
+  '',
+)}
 <p class="note">Pinned on ${moment(root.pinned_at)} by ${root.pinned_by}.</p>
 ${administers && forms.form('remove', { button: 'Remove the trust root', danger: 'Remove the trust root' })}`
         : html`<p class="empty">No trust root of Sigstore is pinned, so no keyless signature can be verified. Signatures by keys need none.</p>`,

@@ -50,17 +50,17 @@ describe('attestations of Python packages', () => {
     assert.deepEqual(parse(REAL), { version: 1, attestation_bundles: [{ publisher, attestations: [REAL] }] })
   })
 
-  it('its certificate tells who signed, and only for the file that it is about', () => {
+  it('its certificate tells who signed, and only for the file that it is about', async () => {
     const document = JSON.stringify(parse(REAL))
     const about = (digest: string) => ({
       ...{ package: 'rfc8785', version: '0.1.2' },
       file: { path: `rfc8785/0.1.2/${FILE}`, digest: digest as Digest, size: 1, root: '', hashes: {} },
     })
-    assert.deepEqual(provenance.read(document, about(DIGEST)), {
+    assert.deepEqual(await provenance.read(document, about(DIGEST)), {
       signer: 'william@yossarian.net',
       checked: 'signature',
     })
-    assert.deepEqual(provenance.read(document, about('0'.repeat(64))), { checked: 'nothing' })
+    assert.deepEqual(await provenance.read(document, about('0'.repeat(64))), { checked: 'nothing' })
   })
 
   it('a wheel may be named with its tags in another order, as older clients do', async () => {
