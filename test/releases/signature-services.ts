@@ -57,7 +57,9 @@ export async function sigstoreServices() {
   const certificateLog = await initializeCTLog(certificateLogKeys)
   const authority = await initializeCA(authorityKeys, certificateLog)
   const log = await initializeTLog(url, newKeys())
-  const timestamps = await initializeTSA(newKeys())
+  // Sigstore's authority stamps whole seconds, and its verifier cannot read a time with one or two decimals.
+  const stampedAt = new Date()
+  const timestamps = await initializeTSA(newKeys(), stampedAt)
 
   /** Rekor records digests of an envelope, where its mock would record the request. */
   const logEnvelope = (envelope: string, verifier: string) => {
@@ -175,6 +177,7 @@ export async function sigstoreServices() {
       nonce: 1,
       policyOID: '1.2.3',
     }
+    stampedAt.setTime(1000 * Math.ceil(Date.now() / 1000))
     const rfc3161Timestamps = isTimestamped ? [{ signedTimestamp: base64(await timestamps.timestamp(request)) }] : []
     return {
       mediaType: 'application/vnd.dev.sigstore.bundle.v0.3+json',
