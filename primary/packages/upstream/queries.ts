@@ -57,9 +57,9 @@ export class UpstreamQueries implements UpstreamGateway {
     signal: AbortSignal,
   ): Promise<UpstreamAnswer> {
     const { client, credentials, formats } = this.#parts
-    const { upstream } = formats.find(({ name }) => name === format) ?? {}
+    const { upstream } = formats.find(({ name }) => name === repository.format) ?? {}
     const url = new URL(path, folderOf(address, upstream?.entry))
-    const [scope, { format }] = [sourceScope(repository), repository]
+    const scope = sourceScope(repository)
     const authorization = await credentials.authorization(scope, url.origin)
     const own = await credentials.headers(scope, url.origin)
     const reply = await client.get(url, {
