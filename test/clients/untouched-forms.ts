@@ -88,6 +88,12 @@ const RECORDS: [method: string, path: string, body: object][] = [
     '/plugins',
     installing(PLUGIN, { repositories: ['kept*', 'own*'], settings: { names: ['a, b', 'c'], token: 'a secret' } }),
   ],
+  ['POST', '/stages', { name: 'slip', repositories: ['kept'] }],
+  [
+    'POST',
+    '/stages',
+    { name: 'sea', after: 'slip', provenance: true, advisories_from: 'high', approvals: 2, approvers: 'crew' },
+  ],
   ['POST', '/identity-providers', { key: 'crew', kind: 'scim', title: 'Crew list', settings: {} }],
   [
     'PUT',
@@ -118,6 +124,7 @@ const SHOWN: [page: string, address: string, record: string][] = [
   ['/admin/nodes/{name}', '/admin/nodes/NODE', '/edge-nodes/NODE'],
   ['/admin/jobs/schedules/{name}', '/admin/jobs/schedules/upkeep', '/job-schedules'],
   ['/admin/webhooks/{name}', '/admin/webhooks/horn', '/webhooks/horn'],
+  ['/admin/stages/{name}', '/admin/stages/sea', '/stages/sea'],
   ['/admin/plugins/{name}', '/admin/plugins/gate', '/plugins/gate'],
   ['/admin/identity-providers/{name}', '/admin/identity-providers/crew', '/identity-providers/crew'],
   ['/admin/trust-rules/{name}', '/admin/trust-rules/ci', '/trust-rules'],
