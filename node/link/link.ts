@@ -13,6 +13,8 @@ import { pinned } from '../../protocol/trust/pinned.js'
 import { NODE_HEADER, nodeIdentity } from '../../protocol/wire/identity.js'
 
 const FIRST_BYTE_MS = 30_000
+/** For a client's write, while the primary is reachable. It may have to unpack an archive, ask validators, or move gigabytes to a bucket. */
+const WRITE_MS = 600_000
 const IDLE_MS = 30_000
 const REFRESH_BEFORE_MS = 60_000
 /** The primary closes connections that were idle for 10 s, and a request that is sent at that moment is lost. */
@@ -36,6 +38,8 @@ export interface LinkOptions {
   /** undefined until the node has joined. */
   identity: LinkIdentity | undefined
   now: () => number
+  /** How long a request waits for the head of its reply. Default: 30 s. */
+  firstByteMs?: number
 }
 
 export interface LinkRequest {
@@ -74,7 +78,7 @@ export class PrimaryLink {
       connect: pinned(options.pin),
       connections: 64,
       pipelining: 1,
-      headersTimeout: FIRST_BYTE_MS,
+      headersTimeout: options.firstByteMs ?? FIRST_BYTE_MS,
       bodyTimeout: IDLE_MS,
       keepAliveTimeout: KEPT_MS,
     })
@@ -119,7 +123,8 @@ export class PrimaryLink {
     const { body } = options
     const noted = typeof body === 'object' ? { ...options, body: noting(body, begin) } : options
     try {
-      const reply = await this.#send(method, path, noted)
+      const isWrite = options.fromClient && method !== 'GET' && method !== 'HEAD'
+      const reply = await (isWrite ? this.#sendWrite(method, path, noted) : this.#send(method, path, noted))
       this.mark(true)
       this.#answeredMs = this.#options.now()
       return reply
@@ -157,7 +162,21 @@ export class PrimaryLink {
     await this.#agent.destroy()
   }
 
-  async #send(method: string, path: string, options: LinkRequest): Promise<LinkReply> {
+  async #sendWrite(method: string, path: string, options: LinkRequest): Promise<LinkReply> {
+    const { firstByteMs = FIRST_BYTE_MS } = this.#options
+    const gone = new AbortController()
+    const watch = setInterval(() => {
+      if (!this.#reachable && this.quietMs >= firstByteMs) gone.abort(new errors.HeadersTimeoutError())
+    }, firstByteMs)
+    const signal = options.signal ? AbortSignal.any([options.signal, gone.signal]) : gone.signal
+    try {
+      return await this.#send(method, path, { ...options, signal }, WRITE_MS)
+    } finally {
+      clearInterval(watch)
+    }
+  }
+
+  async #send(method: string, path: string, options: LinkRequest, headersTimeout?: number): Promise<LinkReply> {
     const headers: Record<string, string> = { ...(await this.#credentials()) }
     for (const [name, value] of Object.entries(options.headers ?? {})) headers[name] ??= encodeHeaderValue(value)
     const reply = await this.#sender.request({
@@ -167,6 +186,7 @@ export class PrimaryLink {
       headers,
       ...(options.body === undefined ? {} : { body: options.body as string }),
       ...(options.signal ? { signal: options.signal } : {}),
+      ...(headersTimeout === undefined ? {} : { headersTimeout }),
       ...(options.idleMs === undefined ? {} : { bodyTimeout: options.idleMs }),
     })
     const time = Number(reply.headers['x-cairn-time'])

@@ -1,6 +1,7 @@
 /** What a failed exchange says about whether the primary can be reached. */
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import type { ServerResponse } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +10,7 @@ import { PrimaryLink } from '../../../node/link/link.js'
 import { loadKeys } from '../../../primary/database/log/keys.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { problem } from '../../../protocol/http/status.js'
+import { until } from '../../support/fleet.js'
 
 describe('the link to the primary', () => {
   let dir: string
@@ -17,6 +19,7 @@ describe('the link to the primary', () => {
   let url: string
   let pin: string
   let said: RegistryError
+  const waiting = new Map<string | undefined, ServerResponse>()
 
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'cairn-link-'))
@@ -26,6 +29,7 @@ describe('the link to the primary', () => {
       { key: await readFile(tls.keyFile), cert: await readFile(tls.certFile) },
       (request, reply) => {
         if (request.url === '/cuts') request.once('data', () => request.socket.destroy())
+        else if (request.url === '/slow') waiting.set(request.method, reply)
         else if (request.url === '/refuses') reply.writeHead(401).end()
         else if (request.url?.startsWith('/says/')) {
           const { status, headers, body } = problem(said, { id: 'x' })
@@ -54,6 +58,23 @@ describe('the link to the primary', () => {
   it('stays up if an exchange breaks while a body is being sent', async () => {
     await assert.rejects(link.request('PUT', '/cuts', { body: endless() }), { kind: 'unavailable', code: 'broken_off' })
     assert.equal(link.reachable, true)
+  })
+
+  it("waits longer for a client's write than for a read, unless the primary is gone", async (t) => {
+    const hasty = new PrimaryLink({ url, pin, identity: undefined, now: Date.now, firstByteMs: 20 })
+    t.after(() => hasty.close())
+    const send = (method: string) => hasty.request(method, '/slow', { fromClient: true })
+    hasty.mark(true)
+    const write = send('PUT')
+    await until(async () => waiting.has('PUT'))
+    await assert.rejects(send('GET'), { code: 'broken_off' })
+    waiting.get('PUT')?.end()
+    assert.equal((await write).status, 200)
+
+    const lost = assert.rejects(send('POST'), { code: 'broken_off' })
+    await until(async () => waiting.has('POST'))
+    hasty.mark(false)
+    await lost
   })
 
   it("stays up if the body itself fails, and reports the body's error", async () => {
