@@ -22,7 +22,7 @@ export interface Proposal {
   by: string
   /** The token that authenticated the principal. */
   token?: Pick<TokenRecord, 'id' | 'expiresAt'>
-  /** As in `Principal`. */
+  /** The `buildStep` of the principal. */
   buildStep?: string | undefined
   /** Optimistic lock: the proposal is refused with `conflict` unless the package's newest change is still `last`. */
   unchanged?: { package: string; last: number }

@@ -183,7 +183,7 @@ export interface RepositoryRecord {
   priorities?: number[]
   /** Restricts which versions may be used; undefined: no restrictions. */
   rules?: RepositoryRules
-  /** Who must have signed new versions; undefined: nobody. Not for virtual repositories. */
+  /** The signers that new versions need; undefined: none. Not for virtual repositories. */
   signatures?: SignaturePolicy
   /** What is removed after some time; undefined: nothing. */
   retention?: RetentionPolicy

@@ -183,7 +183,7 @@ describe('the manual', () => {
     )
   })
 
-  it('is right that each promise is the title of a test', () => {
+  it('every promise of Cairn is the title of a test', () => {
     const tests = [...files('test', '.test.ts')].map((path) => readFileSync(join(root, path), 'utf8'))
     const untested = Object.values(PROMISES).filter((promise) => !tests.some((text) => text.includes(promise)))
     assert.deepEqual(untested, [])

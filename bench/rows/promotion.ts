@@ -2,9 +2,10 @@
  * How long the promotion of a large release takes, and how many bytes the primary moves for it. The release has 100 images with a layer of
  * 500 MB each, 60 npm packages and 40 Debian packages. The images share one stored layer unless `--full` is given, which needs 50 GB of disk.
  */
-import { createHash, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { promotionShape } from '../../protocol/api/shapes/releases.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { debOf } from '../../test/support/debian-package.js'
 import { publishDocument } from '../../test/support/npm-package.js'
 import { IMAGE } from '../../test/support/oci-registry.js'
@@ -75,7 +76,7 @@ async function pushImages({ rest }: Cairn, layerBytes: number, areDistinct: bool
   const layer = randomBytes(layerBytes)
   const described = (bytes: Buffer, type: string) => ({
     mediaType: `application/vnd.oci.image.${type}`,
-    digest: `sha256:${createHash('sha256').update(bytes).digest('hex')}`,
+    digest: `sha256:${sha256(bytes)}`,
     size: bytes.length,
   })
   let large = described(layer, 'layer.v1.tar')

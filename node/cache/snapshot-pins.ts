@@ -5,7 +5,7 @@ import type { Digest, HeldFile } from '../../protocol/records.js'
 export class SnapshotPins {
   readonly #metadata: Pick<Metadata, 'snapshots'>
   readonly #pins: { pin(digest: Digest): void; unpin(digest: Digest): void } | undefined
-  /** By scope. */
+  /** The keys are scopes. */
   #pinned = new Map<string, Digest>()
 
   constructor(

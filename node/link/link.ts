@@ -6,6 +6,7 @@ import type { KeyObject } from 'node:crypto'
 import { Agent, type Dispatcher, errors } from 'undici'
 import { RegistryError } from '../../protocol/errors.js'
 import { decodeHeaderValue, encodeHeaderValue, refuseUnsendable } from '../../protocol/http/outgoing.js'
+import { isRead } from '../../protocol/http/request.js'
 import { kindOf } from '../../protocol/http/status.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
@@ -123,7 +124,7 @@ export class PrimaryLink {
     const { body } = options
     const noted = typeof body === 'object' ? { ...options, body: noting(body, begin) } : options
     try {
-      const isWrite = options.fromClient && method !== 'GET' && method !== 'HEAD'
+      const isWrite = options.fromClient && !isRead({ method })
       const reply = await (isWrite ? this.#sendWrite(method, path, noted) : this.#send(method, path, noted))
       this.mark(true)
       this.#answeredMs = this.#options.now()

@@ -1,4 +1,4 @@
-/** Who may do what with a release. There are no rights of its own: the gate decides about the paths of its files in the stages' repositories. */
+/** A release has no rights of its own: the gate decides about the paths of its files in the stages' repositories. */
 import type { Gate } from '../../protocol/access/gate.js'
 import { accessRefused, requireAccess } from '../../protocol/access/refusal.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'

@@ -70,7 +70,7 @@ function rowOf(change: Change): RowKey | undefined {
 class Rollback {
   readonly #input: RollbackInput
   readonly #packages = new Map<string, PackageState>()
-  /** By `keyText`. */
+  /** Each entry is the `keyText` of a version. */
   readonly #staying = new Set<string>()
   readonly #going = new Set<string>()
   readonly #steps: Step[] = []

@@ -1,6 +1,5 @@
 /** Keeps uploaded bills with their versions: as referrers of an image, and as files of any other version (protocol/format/attachment.ts). */
 
-import { createHash } from 'node:crypto'
 import type { Gate } from '../../protocol/access/gate.js'
 import { requireAccess } from '../../protocol/access/refusal.js'
 import { encodePath } from '../../protocol/api/shapes.js'
@@ -15,6 +14,7 @@ import type { Principal } from '../../protocol/ports.js'
 import type { HeldFile, VersionRecord } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { asRequest, type BareFilesOptions, refuseFailure } from '../packages/repositories/bare-files.js'
 import { collectBill, kindOfBill } from './uploaded.js'
 
@@ -85,7 +85,7 @@ export async function attachBill(change: BillChange): Promise<{ id: string; kind
   requireAccess(gate, principal, 'write', repository, artifact.path)
   const document = await collectBill(request.body)
   const kind = kindOfBill(document)
-  const digest = createHash('sha256').update(document).digest('hex')
+  const digest = sha256(document)
   const images = await view.format?.images?.()
   if (images)
     for (const sent of images.attach(holder, document, kind))

@@ -2,7 +2,7 @@
  * Writes a bill as SPDX 2.3 in JSON. Elements are referred to by their numbers; the subject has 0. Files are written as packages, because
  * an element of the type file needs a SHA-1, which most formats do not compute.
  */
-import { createHash } from 'node:crypto'
+import { sha256 } from '../../protocol/runtime/sha256.js'
 import { type Bill, type BillComponent, gapSentences } from './bill.js'
 import { hashesIn, identified, listField, partyIn, plainUrl, timestampOf, unlessEmpty } from './document.js'
 import { allOf, spdxExpression } from './licence.js'
@@ -31,7 +31,7 @@ export function spdxOf(bill: Bill, version: string): AsyncIterable<Uint8Array> {
 class SpdxWriter {
   /** The number of the element that contains or needs each one. */
   readonly #parents: number[] = []
-  /** By the numbers of the elements that are needed. */
+  /** The keys are the numbers of the elements that are needed. */
   readonly #roles = new Map<number, string>()
   /** Licences that are no SPDX expression, by the identifiers that they have in this document. */
   readonly #named = new Map<string, string>()
@@ -95,7 +95,7 @@ class SpdxWriter {
 
   #referenceTo(licence: string): string {
     const words = licence.slice(0, 40).match(/[A-Za-z\d.]+/g) ?? []
-    const id = ['LicenseRef', ...words, createHash('sha256').update(licence).digest('hex').slice(0, 8)].join('-')
+    const id = ['LicenseRef', ...words, sha256(licence).slice(0, 8)].join('-')
     this.#named.set(id, licence)
     return id
   }

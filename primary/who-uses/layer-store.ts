@@ -22,7 +22,7 @@ const MOST_WAITING = 1000
 export class LayerStore {
   readonly #parts: LayerStoreParts
   readonly #queue = new ParallelQueue(AT_ONCE)
-  /** By digest. */
+  /** The keys are digests of layers. */
   readonly #wanted = new Map<string, Promise<LayerContents>>()
 
   constructor(parts: LayerStoreParts) {

@@ -35,9 +35,9 @@ interface LayerFile {
   path: string
   format: string
   packages: InstalledPackage[]
-  /** As `InstalledFile.isNotice` describes. */
+  /** The licences from notice files (`InstalledFile.isNotice`). */
   notices?: InstalledPackage[]
-  /** As `ReportGap` describes. */
+  /** The part that could not be read (`ReportGap`). */
   gap?: string
 }
 

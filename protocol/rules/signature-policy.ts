@@ -1,4 +1,4 @@
-/** Who must have signed the versions of a repository. Only the primary verifies; nodes see its decisions as reviews. */
+/** The signers that a repository's versions need. Only the primary verifies; nodes see its decisions as reviews. */
 
 export interface SignaturePolicy {
   /** `report`: results are stored, and every version gets in. */

@@ -143,7 +143,7 @@ describe('a node that is cut off', () => {
     assert.deepEqual(await Promise.all([first, last - 1, last].map(endOf)), [first - 1, first - 1, last])
   })
 
-  it('has the old or the new state, after whichever entry it is cut off, also when it restarts', async () => {
+  it('a node that is cut off at any entry of a promotion has the old or the new state, also after a restart', async () => {
     const { open, receive } = await follower('every-entry', items)
     const begin = (spans[0]?.first ?? 0) - 1
     let replica = await open()

@@ -45,7 +45,7 @@ export async function signedFleet(nodes = 0) {
       })
       if (policy) await setPolicy(key, policy)
     },
-    /** As a client without credentials. */
+    /** Downloads as a client without credentials. */
     pull: async (path: string, url = fleet.primaryUrl) => {
       const reply = await fetch(`${url}/repository/${path}`)
       const text = await reply.text()

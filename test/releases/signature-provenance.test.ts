@@ -85,7 +85,7 @@ describe('provenance as policy', () => {
     return bundle
   }
 
-  it('without a trust root, the refusal says how to get one', async () => {
+  it('a keyless publish without a trust root is refused with how to get one', async () => {
     assert.match(
       await publish('web', 'leaf', await provenanceOf('leaf')),
       /^403 .*none is pinned.*cosign trusted-root create.*TUF/,

@@ -1,4 +1,4 @@
-/** Who must have signed the versions of a repository, and the verdicts about those that are stored. */
+/** The signers that a repository's versions need, and the verdicts about those that are stored. */
 import { verdictList } from '../../../protocol/api/shapes/signatures.js'
 import { html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'

@@ -26,7 +26,7 @@ interface KeyOwner {
 const VERSION = 4
 const PUBLIC_SUBKEY = 14
 const LEAST_RSA_BYTES = 2048 / 8
-/** By their object identifiers (RFC 9580, section 9.2). */
+/** Curves by their object identifiers (RFC 9580, section 9.2). */
 const CURVES = new Map([
   ['2b06010401da470f01', 'Ed25519'],
   ['2a8648ce3d030107', 'P-256'],

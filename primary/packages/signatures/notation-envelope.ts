@@ -10,7 +10,7 @@ export interface NotationEnvelope {
   signed: Buffer
   signature: Buffer
   payload: Buffer
-  /** As JWS names it, such as 'PS256'. */
+  /** The algorithm's name in JWS, such as 'PS256'. */
   algorithm: string
   contentType: string
   signingScheme: string

@@ -20,7 +20,7 @@ export class PackageReview {
   readonly #context: AdmissionContext
   readonly #package: StoredPackage
   readonly #seen = new Set<string>()
-  /** Of the versions that were verified so far. */
+  /** The states of the versions that were verified so far. */
   readonly states: VerdictState[] = []
 
   constructor(verdicts: SignatureVerdicts, context: AdmissionContext, name: string) {

@@ -41,7 +41,7 @@ const MOST_VERIFIERS = 50
 
 export class SignatureVerdicts {
   readonly #parts: VerdictParts
-  /** By their signers and trust root, so that stages with the same policy share what was verified. */
+  /** Verifiers by their signers and trust root, so that stages with the same policy share what was verified. */
   readonly #verifiers = lru<PolicyVerifier>(MOST_VERIFIERS)
 
   constructor(parts: VerdictParts) {
