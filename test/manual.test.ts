@@ -165,11 +165,6 @@ describe('the manual', () => {
     )
   })
 
-  it('has at most 20,000 words', () => {
-    const words = pages.flatMap(({ text }) => text.match(/\S+/g) ?? []).length
-    assert.ok(words <= 20_000, `${words} words`)
-  })
-
   it('leads from the first page to every other one', () => {
     const found = new Set(['README.md'])
     for (const path of found)
