@@ -25,8 +25,11 @@ const shape = z.object({
   at: z.iso.datetime(),
   /** Time of the last full backup, on which this one builds; of this one itself if it is full. */
   fullAt: z.iso.datetime(),
-  /** Why it was made: by the schedule, because somebody asked for it, or before a restore. Earlier releases did not say so. */
-  reason: z.enum(['schedule', 'request', 'restore']).default('schedule'),
+  /**
+   * Why it was made: by the schedule, because somebody asked for it, or before a restore. Earlier releases did not say so, and any of their
+   * backups may be the one that somebody made before the upgrade.
+   */
+  reason: z.enum(['schedule', 'request', 'restore']).default('request'),
   /** What somebody wanted to leave out. */
   without: z.array(z.enum(['keys', 'blobs'])).default([]),
   /** Time of the first change in the log. Earlier releases left it out. */

@@ -1,7 +1,8 @@
 /** What a backup is made of: sealed files, chunks of rows, and the choice of backups that are kept. */
 import assert from 'node:assert/strict'
-import { createPrivateKey, randomBytes } from 'node:crypto'
+import { createHash, createPrivateKey, randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
+import { parseManifest } from '../../../primary/backups/contents/manifest.js'
 import {
   checkSealedFile,
   contentsSize,
@@ -140,5 +141,28 @@ describe('of several backups', () => {
   it('backups that somebody asked for are all kept for a week', () => {
     const backups = ats.map((at) => ({ at, epoch: 1, reason: 'request' as const }))
     assert.deepEqual([...keptOf(backups, { days: 1, weeks: 0, months: 0 })], [0, 1, 2, 3])
+  })
+
+  it('a backup of an earlier release, which does not say why it was made, outlasts a scheduled one of the same day', () => {
+    const at = '2026-03-02T09:00:00.000Z'
+    const manifest = {
+      ...{
+        layout: 2,
+        cairn: '0.1.0',
+        fleet: 'fleet',
+        key: '0'.repeat(16),
+        at,
+        fullAt: at,
+        epoch: 1,
+        number: 0,
+        leaf: '',
+      },
+      ...{ reached: { checkpoint: { epoch: 1, number: 0 }, audit: 0 }, migrations: [], tables: [] },
+      ...{ keys: '0'.repeat(64), blobs: { count: 0, bytes: 0, lists: [] } },
+    }
+    const sha256 = createHash('sha256').update(JSON.stringify(manifest)).digest('hex')
+    const earlier = parseManifest(JSON.stringify({ sha256, manifest }), 'manifest')
+    const scheduled = { at: '2026-03-02T23:00:00.000Z', epoch: 1, reason: 'schedule' as const }
+    assert.deepEqual([...keptOf([scheduled, earlier], { days: 7, weeks: 4, months: 12 })], [0, 1])
   })
 })
