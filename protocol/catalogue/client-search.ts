@@ -1,7 +1,8 @@
 /**
  * Answers the searches of package clients from the catalogue. A client finds the packages whose names it may read, each once, and none whose
- * versions are all refused by rules.
+ * versions are all refused by rules. While the catalogue is being made, a search fails: clients cannot be told that a list is incomplete.
  */
+import { RegistryError } from '../errors.js'
 import { type ClientMatch, type ClientMatches, type ClientSearch, MAX_MATCHES } from '../format/client-search.js'
 import type { Repository } from '../repository.js'
 import { Best } from './best.js'
@@ -12,10 +13,11 @@ import { ignoreRefusal } from './view.js'
 
 /** A user who has just published a package expects to find it. */
 const PATIENCE_MS = 3000
+const RETRY_SECONDS = 5
 const JUDGED_AT_ONCE = 100
 
 export async function searchForClient(
-  catalogue: Pick<Catalogue, 'texts' | 'needs' | 'settled'>,
+  catalogue: Pick<Catalogue, 'texts' | 'needs' | 'settled' | 'isComplete'>,
   repository: Repository,
   { words, texts = [], withRemote = false, ...conditions }: ClientSearch,
   { mayRead, signal }: { mayRead: (name: string) => boolean; signal: AbortSignal },
@@ -24,6 +26,11 @@ export async function searchForClient(
   const nothing = { version: undefined, licences: [], keywords: [], depends: [], properties: [], file: undefined }
   const query = { ...nothing, ...conditions, checksum: undefined, words: words.map(fold), texts: texts.map(fold) }
   const members = (repository.members ?? [repository]).filter(({ record }) => withRemote || record.type === 'local')
+  if (members.length > 0 && !catalogue.isComplete)
+    throw new RegistryError('unavailable', 'The catalogue for searches is being made. Try again in a moment', {
+      code: 'catalogue_incomplete',
+      retryAfter: RETRY_SECONDS,
+    })
   const best = new Best<ClientMatch>(MAX_MATCHES, inOrder)
   for (const { record } of members) {
     signal.throwIfAborted()

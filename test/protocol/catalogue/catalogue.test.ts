@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, describe, it } from 'node:test'
+import { after, before, describe, it, mock } from 'node:test'
 import { Catalogue } from '../../../protocol/catalogue/catalogue.js'
+import { searchForClient } from '../../../protocol/catalogue/client-search.js'
 import { readEntry } from '../../../protocol/catalogue/entry.js'
 import { SortedLines } from '../../../protocol/catalogue/lines.js'
 import { type CatalogueStore, LevelCatalogueStore, MemoryCatalogueStore } from '../../../protocol/catalogue/store.js'
@@ -124,7 +125,7 @@ describe('the catalogue', () => {
         steps: [publish(name, version, [`${name}/file-${version}`], tags)],
         by: 'test',
       })
-    return { open, put, remove, release }
+    return { open, put, remove, release, repository: new RecordedRepository(record, state, blobs) }
   }
 
   async function linesOf({ texts }: Catalogue): Promise<string> {
@@ -196,6 +197,19 @@ describe('the catalogue', () => {
     assert.deepEqual(await names(after.catalogue), ['a', 'b'])
     assert.deepEqual(new Set(after.read), new Set(['a', 'b']))
     assert.equal(after.catalogue.isComplete, true)
+  })
+
+  it('a search of a package client is told to try again while the catalogue is being made', async () => {
+    const { open, put, repository } = await world()
+    await put('leaf')
+    const { catalogue } = open(new MemoryCatalogueStore())
+    const asker = { mayRead: () => true, signal: new AbortController().signal }
+    const search = () => searchForClient(catalogue, repository, { words: ['leaf'] }, asker)
+    // The first search runs out of patience at once.
+    const settled = mock.method(catalogue, 'settled', async () => undefined)
+    await assert.rejects(search(), { kind: 'unavailable', retryAfter: 5 })
+    settled.mock.restore()
+    assert.equal((await search()).total, 1)
   })
 
   it('a catalogue made from many packages at once says the same as one that followed each change', async () => {
