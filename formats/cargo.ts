@@ -98,5 +98,5 @@ const CHALLENGE = 'Basic realm="Cairn", Bearer realm="Cairn"'
 
 /** The page that explains tokens. It lies beside config.json, for which cargo receives its first challenge. */
 function pageOf({ origin, path }: HttpRequest): string {
-  return `${origin}${path.replace(/\/(?:config\.json|api\/v1\/.*|me)$/, '').replaceAll('"', '%22')}/me`
+  return `${origin}${path.replace(/\/(?:config\.json|api\/v1\/.*|me)$/s, '').replaceAll('"', '%22')}/me`
 }

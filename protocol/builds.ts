@@ -39,7 +39,7 @@ export function cleanFacts(given: Partial<Record<BuildFact, string | undefined>>
 
 /** Returns '' for an address in which the end of the credentials cannot be told. */
 function withoutCredentials(address: string): string {
-  const [, scheme = '', rest = ''] = /^([a-z][\w+.-]*:\/\/)?(?:[^/?#]*@)?(.*)$/i.exec(address) ?? []
+  const [, scheme = '', rest = ''] = /^(?=.*$)([a-z][\w+.-]*:\/\/)?(?:[^/?#]*@)?(.*)/i.exec(address) ?? []
   if (rest.includes('@')) return ''
   // Azure Pipelines and TeamCity name a run in the query.
   const run = /[?&](buildId=\d+)(?:[&#]|$)/.exec(rest)?.[1]

@@ -34,8 +34,8 @@ export function factsOfRecipe(source: string): VersionFacts {
 
 function dependenciesIn(kind: string | undefined, value: string): VersionDependency[] {
   return stringsIn(value).flatMap((text) => {
-    const reference = parseReference(text.replace(/#.*$/, '').replace(/\/\[.*\]/, '/0'))
-    const [, range = ''] = /\/\[(.*)\]/.exec(text) ?? []
+    const reference = parseReference(text.replace(/#.*/s, '').replace(/\/\[[^[]*\]/, '/0'))
+    const [, range = ''] = /\/\[([^[]*)\]/.exec(text) ?? []
     if (!reference) return []
     const of = { requires: 'runtime', test_requires: 'development' } as const
     return [

@@ -36,8 +36,12 @@ function parsePart([part, others, some]: RegExpMatchArray): PatternPart {
   const set = others ?? some
   if (set === undefined) return (character) => character === part
   const ranges = [...set.matchAll(/(.)-(.)|./gs)].map(([one, first = one, last = one]) => ({ first, last }))
-  const isAmong = (character: string) => ranges.some(({ first, last }) => first <= character && character <= last)
-  return others === undefined ? isAmong : (character) => !isAmong(character)
+  // A set can be long, and is asked about every character of thousands of references.
+  const known: Record<string, boolean> = {}
+  return (character) => {
+    known[character] ??= ranges.some(({ first, last }) => first <= character && character <= last)
+    return known[character] === (others === undefined)
+  }
 }
 
 /** Only the last `*` is ever tried with a longer text, so the time grows with the product of the two lengths. */

@@ -15,7 +15,7 @@ export const advisories: AdvisorySupport = {
     releasesOf: (version) => {
       const [, debian] = /[+~](?:deb|bpo)(\d+)(?:u|\+)\d/.exec(version) ?? []
       if (debian !== undefined) return [`Debian:${debian}`]
-      const [, ubuntu] = /ubuntu.*?[.~]((?:1[468]|[2-9]\d)\.(?:04|10))\b/.exec(version) ?? []
+      const [, ubuntu] = /ubuntu.{0,100}?[.~]((?:1[468]|[2-9]\d)\.(?:04|10))\b/.exec(version) ?? []
       if (ubuntu !== undefined) return [`Ubuntu:*${ubuntu}*`]
       return version.includes('ubuntu') ? ['Ubuntu:*'] : undefined
     },

@@ -51,7 +51,7 @@ async function publishAll(call: IncomingCall, document: Uint8Array): Promise<Rep
   // A signed .changes file stays with each version, because it is the signature of its packages.
   const signed = signedText(document) && (await call.target().receive(singleChunk(document), { limit: CHANGES_LIMIT }))
   for (const publication of publications) isNew = (await publish(call, withChanges(publication, signed))) || isNew
-  const names = publications.map(({ files: [first] }) => first?.path.replace(/.*\//, ''))
+  const names = publications.map(({ files: [first] }) => first?.path.replace(/^.*\//s, ''))
   return text(`${isNew ? 'Published' : 'Already published'}: ${names.join(', ')}\n`, isNew ? 201 : 200, {
     'cache-control': 'no-store',
   })

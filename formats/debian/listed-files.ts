@@ -11,7 +11,7 @@ export function filesInStanza(stanza: Buffer): InventoryFile[] {
     return [{ path: posix.normalize(binary), size: Number(field('Size')) || undefined, digests: { [hash]: sum } }]
   }
   const [hash, lines] = strongestOf({ sha256: field('Checksums-Sha256'), md5: field('Files') })
-  return [...lines.matchAll(/^\s*([0-9a-f]+) +(\d+) +(\S+)/gm)].map(([, sum, size, name = '']) => ({
+  return [...lines.matchAll(/^[ \t]*([0-9a-f]+) +(\d+) +(\S+)/gm)].map(([, sum, size, name = '']) => ({
     path: posix.join(field('Directory') ?? '', name),
     size: Number(size),
     digests: { [hash]: sum },

@@ -74,7 +74,7 @@ export function sectionOf(digest: string): string {
 
 /** Another path of a list, which contains its digest. apt uses it because it never leads to other bytes. */
 export function lastingPath(path: string, digest: string): string {
-  return path.replace(/[^/]+$/, `by-hash/${sectionOf(digest)}/${digest}`)
+  return path.replace(/(?<![^/])[^/]+$/, `by-hash/${sectionOf(digest)}/${digest}`)
 }
 
 export function setOf(list: string): string {

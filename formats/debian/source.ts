@@ -56,7 +56,7 @@ async function earlier(
 
 function indexText(name: string, version: string, paragraph: Paragraph, files: readonly HeldFile[]): string {
   const lines = (sum: (file: HeldFile) => string | undefined) =>
-    files.map((file) => `\n ${sum(file)} ${file.size} ${file.path.replace(/.*\//, '')}`).join('')
+    files.map((file) => `\n ${sum(file)} ${file.size} ${file.path.replace(/^.*\//s, '')}`).join('')
   const fields = new Paragraph([
     { name: 'Package', value: name },
     ...paragraph.without(REPLACED).fields,

@@ -142,7 +142,7 @@ function fieldOf(stanza: Uint8Array, field: RegExp): string {
 export function parseRelease(path: string, document: Uint8Array): ReadonlyMap<string, NamedList> {
   // The signed part of a document lacks the last line break.
   const text = `${Buffer.from(document).toString('latin1')}\n`
-  const sumsIn = (field: string) => new RegExp(`^${field}:[^\\n]*\\n((?: [^\\n]*\\n)*)`, 'im').exec(text)?.[1]
+  const sumsIn = (field: string) => new RegExp(`(?:^|\\n)${field}:[^\\n]*\\n((?: [^\\n]*\\n)*)`, 'i').exec(text)?.[1]
   const found = SUMS.find(({ field }) => sumsIn(field) !== undefined)
   if (!found) throw new RegistryError('invalid', `${path} is no Release file`)
   const { field, hash } = found

@@ -13,6 +13,6 @@ export const bareFiles: BareFileSupport = {
     yield { ...sendWhole('PUT', `/${encodePath(whole)}`, file), publishes: { package: whole, version: '' } }
   },
   component: (field, name) => ({
-    fields: { path: `${(field('directory') ?? '').replace(/\/+$/, '')}/${field('filename') ?? name}` },
+    fields: { path: `${(field('directory') ?? '').replace(/(?<!\/)\/+$/, '')}/${field('filename') ?? name}` },
   }),
 }

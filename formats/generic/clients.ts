@@ -21,7 +21,7 @@ export function clients({ base, key, user, isPublic, package: asked = ANY_FILE }
     { client: 'wget', install: download(`wget ${wget}${command`${address}`}`) },
     {
       client: 'cairn',
-      configure: shell(`export CAIRN_URL=${base.replace(/\/repository\/.*$/, '')}`),
+      configure: shell(`export CAIRN_URL=${base.replace(/\/repository\/.*/s, '')}`),
       logIn: shell(`export CAIRN_TOKEN=${TOKEN}`),
       install: download(command`cairn get ${`${key}/${asked.files?.[0]}`}`),
       publish: shell(`cairn put file.bin ${key}/folder/file.bin   # goes on after an interruption`),

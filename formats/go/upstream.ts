@@ -17,7 +17,7 @@ const BEGINNING = '1970-01-01T00:00:00.000Z'
 const MAX_VERSION = 256
 /** Tiles and records never change, but `supported` and `latest` can. */
 const DATABASE =
-  /^(sumdb\/[^@]+?)\/(?:(supported|latest)|lookup\/.+|tile\/\d+\/(?:data|\d+)\/(?:x\d{3}\/)*\d{3}(?:\.p\/\d+)?)$/
+  /^(sumdb\/[^@]+?)\/(?:(supported|latest)|lookup\/.+|tile\/\d+\/(?:data|\d+)\/(?:x\d{3}\/)*\d{3}(?:\.p\/\d+)?)$/s
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“go env GOPROXY” prints it, before the comma',

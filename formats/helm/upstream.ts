@@ -115,7 +115,7 @@ export function* chartsIn(index: Uint8Array): Generator<readonly [name: string, 
   const entries = end < 0 ? rest : rest.slice(0, end)
   const [indent = ''] = /^ +(?=[^\s#-])/m.exec(entries) ?? []
   if (indent === '') return
-  const heads = [...entries.matchAll(new RegExp(`^${indent}(?=[^\\s#-])(.+?):(?:[^\\S\\n].*)?\\r?\\n`, 'gm'))]
+  const heads = [...entries.matchAll(new RegExp(`^${indent}(?=[^\\s#-])(.+?):(?=\\s).*\\r?\\n?`, 'gm'))]
   for (const [i, head] of heads.entries()) {
     const part = entries.slice(head.index + head[0].length, heads[i + 1]?.index)
     yield [(head[1] ?? '').replace(/^(['"])(.*)\1$/, '$2'), Buffer.from(part)]

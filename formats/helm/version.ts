@@ -6,7 +6,8 @@ import semver from 'semver'
 
 /** The length that remains for a tag. */
 const MAX_LENGTH = 128
-const VERSION = /^v?0*(\d+)(?:\.0*(\d+))?(?:\.0*(\d+))?((?:-[0-9A-Za-z.-]+)?(?:\+[0-9A-Za-z.-]+)?)$/
+const VERSION =
+  /^v?0*(0|[1-9]\d*)(?:\.0*(0|[1-9]\d*))?(?:\.0*(0|[1-9]\d*))?((?:-[0-9A-Za-z.-]+)?(?:\+[0-9A-Za-z.-]+)?)$/
 
 export function isVersion(text: string): boolean {
   return text.length <= MAX_LENGTH && parse(text) !== null

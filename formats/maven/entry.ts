@@ -48,7 +48,8 @@ export function isComplete({ meta, files }: Manifest): boolean {
   const packaging = readEntry(meta)?.packaging
   return (
     packaging === 'pom' ||
-    (packaging !== undefined && files.some(({ path }) => !isAttachment({ path }) && !/\.pom(?:\.[a-z.]+)?$/.test(path)))
+    (packaging !== undefined &&
+      files.some(({ path }) => !isAttachment({ path }) && !/\.pom(?:\.[a-z.]{1,64})?$/.test(path)))
   )
 }
 

@@ -157,7 +157,7 @@ function optional(name: string, text: string | undefined): string {
 
 function renderDocument(parts: string[], { modified }: Package): RenderedIndex {
   // One element per line is easier to read, and costs almost nothing after compression.
-  const lines = parts.join('').replace(/(<\/[^>]+>|<[a-z]\w*>(?=<))/gi, '$1\n')
+  const lines = parts.join('').replace(/(<\/[^<>]+>|<[a-z]\w*>(?=<))/gi, '$1\n')
   const body = `<?xml version="1.0" encoding="UTF-8"?>\n<metadata modelVersion="1.1.0">\n${lines}</metadata>\n`
   return { contentType: 'application/xml', body, modified }
 }

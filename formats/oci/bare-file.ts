@@ -72,7 +72,7 @@ function nameOf(file: BareFile, reference: string | undefined): { name: string; 
 
 /** Splits a reference into name and tag, without the host of another registry and without Docker's default folder `library/`. */
 export function splitReference(reference: string | undefined): { name: string | undefined; tag: string | undefined } {
-  const [, path, tag] = /^(.+?)(?::([^:/@]+))?(?:@.+)?$/.exec(reference ?? '') ?? []
+  const [, path, tag] = /^(.+?)(?::([^:/@]+))?(?:@.+)?$/s.exec(reference ?? '') ?? []
   const segments = path?.split('/') ?? []
   if (segments.length > 1 && /[.:]|^localhost$/.test(segments[0] ?? '')) segments.shift()
   if (segments.length > 1 && segments[0] === 'library') segments.shift()

@@ -142,7 +142,7 @@ async function contentOf(name: string, layer: JsonObject, source: SignatureSourc
 function subjectFor(name: string, digest: string): SignedSubject {
   const [algorithm = '', hex] = digest.split(':')
   const isName = (reference = '') => {
-    const [image = ''] = decodedPurl(reference).split(/@|:(?=[^/]*$)/, 1)
+    const [image = ''] = decodedPurl(reference).split(/@|:(?=[^/:@]*(?:@|$))/, 1)
     return reference === '' || `/${image}`.endsWith(`/${name}`)
   }
   return { digests: { [algorithm]: hex }, isName }

@@ -51,7 +51,7 @@ function classified(classifiers: readonly string[]): string | undefined {
 /** `requests[socks] (>=2.0,<3) ; extra == "net"`. What only an extra needs is optional. */
 function dependencyOf(requirement: string): VersionDependency[] {
   const [, name, written = '', marker = ''] =
-    /^\s*([A-Za-z0-9][\w.-]*)\s*(?:\[[^\]]*\])?\s*([^;]*)(?:;(.*))?$/s.exec(requirement) ?? []
+    /^\s*([A-Za-z0-9][\w.-]*)\s*(?:\[[^\]]*\])?\s*([^;]*)(?:;(.*))?/s.exec(requirement) ?? []
   if (name === undefined) return []
   const range = written.trim().replace(/^\((.*)\)$/s, '$1')
   return [{ name: normalName(name), range, kind: /\bextra\b/.test(marker) ? 'optional' : 'runtime' }]

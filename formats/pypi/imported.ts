@@ -9,7 +9,7 @@ import { normalName } from './name.js'
 export const imports: ImportSupport = {
   place({ path }) {
     if (/\.(?:metadata|provenance|html)$|(?:^|\/)simple(?:\/[^/.]*)?\/?$/.test(path)) return undefined
-    return { group: normalName(path.replace(/^.*\//, '').replace(/-\d.*$/, '')) }
+    return { group: normalName(path.replace(/^.*\//, '').replace(/-\d.*/s, '')) }
   },
   requests(file) {
     const { attestations } = file.item

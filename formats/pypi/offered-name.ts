@@ -27,7 +27,7 @@ const BINARY_KINDS: Readonly<Record<string, string>> = {
   dmg: 'bdist_dmg',
 }
 /** The platform after the version: '-py2.7-win32', '.win-amd64-py3.4', '.linux-x86_64'. */
-const BUILT_FOR = /[.-](?:py\d|linux|macosx|win|cygwin).*$/
+const BUILT_FOR = /[.-](?:py\d|linux|macosx|win|cygwin).*/s
 /** The release and the processor of an .rpm file. */
 const BUILD = /-\d+\.\w+$/
 /** A version that PEP 440 does not allow, but that can be the name of a folder. */

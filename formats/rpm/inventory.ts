@@ -37,12 +37,12 @@ function packageIn({ url }: OtherRegistry, entry: Buffer): InventoryFile {
   if (!offer || path === undefined)
     throw new RegistryError('upstream', "An entry of the source's list names no package")
   const text = entry.toString('utf8')
-  const [, base] = /<location[^>]*\sxml:base="(https?:[^"]*?)\/?"/.exec(text) ?? []
-  const [, type = '', sum] = /<checksum[^>]*\stype="(\w+)"[^>]*>\s*([0-9a-f]+)/.exec(text) ?? []
+  const [, base] = /<location[^<>]*\sxml:base="(https?:[^"]*?)\/?"/.exec(text) ?? []
+  const [, type = '', sum] = /<checksum[^<>]*\stype="(\w+)"[^<>]{0,200}>\s*([0-9a-f]+)/.exec(text) ?? []
   return {
     path: path.replace(/^(?:\.\.?\/)+/, ''),
     location: new URL(`./${encodePath(path)}`, base === undefined ? url : `${base}/`).href,
-    size: Number(/<size[^>]*\spackage="(\d+)"/.exec(text)?.[1]) || undefined,
+    size: Number(/<size[^<>]*\spackage="(\d+)"/.exec(text)?.[1]) || undefined,
     digests: { [type === 'sha' ? 'sha1' : type]: sum },
     publishedAt: offer.publishedAt || undefined,
   }

@@ -5,7 +5,7 @@ import { versionOf } from './version.js'
 
 const LIMITS = { elements: 10_000, depth: 10 }
 /** Parts of an entry that are not shown. Some packages have thousands of them. */
-const UNUSED = /<rpm:(provides|obsoletes|conflicts|supplements|enhances)>[\s\S]*?<\/rpm:\1>|<file\b[\s\S]*?<\/file>/g
+const UNUSED = /<rpm:(provides|obsoletes|conflicts|supplements|enhances)>[\s\S]*?(?:<\/rpm:\1>|$)|<file\b[^<]*<\/file>/g
 
 export function readOffer(entry: Uint8Array): (OfferedVersion & { name: string }) | undefined {
   const text = Buffer.from(entry).toString('utf8').replace(UNUSED, '')

@@ -5,7 +5,7 @@ import { fieldsIn, textOr } from '../text/facts.js'
 export const purl: PackageUrlRules = {
   isOfDistribution: true,
   details: ({ version: recorded, meta }) => {
-    const [, epoch, version = recorded, arch] = /^(?:(\d+):)?(.+-.+)\.(\w+)$/.exec(recorded) ?? []
+    const [, epoch, version = recorded, arch] = /^(?:(\d+):)?(.[^-]*-.+)\.(\w+)$/.exec(recorded) ?? []
     const source = textOr(fieldsIn(meta).sourceRpm)
     return { version, qualifiers: { arch, epoch, upstream: source?.endsWith('.rpm') ? source : undefined } }
   },

@@ -41,7 +41,7 @@ const indexSets: UpstreamIndexSupport = {
       : undefined
   },
   // Most repositories name their lists like this; others are found under the path without the digest.
-  lastingPath: (path, digest) => path.replace(/[^/]+$/, (name) => `${digest}-${name}`),
+  lastingPath: (path, digest) => path.replace(/(?<![^/])[^/]+$/, (name) => `${digest}-${name}`),
   digestIn: (path) => /\/([0-9a-f]{64})-[^/]+$/.exec(path)?.[1] as Digest | undefined,
   offers: {
     isList: (path) => /(?:^|\/)repodata\/primary\.xml(?:\.\w+)?$/.test(path),
@@ -157,7 +157,7 @@ function nameOf(entry: Uint8Array): string {
 function versionIn(entry: Uint8Array): string {
   const text = headOf(entry)
   const arch = /^<package[^>]*\sarch="([^"]*)"/.exec(text)?.[1] ?? /<arch>([^<]*)</.exec(text)?.[1] ?? ''
-  const [, about = ''] = /<version\s([^>]*)>/.exec(text) ?? []
+  const [, about = ''] = /<version\s([^<>]*)>/.exec(text) ?? []
   const attribute = (name: string) => new RegExp(`\\b${name}="([^"]*)"`).exec(about)?.[1] ?? ''
   return versionOf({ epoch: Number(attribute('epoch')), version: attribute('ver'), release: attribute('rel'), arch })
 }

@@ -96,7 +96,7 @@ export class GemReader {
 
   /** RubyGems refuses to install a gem whose checksums are wrong. */
   #compare(checksums: string): void {
-    for (const [, algorithm, lines = ''] of checksums.matchAll(/^(SHA256|SHA512):\n((?: +.*\n)*)/gm))
+    for (const [, algorithm, lines = ''] of checksums.matchAll(/^(SHA256|SHA512):\n((?: .*\n)*)/gm))
       for (const [, path = '', sum] of lines.matchAll(/^ +(\S+): ["']?([0-9a-f]{64,128})["']?$/gm)) {
         const hash = this.#hashes.get(path)?.[algorithm as 'SHA256' | 'SHA512']
         if (hash && hash.copy().digest('hex') !== sum) throw invalid(`has a wrong checksum of its ${path}`)

@@ -2,7 +2,7 @@
 import { type ImportSupport, sendText } from '../../protocol/format/imported-file.js'
 
 const INDEX =
-  /(?:^|\/)(?:(?:\w+_)?specs\.4\.8(?:\.gz)?|versions|names|info\/[^/]+|[^/]+\.gemspec\.rz|dependencies\/.+)$/
+  /(?:^|\/)(?:(?:\w+_)?specs\.4\.8(?:\.gz)?|versions|names|info\/[^/]+|[^/]+\.gemspec\.rz|dependencies\/.+)$/s
 
 export const imports: ImportSupport = {
   place: ({ path }) => (!path.endsWith('.gem') && INDEX.test(path) ? undefined : {}),

@@ -36,7 +36,7 @@ export async function* pagesFrom(
   let page = await registry.document(address, request)
   for (let count = 1; page; count++) {
     yield page
-    const [, link] = /<([^>]+)>[^,]*;\s*rel="?next\b/.exec(page.headers.get('link') ?? '') ?? []
+    const [, link] = /<([^<>]+)>[^,<]*;\s*rel="?next\b/.exec(page.headers.get('link') ?? '') ?? []
     if (link === undefined) return
     const next = URL.canParse(link, page.url.href) ? new URL(link, page.url) : page.url
     if (next.href === page.url.href || count >= MAX_PAGES)

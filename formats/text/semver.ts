@@ -7,8 +7,12 @@ export function compareSemver(a: string, b: string): number | undefined {
   return one && other ? semver.compare(one, other) : undefined
 }
 
-/** Ranges as npm and Helm write them. undefined: it is none, such as a tag or a URL. */
+/** The library needs more than linear time for a range. */
+const MAX_RANGE = 1024
+
+/** Ranges as npm and Helm write them. undefined: it is none, such as a tag or a URL, or it is too long to tell. */
 export function admitsSemver(range: string, version: string): boolean | undefined {
+  if (range.length > MAX_RANGE) return undefined
   const spaced = range.replaceAll(',', ' ')
   return semver.validRange(spaced) !== null && semver.valid(version) ? semver.satisfies(version, spaced) : undefined
 }

@@ -46,7 +46,9 @@ export function escapeXml(text: string): string {
 }
 
 const CODE = 'invalid_xml'
-const NAME = '[A-Za-z_:\\u00c0-\\ufffd][\\w:.\\-\\u00b7-\\ufffd]*'
+const LETTER = '[\\w:.\\-\\u00b7-\\ufffd]'
+/** Some letters count as spaces, too. The lookaheads decide where a name begins and ends, so that no other way is tried. */
+const NAME = `(?!\\s)[A-Za-z_:\\u00c0-\\ufffd]${LETTER}*(?!${LETTER})`
 const START = new RegExp(`<(${NAME})`, 'y')
 const ATTRIBUTE = new RegExp(`\\s+(${NAME})\\s*=\\s*(?:"([^"<]*)"|'([^'<]*)')`, 'y')
 const START_END = /\s*(\/?)>/y

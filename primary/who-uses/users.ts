@@ -111,6 +111,6 @@ function requirementJudge(seen: readonly { suspect: Suspect; wanted: string; isC
 /** Where a format has a notation of its own, a version alone may stand for a range, as in Cargo. */
 function isPinned(requirement: string, version: string, { format }: Suspect): boolean {
   const { admits: own } = format.grammar ?? {}
-  const later = version.replace(/^(\d+\.\d+\.)\d+.*$/, '$1999999')
+  const later = version.replace(/^(\d+\.\d+\.)\d.*$/, '$1999999')
   return !own || (later !== version && own(requirement, later) === false)
 }

@@ -31,9 +31,9 @@ export type EntryQuery = CatalogueQuery & Pick<ClientSearch, 'labelled' | 'accep
 
 const FIELD = /^(licen[cs]e|depends|keyword|property|file|version|name|sha1|sha256|sha512|md5|checksum):(.+)$/is
 const CHECKSUM = /^(?:[0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64}|[0-9a-f]{128})$/i
-const VERSION = /^v?\d+(?:\.[\dA-Za-z]+)+(?:[-+~_.][\w.+~-]*)?$/
+const VERSION = /^v?\d+\.[\dA-Za-z][\w.+~-]*$/
 /** A name, a version that begins with a digit, and an ending. */
-const FILE = /^([\w.+-]+?)[-_.]v?(\d[^/]*)\.(?:[a-z]{1,5}\d?|tar\.\w+)$/i
+const FILE = /^([\w.+-]+?)[-_.]v?(\d[^/]{0,255})\.(?:[a-z]{1,5}\d?|tar\.\w+)$/i
 const MAX_TERMS = 20
 
 export function parseQuery(text: string): CatalogueQuery {

@@ -140,7 +140,7 @@ export class SeenLines {
 
 /** Each with its line break. */
 function linesOf(block: string): string[] {
-  return block.match(/.*\n/g) ?? []
+  return block.match(/[^\n]*\n/gy) ?? []
 }
 
 function nameOf(line: string): string {

@@ -36,7 +36,7 @@ export function addressText(bytes: Uint8Array): string {
 export function normalizeAddress(text: string): string | undefined {
   const bare = text.trim().replace(/^\[(.*)\](?::\d+)?$/, '$1')
   if (isIP(bare) === 4) return bare
-  if (isIP(bare) === 6) return unmapped(new URL(`http://[${bare.replace(/%.*$/, '')}]/`).hostname.slice(1, -1))
+  if (isIP(bare) === 6) return unmapped(new URL(`http://[${bare.replace(/%.*/s, '')}]/`).hostname.slice(1, -1))
   const withoutPort = bare.replace(/:\d+$/, '')
   return isIP(withoutPort) === 4 ? withoutPort : undefined
 }

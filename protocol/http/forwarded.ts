@@ -31,7 +31,7 @@ export function forwarded(peer: string, headers: Headers, trusted: AddressList):
 
 /** Removes trailing slashes. undefined: the text is not a valid prefix, or could have another meaning in some context. */
 export function prefixOf(path: string | undefined): string | undefined {
-  const prefix = path?.replace(/\/+$/, '')
+  const prefix = path?.replace(/(?<!\/)\/+$/, '')
   return prefix === '' || (prefix !== undefined && PREFIX.test(prefix)) ? prefix : undefined
 }
 

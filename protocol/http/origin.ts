@@ -59,7 +59,10 @@ export function origins(options: OriginOptions): Origins {
 
 /** The URL under which others reach this process: the first public URL, or else the address it listens on, or else this machine's name. */
 export function advertisedUrl({ publicUrls, scheme, host, port }: OriginOptions): string {
-  return publicUrls[0]?.replace(/\/+$/, '') ?? `${scheme}://${bracketed(isWildcard(host) ? hostname() : host)}:${port}`
+  return (
+    publicUrls[0]?.replace(/(?<!\/)\/+$/, '') ??
+    `${scheme}://${bracketed(isWildcard(host) ? hostname() : host)}:${port}`
+  )
 }
 
 /** Caches origins by host, because nearly all requests name one of very few hosts. Requests with proxy headers are not cached. */

@@ -9,6 +9,6 @@ export function namesLicence(glob: string, licence: string): boolean {
   const text = licence.toLowerCase().replace(/[()]/g, ' ').trim()
   if (text === '') return false
   return text
-    .split(/\s+or\s+/)
-    .every((choice) => choice.split(/\s+(?:and|with)\s+/).some((one) => matches(wanted, one)))
+    .split(/(?<!\s)\s+or\s+/)
+    .every((choice) => choice.split(/(?<!\s)\s+(?:and|with)\s+/).some((one) => matches(wanted, one)))
 }

@@ -32,9 +32,9 @@ export function admits(requirement: string, version: string, grammar: Grammar = 
 /** The comparisons that an interval such as `[1.0, 2.0)` stands for. Unions of intervals lead to a term that is not understood. */
 function intervalIn(text: string): string[] | undefined {
   if (!/^[[(]/.test(text)) return undefined
-  const [, open, low = '', comma, high = '', close] =
-    /^([[(])\s*([\w.+-]*)\s*(,?)\s*([\w.+-]*)\s*([\])])$/.exec(text) ?? []
-  if (open === undefined || (comma === '' && high !== '')) return ['?']
+  const [, open, low = '', comma = '', high = '', close] =
+    /^([[(])\s*(?:([\w.+-]+)\s*)?(?:(,)\s*(?:([\w.+-]+)\s*)?)?([\])])$/.exec(text) ?? []
+  if (open === undefined) return ['?']
   if (comma === '') return [low]
   return [low && `${open === '[' ? '>=' : '>'}${low}`, high && `${close === ']' ? '<=' : '<'}${high}`].filter(Boolean)
 }

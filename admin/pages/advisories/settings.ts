@@ -160,10 +160,10 @@ ${administers && closed('Change the policy', form(), forms.wasRefused('policy'))
 
 async function savePolicy({ rest, form }: FormSubmission): Promise<FormResult> {
   const releases = linesOf(form, 'releases').map((line) => {
-    const [, key, globs] = /^(\S+?)\s*=\s*(.+)$/.exec(line) ?? []
+    const [, key, globs] = /^([^\s=]+)\s*=\s*(\S.*)$/.exec(line) ?? []
     if (key === undefined || globs === undefined)
       throw new RegistryError('invalid', `“${line}” is not repository = release`)
-    return [key, globs.split(/\s*,\s*/)]
+    return [key, globs.split(',').map((glob) => glob.trim())]
   })
   const policy = { block_from: filledValue(form, 'block_from'), own_names: listOf(form, 'own_names') }
   await rest.send('PATCH', api`/advisory-policy`, { ...policy, releases: Object.fromEntries(releases) })

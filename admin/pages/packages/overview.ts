@@ -96,7 +96,9 @@ function about({ version, part }: OpenPackage): Html {
 
 /** Names, without e-mail addresses and home pages. */
 function peopleOf(authors: readonly string[]): string {
-  const names = authors.slice(0, MOST_PEOPLE).map((author) => author.replace(/\s*(?:<[^>]*>|\([^)]*\))/g, '') || author)
+  const names = authors
+    .slice(0, MOST_PEOPLE)
+    .map((author) => author.replace(/(?<!\s)\s*(?:<[^<>]*>|\([^()]*\))/g, '') || author)
   return names.join(', ') + (authors.length > MOST_PEOPLE ? ` and ${authors.length - MOST_PEOPLE} more` : '')
 }
 

@@ -21,7 +21,7 @@ const README = /^readme(?:\.(?:md|markdown|mkd|txt|rst|rdoc|adoc))?$/i
 const PLAIN = /\.(?:txt|rst|rdoc|adoc)$/i
 /** Manifests that may name a README anywhere in the archive. */
 const POINTERS = [
-  { manifest: /\.nuspec$/, path: /<readme>\s*([^<]{1,500}?)\s*<\/readme>/ },
+  { manifest: /\.nuspec$/, path: /<readme>\s*([^<\s](?:[^<]{0,498}[^<\s])?)\s*<\/readme>/ },
   { manifest: /^Cargo\.toml$/, path: /^readme ?= ?"([^"]{1,500})"/m },
 ]
 const ARCHIVE = /\.(?:tgz|tar\.gz|crate|gem|nupkg|zip|whl|jar)$/

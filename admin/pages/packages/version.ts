@@ -78,5 +78,5 @@ const MOST_TAGS = 8
 
 /** Publishers choose the length of their texts. */
 export function clipped(text: string, most = 300): string {
-  return text.length > most ? `${text.slice(0, most).replace(/\s+\S{0,30}$/, '')} …` : text
+  return text.length > most ? `${text.slice(0, most).replace(/(?<!\s)\s+\S{0,30}$/, '')} …` : text
 }

@@ -40,6 +40,6 @@ const BRIEF_CHARACTERS = 140
 export function brief(description: string): Content {
   if (description === '') return undefined
   const isLong = description.length > BRIEF_CHARACTERS
-  const text = isLong ? `${description.slice(0, BRIEF_CHARACTERS).replace(/\s+\S*$/, '')} …` : description
+  const text = isLong ? `${description.slice(0, BRIEF_CHARACTERS).replace(/(?<!\s)\s+\S*$/, '')} …` : description
   return html` <small>${text}</small>`
 }

@@ -171,7 +171,7 @@ function draftOf(form: URLSearchParams): Pick<Rule, 'claims'> & Record<string, u
   const wanted = new Map<string, string[]>()
   for (const line of linesOf(form, 'claims')) {
     // Names of claims can be URLs.
-    const [, name, value] = /^(\S+):\s+(.+)$/.exec(line) ?? /^([^:\s]+)\s*[:=]\s*(.+)$/.exec(line) ?? []
+    const [, name, value] = /^(\S+):\s+(\S.*)$/.exec(line) ?? /^([^:\s]+)\s*[:=]\s*(\S.*)$/s.exec(line) ?? []
     if (name === undefined || value === undefined)
       throw new RegistryError('invalid', `${JSON.stringify(line)} is not a claim, such as repository: acme/app`)
     wanted.set(name, [...(wanted.get(name) ?? []), value])

@@ -96,7 +96,8 @@ async function* named(
   for await (const asset of assets) {
     const { path } = asset
     if (format === 'nuget') yield { ...asset, path: path.replace(/^([^/]+)\/(\d[^/]*)(?<!nupkg)$/, '$&/$1.$2.nupkg') }
-    else if (format === 'cargo') yield { ...asset, path: path.replace(/([^/]+)\/([^/]+)\/download$/, '$1/$1-$2.crate') }
+    else if (format === 'cargo')
+      yield { ...asset, path: path.replace(/(?<![^/])([^/]+)\/([^/]+)\/download$/, '$1/$1-$2.crate') }
     else if (format === 'debian' && suite !== undefined) yield { ...asset, fields: { suite, component: 'main' } }
     else yield asset
   }

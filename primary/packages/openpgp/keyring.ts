@@ -37,7 +37,7 @@ export class Keyring {
 function clearSigned(text: string, sign: (text: string) => Uint8Array): string {
   const lines = text.replace(/\n$/, '').split('\n')
   // Spaces at the end of a line are not signed, since they can get lost on the way.
-  const signed = lines.map((line) => line.replace(/[ \t\r]+$/, '')).join('\r\n')
+  const signed = lines.map((line) => line.replace(/(?<![ \t\r])[ \t\r]+$/, '')).join('\r\n')
   const escaped = lines.map((line) => (line.startsWith('-') ? `- ${line}` : line)).join('\n')
   return `-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA512\n\n${escaped}\n${armour('SIGNATURE', sign(signed))}`
 }

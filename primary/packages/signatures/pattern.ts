@@ -15,7 +15,7 @@ export function fitsPattern(pattern: string, text: string | undefined): boolean 
 
 /** Whether a star is part of a name. Only the Git reference of a workflow may have one there, as in `@refs/tags/v*`. */
 export function hasOpenName(pattern: string): boolean {
-  const [address = ''] = /:\/\/[^/]+\/[^@]*@/.exec(pattern) ? pattern.split('@', 1) : [pattern]
+  const [address = ''] = /:\/\/[^/]+\/[^@]*(@)?/.exec(pattern)?.[1] ? pattern.split('@', 1) : [pattern]
   return /[^/]\*|\*[^/@.]/.test(address)
 }
 
@@ -23,6 +23,6 @@ export function hasOpenName(pattern: string): boolean {
 export function plainSource(address: string): string {
   return address
     .replace(/^git\+/, '')
-    .replace(/(:\/\/[^/]+\/[^@#]*)[@#].*$/s, '$1')
+    .replace(/(:\/\/[^/]+\/[^@#]*).*/s, '$1')
     .replace(/(?:\.git)?\/?$/, '')
 }

@@ -77,7 +77,7 @@ function authoritySigner(signer: TrustedSigner, key: string): AuthoritySigner {
   const nameParts = parts.map((part) =>
     part
       .trim()
-      .replace(/\s*=\s*/, '=')
+      .replace(/(?<!\s)\s*=\s*/, '=')
       .replace(/^S=/, 'ST='),
   )
   if (!nameParts.every((part) => /^[A-Za-z]+=./.test(part))) throw invalid(`${subject} is no distinguished name`)

@@ -145,9 +145,9 @@ function keyOf({ realm, query }: Challenge, { scope, authorization = '' }: Token
 
 /** Parses WWW-Authenticate: Bearer realm="…",service="…",scope="… …". undefined: another scheme. Throws `upstream` for an unsafe realm. */
 function challengeOf({ url, headers }: UpstreamReply): Challenge | undefined {
-  const [, fields = ''] = /(?:^|,)\s*Bearer\s+(.*)$/i.exec(headers.get('www-authenticate') ?? '') ?? []
+  const [, fields = ''] = /(?:^|,)\s*Bearer\s+(.*)/is.exec(headers.get('www-authenticate') ?? '') ?? []
   const found = new Map<string, string>()
-  for (const [, name = '', quoted, bare] of fields.matchAll(/([a-z_]+)=(?:"([^"]*)"|([^\s",]+))/gi)) {
+  for (const [, name = '', quoted, bare] of fields.matchAll(/(?<![a-z_])([a-z_]+)=(?:"([^"]*)"|([^\s",]+))/gi)) {
     const field = name.toLowerCase()
     if (!found.has(field)) found.set(field, quoted ?? bare ?? '')
   }

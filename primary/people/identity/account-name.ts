@@ -14,7 +14,7 @@ export function accountName(name: string): string {
     .replace(/\p{M}/gu, '')
     .toLowerCase()
     .replace(/[^a-z0-9._@-]+/g, '-')
-    .replace(/^[^a-z0-9]+|-+$/g, '')
+    .replace(/^[^a-z0-9]+|(?<!-)-+$/g, '')
     .slice(0, MAX_CHARACTERS)
   if (isUserName(plain)) return plain
   throw new RegistryError('forbidden', 'The provider reports no name that is valid for an account', {

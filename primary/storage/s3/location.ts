@@ -26,7 +26,7 @@ export function bucketLocation(text: string): BucketLocation {
   const [, bucket, path = '', query = ''] =
     /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:\/([^?]*))?(?:\?(.*))?$/.exec(text) ?? []
   if (bucket === undefined) throw wrong('a bucket is written s3://bucket/prefix')
-  const prefix = path.replace(/\/+$/, '')
+  const prefix = path.replace(/(?<!\/)\/+$/, '')
   if (!/^(?:[\w.=-]+(?:\/[\w.=-]+)*)?$/.test(prefix) || prefix.split('/').some((part) => /^\.\.?$/.test(part)))
     throw wrong('the prefix in the bucket has letters, digits and -_.= between slashes')
   const options = new URLSearchParams(query)

@@ -58,7 +58,7 @@ export class MavenTrees {
   async #rootByPom({ path }: TreeFolder, files: readonly TreeFile[]): Promise<string | undefined> {
     const pom = files.find(({ name }) => name.endsWith('.pom'))
     const [group] = (pom && (await this.coordinatesIn(pom)))?.split(':') ?? []
-    const above = `/${path.replace(/(?:[^/]+\/){2}$/, '')}`
+    const above = `/${path.replace(/(?<![^/])(?:[^/]+\/){2}$/, '')}`
     const folders = `${group?.replaceAll('.', '/')}/`
     return group && above.endsWith(`/${folders}`) ? above.slice(1, -folders.length) : undefined
   }

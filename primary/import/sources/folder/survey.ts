@@ -139,7 +139,7 @@ function formatByEnding(file: string): string | undefined {
 
 /** A .dsc file, or an archive beside one of the same package. */
 function isDebianSource({ name }: TreeFile, { files }: TreeFolder): boolean {
-  if (!/_\d.*\.(?:dsc|tar\.\w+(?:\.asc)?|diff\.gz)$/.test(name)) return false
+  if (!/_\d.{0,255}\.(?:dsc|tar\.\w+(?:\.asc)?|diff\.gz)$/.test(name)) return false
   return files.some((other) => other.name.endsWith('.dsc') && packageIn(other.name) === packageIn(name))
 }
 

@@ -34,7 +34,7 @@ const INDEXES: Record<
     at: (name) => encodeURIComponent(name).replace('%40', '@'),
     read: npmFacts,
   },
-  cargo: { nameIn: /([\w-]+?)-\d+\.\d+\.\d[^/]*\.crate$/, at: indexPath, read: cargoFacts },
+  cargo: { nameIn: /(?<![\w-])([\w-]+?)-\d+\.\d+\.\d[^/]{0,255}\.crate$/, at: indexPath, read: cargoFacts },
 }
 
 /** `root`: the address of the repository's index. A package without an index comes as its files are. */

@@ -25,7 +25,7 @@ const TREES: Record<string, FormatTree> = {
   go: { generated: /\/@v\/(?:list|[^/]+\.(?:mod|info))$|\/@latest$/, packages: /\/@v\/[^/]+\.zip$/ },
   debian: { generated: /^dists\/(?!.*\.deb$)|^(?:(?:In)?Release|Packages)[.\w]*$/ },
   rpm: { generated: /(?:^|\/)(?:repodata|_tmp_\d+)\/(?!comps\.xml$)/, packages: /\.rpm$|^repodata\/comps\.xml$/ },
-  conan: { generated: /^\.conan\/|\/(?:index\.json|\.timestamp)$/, packages: /\/revisions\/.+\/files\// },
+  conan: { generated: /^\.conan\/|\/(?:index\.json|\.timestamp)$/, packages: /\/revisions\/.{1,512}\/files\// },
 }
 
 export async function* packagesIn(format: string, files: AsyncIterable<SourceItem>): AsyncIterable<SourceItem> {

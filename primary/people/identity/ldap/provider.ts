@@ -176,6 +176,7 @@ async function check(connection: DirectoryConnection, settings: LdapSettings): P
 
 /** The domain components of a name, or its last part if it has none. */
 function domainOf(dn: string): string {
-  const [normal = ''] = /(?:dc=[^,]*(?:,|$))+$/.exec(normalDn(dn) ?? '') ?? []
-  return normal || (normalDn(dn) ?? '').replace(/^.*,/, '')
+  const parts = (normalDn(dn) ?? '').split(',')
+  const first = parts.findLastIndex((part) => !part.startsWith('dc=')) + 1
+  return parts.slice(Math.min(first, parts.length - 1)).join(',')
 }
