@@ -2,13 +2,20 @@
 // packages that it uses, since loading two thousand small files takes longer than everything else in a start. What is imported only when it
 // is needed stays in files of its own.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const outdir = resolve(root, process.argv[2] ?? 'dist')
 const SOURCES = ['protocol', 'primary', 'node', 'formats', 'admin', 'deploy', 'bench', 'test']
+const files = SOURCES.filter((folder) => existsSync(join(root, folder))).flatMap((folder) =>
+  readdirSync(join(root, folder), { recursive: true })
+    .filter((name) => name.endsWith('.ts'))
+    .map((name) => join(folder, name)),
+)
+/** A reading process loads these by their names: see protocol/reading/README.md. */
+const readers = files.filter((file) => file.endsWith('.reader.ts') && !file.startsWith('test/'))
 /** What runs as a process or a thread, and what format modules import. Threads lie beside the code that starts them. */
 const PROGRAMS = {
   'deploy/cairn': 'deploy/cairn.ts',
@@ -18,6 +25,8 @@ const PROGRAMS = {
   'program/plugin-worker': 'primary/plugins/sandbox/plugin-worker.ts',
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',
+  'program/reading-process': 'protocol/reading/reading-process.ts',
+  ...Object.fromEntries(readers.map((file) => [`program/${basename(file, '.ts')}`, file])),
   'test/support/part': 'test/support/part.ts',
   'test/support/parts': 'test/support/parts.ts',
   'test/support/armed': 'test/support/armed.ts',
@@ -45,11 +54,6 @@ const common = {
   logLevel: 'warning',
 }
 
-const files = SOURCES.filter((folder) => existsSync(join(root, folder))).flatMap((folder) =>
-  readdirSync(join(root, folder), { recursive: true })
-    .filter((name) => name.endsWith('.ts'))
-    .map((name) => join(folder, name)),
-)
 await build({ ...common, entryPoints: files, outbase: '.' })
 const { metafile } = await build({
   ...common,

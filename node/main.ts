@@ -27,6 +27,7 @@ import { observeDownloads, observePart } from '../protocol/observe/part-metrics.
 import { DownloadTally } from '../protocol/observe/tally.js'
 import { openTracing } from '../protocol/observe/tracing.js'
 import { TrafficTally } from '../protocol/observe/traffic.js'
+import { waitingRoom } from '../protocol/reading/waiting-room.js'
 import { FLEET, type RepositoryRecord } from '../protocol/records.js'
 import { matchesAny } from '../protocol/runtime/glob.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
@@ -107,6 +108,8 @@ async function compose(
     reverifyMs: settings.reverifySeconds * 1000,
   })
   life.onClose(() => cache.close())
+
+  life.onClose(await waitingRoom.useFolder(join(settings.data, 'reading')))
 
   const pending = await Pending.open(join(settings.data, 'pending'))
   life.onClose(() => pending.close())

@@ -9,6 +9,7 @@ import { drainPorts } from '../protocol/app/drain.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
 import { observePart } from '../protocol/observe/part-metrics.js'
 import { openTracing } from '../protocol/observe/tracing.js'
+import { waitingRoom } from '../protocol/reading/waiting-room.js'
 import type { Digest } from '../protocol/records.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings, RunningPart } from '../protocol/settings.js'
@@ -99,6 +100,7 @@ async function compose(
 
   // Storage: keys, the database with its records, the content store, the signed log.
   const storage = await openStorage(settings, root, { log, life, now, role, tracing })
+  life.onClose(await waitingRoom.useFolder(join(settings.data, 'reading')))
   const { keysDir, keys, pool, state, ledger, blobs, signing, pieceRequests } = storage
 
   const embedded = settings.databaseUrl === undefined ? join(settings.data, 'postgres') : undefined

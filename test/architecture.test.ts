@@ -1,7 +1,7 @@
 /** The shape of the tree, kept by a test: who may import whom, what formats may not touch, one file that knows the HTTP library. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, normalize, relative } from 'node:path'
+import { basename, dirname, join, normalize, relative } from 'node:path'
 import { it } from 'node:test'
 import { packageRoot } from '../deploy/root.js'
 
@@ -153,6 +153,16 @@ it('what has a deadline has one that is not collected as garbage', () => {
     .filter((path) => path !== 'protocol/runtime/deadline.ts')
     .filter((path) => readFileSync(join(root, path), 'utf8').includes('AbortSignal.timeout('))
   assert.deepEqual(wrong, [])
+})
+
+it('each reader names its own file, and no two such files have the same name', () => {
+  const readers = sources.filter(({ path }) => /\breader(<.*>)?\(\{/.test(readFileSync(join(root, path), 'utf8')))
+  const names = readers.map(({ path }) => basename(path, '.ts'))
+  assert.equal(new Set(names).size, names.length)
+  for (const [at, { path }] of readers.entries()) {
+    assert.match(path, /\.reader\.ts$/)
+    assert.ok(readFileSync(join(root, path), 'utf8').includes(`new URL('./${names[at]}.js', import.meta.url)`), path)
+  }
 })
 
 it('the build writes a file for each worker thread beside the code that starts it', () => {

@@ -3,16 +3,22 @@
  * look up a name that a client chose.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import { checkJsonBudget } from '../../protocol/reading/json-budget.js'
 import { describeJsonError } from '../../protocol/runtime/json-error.js'
 
 export type JsonObject = Record<string, unknown>
 
-/** Throws `invalid`, also for bytes that are not UTF-8 and for a byte order mark. For a text, the message says where it breaks. */
-export function parseJson(source: string | Uint8Array, what = 'The body'): unknown {
+/**
+ * Throws `invalid`, also for bytes that are not UTF-8 and for a byte order mark. For a text, the message says where it breaks. Throws
+ * `too_large` for too many values or levels.
+ */
+export function parseJson(source: string | Uint8Array, what = 'The body', mostValues?: number): unknown {
   try {
     const text = typeof source === 'string' ? source : UTF8.decode(source)
+    checkJsonBudget(text, what, mostValues)
     return MAY_NAME_PROTO.test(text) ? JSON.parse(text, withoutProto) : JSON.parse(text)
   } catch (cause) {
+    if (cause instanceof RegistryError) throw cause
     const place = typeof source === 'string' ? ` (${describeJsonError(source)})` : ''
     throw new RegistryError('invalid', `${what} is not JSON${place}`, { cause, code: 'invalid_json' })
   }

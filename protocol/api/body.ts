@@ -6,21 +6,37 @@ import type { z } from 'zod'
 import { bounded } from '../blobs/bounded.js'
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
+import { checked } from '../reading/checked.js'
+import { checkJsonBudget } from '../reading/json-budget.js'
+import { pace } from '../reading/pace.js'
 import { collect } from '../runtime/chunks.js'
 
 const MAX_JSON_BYTES = 1024 * 1024
 const MAX_FORM_BYTES = 64 * 1024
 const DEADLINE_MS = 30_000
-const MAX_PROBLEMS = 3
+/** Checking this many takes about 30 ms. */
+const MAX_VALUES = 100_000
 
 /** Throws `invalid` with the first few problems, or `too_large`. */
 export async function readJson<T>(request: HttpRequest, schema: z.ZodType<T>, maxBytes = MAX_JSON_BYTES): Promise<T> {
+  requireJson(request)
+  const bytes = await readAll(request, maxBytes)
+  if (pace.isDue) await pace.rest()
+  return parseBody(bytes, schema, MAX_VALUES)
+}
+
+/** Throws `invalid` unless the headers allow the body to be read as JSON. */
+export function requireJson(request: Pick<HttpRequest, 'headers'>): void {
   const type = request.headers.get('content-type')?.split(';', 1)[0]?.trim().toLowerCase()
   if (type !== undefined && type !== 'application/json' && !type.endsWith('+json'))
     throw new RegistryError('invalid', 'The body must be application/json', { code: 'content_type' })
   if ((request.headers.get('content-encoding') ?? 'identity') !== 'identity')
     throw new RegistryError('invalid', 'The body must not be encoded', { code: 'content_encoding' })
-  return validate(parse(await readAll(request, maxBytes)), schema, 'body')
+}
+
+/** Throws `invalid` with the first few problems, or `too_large`. */
+export function parseBody<T>(bytes: Buffer, schema: z.ZodType<T>, mostValues?: number): T {
+  return validate(parse(bytes, mostValues), schema, 'body')
 }
 
 /** Returns the fields of a form. If a name occurs twice, the first value counts. Throws `invalid` or `too_large`. */
@@ -33,12 +49,8 @@ export async function readForm(request: HttpRequest, maxBytes = MAX_FORM_BYTES):
 
 /** `what`: 'body' or 'query', for the error message. */
 export function validate<T>(value: unknown, schema: z.ZodType<T>, what: string): T {
-  const parsed = schema.safeParse(value)
-  if (parsed.success) return parsed.data
-  const problems = parsed.error.issues.slice(0, MAX_PROBLEMS).map((issue) => {
-    const at = issue.path.map(String).join('.')
-    return at === '' ? issue.message : `${at.slice(0, 100)}: ${issue.message}`
-  })
+  const { data, problems } = checked(schema, value)
+  if (!problems) return data
   throw new RegistryError('invalid', `The ${what} is not right. ${problems.join('; ')}`.slice(0, 1000), {
     code: `${what}_invalid`,
   })
@@ -58,11 +70,14 @@ async function readAll(request: HttpRequest, limit: number): Promise<Buffer> {
   }
 }
 
-function parse(bytes: Buffer): unknown {
+function parse(bytes: Buffer, mostValues: number | undefined): unknown {
   if (bytes.length === 0) return {}
   try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    checkJsonBudget(text, 'The body', mostValues)
+    return JSON.parse(text)
   } catch (cause) {
+    if (cause instanceof RegistryError) throw cause
     throw new RegistryError('invalid', 'The body is not JSON in UTF-8', { cause, code: 'body_invalid' })
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Runs a limited number of tasks at the same time. Clients take turns, and one client never has all places, so that somebody who asks for
+ * Runs a limited number of tasks at the same time. Clients take turns, and one client never has all of several places, so that somebody who asks for
  * much work does not keep others waiting.
  */
 export class FairQueue {
@@ -9,7 +9,6 @@ export class FairQueue {
   /** The client that waits for its turn the longest comes first. */
   readonly #waiting = new Map<string, (() => void)[]>()
 
-  /** `most`: at least 2. */
   constructor(most: number) {
     this.#most = most
   }
@@ -34,7 +33,7 @@ export class FairQueue {
     if (running === this.#most) return
     for (const [client, [start, ...others]] of this.#waiting) {
       const own = this.#running.get(client) ?? 0
-      if (!start || own === this.#most - 1) continue
+      if (!start || own === Math.max(1, this.#most - 1)) continue
       this.#running.set(client, own + 1)
       // The next turn of this client comes after those of all others.
       this.#waiting.delete(client)
