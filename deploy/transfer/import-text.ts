@@ -37,6 +37,7 @@ export function statusText(status: ImportStatus): string {
   const lines = [
     ...repositories.flatMap(({ from, problem }) => (problem === null ? [] : [`${from}: ${problem}`])),
     ...secrets.map(({ key, upstream_url: url }) => `${key} still needs its secret for ${url}: apply the plan again`),
+    ...(last?.notes ?? []),
     last &&
       `Round ${last.round} took ${duration(last.seconds)}: ${last.files} files copied or changed, ${size(last.bytes)}, ${last.removed} removed, ${last.failed} failed`,
     state === 'copying' || state === 'planning'

@@ -1,4 +1,7 @@
-/** Makes the repositories of a plan. Applying it again changes only what differs, and only in repositories that the import has created. */
+/**
+ * Makes the repositories of a plan. Applying it again changes only what differs, and only in repositories that the import has created. It
+ * never widens what an administrator has narrowed here.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
@@ -10,6 +13,7 @@ import type { UpstreamCredential } from '../packages/upstream/credentials.js'
 import { Journal } from './journal.js'
 import type { ImportParts } from './parts.js'
 import { type ImportPlan, invalidPlan, type PlannedRepository, wantedIn } from './plan.js'
+import { ImportVisibility } from './visibility.js'
 
 /** Passwords and tokens of upstreams, by the key of the remote repository. */
 export type UpstreamSecrets = Readonly<Record<string, string>>
@@ -46,38 +50,49 @@ export function checkApplicable(parts: ImportParts, plan: ImportPlan, secrets: U
   if (stray !== undefined) throw invalidPlan(`has no remote repository ${stray} that needs a secret`)
 }
 
+/** `applied`: the plan that was in force so far. */
 export async function applyRepositories(
   parts: ImportParts,
   plan: ImportPlan,
+  applied: ImportPlan | undefined,
   secrets: UpstreamSecrets,
   by: string,
 ): Promise<void> {
   const { metadata } = parts
   const { repositories } = parts.repositories
-  const created = new Set(
-    (await Journal.of(parts, plan.name)).flatMap(({ head }) => (head.is_created ? head.scope : [])),
-  )
+  const created = await Journal.createdBy(parts, plan.name)
+  const visibility = await ImportVisibility.of(parts, plan.name)
+  if (applied) await visibility.noteApplied(applied)
+  const earlier = new Map((applied ? wantedIn(applied) : []).toReversed().map((one) => [one.key, one]))
   const owned = new Map<string, PlannedRepository>()
   for (const planned of wantedIn(plan)) {
     const { from: source, key } = planned
     const draft = draftOf(planned)
     const present = metadata.repository(key)
     const record = present ?? (await repositories.create(draft, by))
-    if (!present) created.add(record.scope)
+    if (!present) {
+      created.add(record.scope)
+      earlier.delete(key)
+    }
     const isCreated = created.has(record.scope)
     await Journal.ensure(parts, { name: plan.name, source, scope: record.scope, isCreated })
     // The first of several entries with one key has the settings.
     if (isCreated && !owned.has(key)) {
       owned.set(key, planned)
-      if (differs(record, draft)) await repositories.update(key, draft, by)
+      const changes = withoutRepeatedLimits(draft, earlier.get(key))
+      if (visibility.wasClosed(record)) changes.public = undefined
+      if (differs(record, changes)) await repositories.update(key, changes, by)
     }
     if (isCreated) await reserveNames(parts, planned, by)
     const credential = credentialOf(planned, secrets)
     if (credential && metadata.repository(key)?.upstream === draft.upstream)
       await repositories.update(key, { credential }, by)
   }
-  for (const { key, members = [] } of owned.values()) {
+  await visibility.noteApplied(plan)
+  for (const { key, members: planned = [] } of owned.values()) {
     const present = metadata.repository(key)?.members ?? []
+    // A member that was taken out here stays out.
+    const members = planned.filter((member) => present.includes(member) || !earlier.get(key)?.members?.includes(member))
     if (isDeepStrictEqual(present, members)) continue
     for (const [i, member] of members.entries()) await repositories.addMember(key, member, i + 1, by)
     for (const member of present) if (!members.includes(member)) await repositories.removeMember(key, member, by)
@@ -152,6 +167,16 @@ function draftOf(planned: PlannedRepository): RepositoryDraft {
     formerNames: planned.former_names,
     hosts: planned.hosts,
   }
+}
+
+/** The settings that say who reaches a repository and what may be written count only where the plan has changed them. */
+function withoutRepeatedLimits(draft: RepositoryDraft, earlier: PlannedRepository | undefined): RepositoryDraft {
+  const changes = { ...draft }
+  const before = earlier && draftOf(earlier)
+  for (const field of ['immutableTags', 'quota', 'formerNames', 'hosts'] as const)
+    if (before && isDeepStrictEqual(before[field], draft[field])) changes[field] = undefined
+  if (before?.redeploy && draft.redeploy) changes.redeploy = undefined
+  return changes
 }
 
 function differs(record: RepositoryRecord, draft: RepositoryDraft): boolean {

@@ -16,7 +16,7 @@ import type { Journal } from './journal.js'
 import { mapRepositories } from './mapping.js'
 import type { ImportParts } from './parts.js'
 import type { SecretsSummary } from './people/secrets.js'
-import { importPeople, importSecrets, surveyPeople } from './people/step.js'
+import { importSecrets, surveyPeople } from './people/step.js'
 import { checkPlan, type ImportPlan, invalidPlan, parsePlan } from './plan.js'
 import { planText } from './plan-text.js'
 import { RoundProgress } from './progress.js'
@@ -24,6 +24,7 @@ import { type ListPage, publishedHere, reportOf } from './report.js'
 import { plannedJournals, runRound } from './round.js'
 import { type ImportSummary, isBusy, repositoryStatus, summaryOf } from './status.js'
 import { survey } from './survey.js'
+import { ImportVisibility } from './visibility.js'
 
 export interface PlanApproval {
   /** YAML. Default: the plan that waits for a yes, or the one that was applied. */
@@ -93,7 +94,8 @@ export class Imports {
       checkApplicable(this.#parts, plan, secrets)
       await this.#requireIdle(before)
       await this.#table.ensure(name, boundTo(plan.source.address, credential))
-      await applyRepositories(this.#parts, plan, secrets, by)
+      const applied = before?.plan === undefined ? undefined : parsePlan(before.plan)
+      await applyRepositories(this.#parts, plan, applied, secrets, by)
       await this.#table.setPlan(name, text, { at: new Date(nowMs()).toISOString(), number: metadata.head.number })
       await this.#startRound(name, {}, by)
     })
@@ -154,7 +156,9 @@ export class Imports {
     const access = { source: wanted, limits, credential: await this.#table.credential(name), signal }
     const planning = this.#tracked(name, job, (progress) =>
       withSource(this.#parts, access, async (source, kind) => {
-        const mapped = mapRepositories(this.#parts, await source.repositories(), earlier.repositories)
+        const [offered, visibility] = [await source.repositories(), await ImportVisibility.of(this.#parts, name)]
+        const mapped = mapRepositories(this.#parts, offered, earlier.repositories, visibility)
+        await visibility.notePlanned(offered, earlier.repositories)
         const product = source.product ?? kind.title
         const found = await survey(this.#parts, { source, product, limits, progress, signal }, mapped)
         const repositories = mapped.map(({ planned }) => planned)
@@ -182,13 +186,10 @@ export class Imports {
       throw new RegistryError('forbidden', `${by} may no longer import; start a round yourself`)
     const principal = { name: by, user, token: undefined }
     const access = { ...plan, credential: await this.#table.credential(name), signal }
-    const counts = await this.#tracked(name, job, (progress) =>
-      withSource(this.#parts, access, async (source) => {
-        const copied = await runRound(this.#parts, { source, input, plan, principal, progress, signal, job })
-        if (!input.quick && !input.retry)
-          for (const line of await importPeople(this.#parts, source, plan, by)) job.log(line)
-        return copied
-      }),
+    const { notes, ...counts } = await this.#tracked(name, job, (progress) =>
+      withSource(this.#parts, access, (source) =>
+        runRound(this.#parts, { source, input, plan, principal, progress, signal, job }),
+      ),
     )
     const isLast = input.last ?? (input.retry !== undefined && record.rounds[0]?.is_last === true)
     const seconds = Math.round((nowMs() - Date.parse((await this.#jobOf(record))?.startedAt ?? '')) / 1000) || 0
@@ -200,6 +201,7 @@ export class Imports {
         seconds,
         is_last: isLast,
         ...counts,
+        notes,
       })
       const dueAt = new Date(nowMs() + plan.every_minutes * 60_000).toISOString()
       if (plan.every_minutes > 0 && !isLast) await this.#startRound(name, { quick: true }, by, dueAt)

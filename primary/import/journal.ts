@@ -65,6 +65,11 @@ export class Journal {
     return rows.filter(({ scope }) => metadata.scope(scope)).map((head) => new Journal(pool, head))
   }
 
+  /** The scopes of the repositories that an import has created, and whose settings it may change. */
+  static async createdBy(parts: { pool: Queryable; metadata: Metadata }, name: string): Promise<Set<string>> {
+    return new Set((await Journal.of(parts, name)).flatMap(({ head }) => (head.is_created ? head.scope : [])))
+  }
+
   static async ensure(
     { pool, metadata }: { pool: Queryable; metadata: Metadata },
     { name, source, scope, isCreated }: { name: string; source: string; scope: string; isCreated: boolean },

@@ -6,6 +6,7 @@ import { checkNames, offeredBy } from './apply.js'
 import type { ImportParts } from './parts.js'
 import type { PlannedRepository } from './plan.js'
 import type { SourceRepository } from './source.js'
+import type { ImportVisibility } from './visibility.js'
 
 export interface MappedRepository {
   source: SourceRepository
@@ -15,17 +16,26 @@ export interface MappedRepository {
 
 type MappingParts = Pick<ImportParts, 'metadata' | 'formats'>
 
-/** `earlier`: the entries of the applied plan, which stay as they were edited. */
+/** `earlier`: the entries of the applied plan, which stay as they were edited, except that they follow what has become private. */
 export function mapRepositories(
   parts: MappingParts,
   repositories: readonly SourceRepository[],
   earlier: readonly PlannedRepository[],
+  visibility: Pick<ImportVisibility, 'whyPrivate'>,
 ): MappedRepository[] {
   const taken = new Set(earlier.map(({ key }) => key))
+  const kept = new Map(earlier.map((one) => [one.from, one]))
   const names = new Set(repositories.map(({ name }) => name))
   const mapped = repositories.map((source): MappedRepository => {
     const notes = [...(source.losses ?? [])]
-    const before = earlier.find(({ from }) => from === source.name)
+    const before = kept.get(source.name)
+    const closing = before && visibility.whyPrivate(before, source)
+    if (before && closing)
+      return {
+        source,
+        planned: { ...before, public: false },
+        notes: [`${closing}, so this plan says public: false`, ...notes],
+      }
     if (before) return { source, planned: before, notes }
     const { name, type, format } = source
     const refusal = source.refusal ?? refusalOf(parts, source)
@@ -43,7 +53,7 @@ export function mapRepositories(
   })
   const keys = new Map(mapped.map(({ planned }) => [planned.from, planned.skip ? undefined : planned.key]))
   for (const { source, planned, notes } of mapped) {
-    if (planned.type !== 'virtual' || planned.skip || earlier.includes(planned)) continue
+    if (planned.type !== 'virtual' || planned.skip || kept.has(planned.from)) continue
     const members = source.settings?.members ?? []
     planned.members = [...new Set(members.flatMap((name) => keys.get(name) ?? []))]
     for (const name of members) if (!keys.get(name)) notes.push(`Its member ${name} does not come along`)

@@ -10,7 +10,7 @@ const HINTS: Readonly<Record<string, string>> = {
   every_minutes: 'The pause after which a round follows by itself, until the last one. 0: only when you ask.',
   deletions: 'Remove imported versions that the source has deleted. What was published here is never touched.',
   people:
-    'Bring users, groups and rights where the source has them, in every round that is not quick. Changes made here stay.',
+    'Bring users, groups and rights where the source has them, before every round copies. Changes made here stay.',
   announce: 'Tell webhooks, plugins and subscribers about every imported version.',
   validate: 'Send imported versions through validators and reviews. Blocks and other rules apply in any case.',
   repositories:

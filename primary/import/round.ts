@@ -1,6 +1,7 @@
 /**
- * One round: the records of all repositories first, then the bytes of what is new or changed, then the deletions. The journal holds all of
- * its state, so an interrupted round continues with the repository that was being listed, or with the files that had not come.
+ * One round: the records of all repositories first, then the bytes of what is new or changed, then the deletions. Before a file is copied,
+ * access here is narrowed to what the source allowed after that file was listed. The journal holds all of the round's state, so an
+ * interrupted round continues with the repository that was being listed, or with the files that had not come.
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
@@ -13,11 +14,13 @@ import type { RoundInput } from './job-inputs.js'
 import { type ItemState, Journal } from './journal.js'
 import { listRepository } from './listing.js'
 import type { ImportParts } from './parts.js'
+import { hasImportedPeople, importPeople } from './people/step.js'
 import { type ImportPlan, wantedIn } from './plan.js'
 import type { RoundProgress } from './progress.js'
 import { removeGone } from './removal.js'
 import { advanceSeries, seriesFault } from './series.js'
 import type { Source, SourceRepository } from './source.js'
+import { ImportVisibility } from './visibility.js'
 
 export interface RoundParts extends ImportWriter {
   source: Source
@@ -35,10 +38,14 @@ interface Transfer {
 export async function runRound(
   parts: ImportParts,
   round: RoundParts,
-): Promise<Pick<ImportRound, 'files' | 'bytes' | 'removed' | 'failed'>> {
+): Promise<Pick<ImportRound, 'files' | 'bytes' | 'removed' | 'failed' | 'notes'>> {
   const { source, input, plan, progress, signal, job } = round
-  const transfers = await transfersOf(parts, round)
-  for (const { repository, journal, destination } of transfers) {
+  const notes = new Map<string, string>()
+  const offered = await offeredBy(source)
+  // A listing may take hours or fail, so closing does not wait for it.
+  await closePrivate(parts, round, offered, notes)
+  const listed = await transfersOf(parts, round, offered)
+  for (const { repository, journal, destination } of listed) {
     progress.repository = repository.name
     await journal.distrustBefore(parts.metadata.head.epoch)
     const fault = await seriesFault(parts.pool, journal.head.scope, repository)
@@ -50,6 +57,13 @@ export async function runRound(
       await listRepository({ source, repository, journal, support, progress, deletions: plan.deletions, signal }, input)
     }
   }
+  const mayTurnPrivate = listed.some(({ repository }) => repository.settings?.public)
+  const withheld = await closePrivate(parts, round, mayTurnPrivate ? await offeredBy(source) : offered, notes)
+  const transfers = listed.filter(({ repository }) => !withheld.has(repository.name))
+  for (const { repository, journal } of listed)
+    if (withheld.has(repository.name)) await journal.setListed(input.round, undefined, withheld.get(repository.name))
+  const hasPeople = await hasImportedPeople(parts, plan)
+  const withdrawn = hasPeople ? await followPeople(parts, round, 'before copying') : []
   if (progress.done.files > 1000) await transfers[0]?.journal.analyse()
   progress.beginCopying(await sumOf(transfers, ['pending', 'early']))
   const failedBefore = (await sumOf(transfers, FAILED)).files
@@ -73,7 +87,40 @@ export async function runRound(
   await Promise.race([parts.repositories.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
   const failed = (await sumOf(transfers, FAILED)).files
   const files = Math.max(0, progress.done.files - (failed - failedBefore))
-  return { files, bytes: progress.done.bytes, removed, failed }
+  if (!hasPeople && !input.quick && !input.retry) await followPeople(parts, round, 'after copying')
+  return { files, bytes: progress.done.bytes, removed, failed, notes: [...notes.values(), ...withdrawn] }
+}
+
+async function offeredBy(source: Source): Promise<Map<string, SourceRepository>> {
+  return new Map((await source.repositories()).map((one) => [one.name, one]))
+}
+
+/** Adds a note for each repository that has none yet. Returns why repositories must not be copied, by their names at the source. */
+async function closePrivate(
+  parts: ImportParts,
+  { plan, principal, job }: RoundParts,
+  offered: ReadonlyMap<string, SourceRepository>,
+  notes: Map<string, string>,
+): Promise<Map<string, string>> {
+  const visibility = await ImportVisibility.of(parts, plan.name)
+  const closed = await visibility.follow(parts, plan, offered, principal.name)
+  for (const [from, note] of closed.notes) {
+    if (notes.has(from)) continue
+    notes.set(from, `${from}: ${note}`)
+    job.log(`${from}: ${note}`)
+  }
+  return closed.withheld
+}
+
+/** Returns sentences about the rights that were withdrawn. */
+async function followPeople(
+  parts: ImportParts,
+  { source, plan, principal, job }: RoundParts,
+  when: Parameters<typeof importPeople>[4],
+): Promise<string[]> {
+  const { log, withdrawn } = await importPeople(parts, source, plan, principal.name, when)
+  for (const line of [...log, ...withdrawn]) job.log(line)
+  return withdrawn
 }
 
 /** Indexes may never come to rest in a registry that is in use. */
@@ -89,9 +136,12 @@ export async function plannedJournals(parts: ImportParts, plan: ImportPlan): Pro
   })
 }
 
-async function transfersOf(parts: ImportParts, round: RoundParts): Promise<Transfer[]> {
-  const { source, plan, input } = round
-  const offered = new Map((await source.repositories()).map((one) => [one.name, one]))
+async function transfersOf(
+  parts: ImportParts,
+  round: RoundParts,
+  offered: ReadonlyMap<string, SourceRepository>,
+): Promise<Transfer[]> {
+  const { plan, input } = round
   const transfers: Transfer[] = []
   for (const journal of await plannedJournals(parts, plan)) {
     const { source: name, scope } = journal.head

@@ -29,6 +29,8 @@ export class ScriptedSource {
   readonly requested: string[] = []
   /** Returns true if it has answered the request. */
   intercept: (request: IncomingMessage, response: ServerResponse) => boolean | Promise<boolean> = () => false
+  /** Default: the source has no users and rights. */
+  people: Source['people']
   address = ''
   readonly #server = createServer((request, response) => void this.#answer(request, response))
   readonly #kind: SourceKind = {
@@ -58,6 +60,7 @@ export class ScriptedSource {
       repositories: async () => this.repositories.map((one) => ({ type: 'local', ...one })),
       items: (repository) => listed(find(repository)?.files, find(repository)?.isBroken ? http : undefined),
       changes: { mark: async () => 'now', since: (repository) => listed(find(repository)?.changed) },
+      ...(this.people && { people: this.people }),
       read: ({ name }, { path }) => http.bytes(encodeURIComponent(`${name}/${path}`)),
     }
   }

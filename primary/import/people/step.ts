@@ -1,10 +1,12 @@
 /** People and rights as a step of a plan and of a round. Rights reach only repositories that hold nothing but what this import brings. */
 import { RegistryError } from '../../../protocol/errors.js'
+import type { GrantRecord } from '../../../protocol/records.js'
 import { urlOf } from '../connect.js'
 import { Journal } from '../journal.js'
 import type { ImportParts } from '../parts.js'
 import { type ImportPlan, wantedIn } from '../plan.js'
 import type { Source } from '../source.js'
+import { readApplied } from './applied.js'
 import { applyPeople, type PeopleImport, type PeopleSummary, planPeople } from './apply.js'
 import { applySecrets, type SecretsSummary } from './secrets.js'
 
@@ -29,24 +31,50 @@ export async function surveyPeople(
   }
 }
 
-/** Returns lines for the job's log. */
+/** Whether an earlier round has brought people or rights, which the source may have withdrawn since. */
+export async function hasImportedPeople({ pool }: ImportParts, plan: ImportPlan): Promise<boolean> {
+  const { user, grant } = await readApplied(pool, sourceOf(plan))
+  return user.size + grant.size > 0
+}
+
+/** `log`: lines for the job's log. `withdrawn`: sentences about the rights that were removed. */
 export async function importPeople(
   parts: ImportParts,
   source: Source,
   plan: ImportPlan,
   by: string,
-): Promise<string[]> {
-  if (!source.people || !plan.people) return []
+  when: 'before copying' | 'after copying',
+): Promise<{ log: string[]; withdrawn: string[] }> {
+  if (!source.people || !plan.people) return { log: [], withdrawn: [] }
   if (!parts.metadata.access('user', by)?.admin)
     throw new RegistryError('forbidden', `${by} may no longer import people; start a round yourself`)
   try {
-    const summary = await applyPeople(await source.people(), (await targetOf(parts, plan)).target, by)
-    return [counted(summary), ...summary.notes]
+    const [people, { target }] = [await source.people(), await targetOf(parts, plan)]
+    const before = parts.metadata.accessAll('grant')
+    const summary = await applyPeople(people, target, by)
+    const left = new Set(parts.metadata.accessAll('grant').map(({ id }) => id))
+    return {
+      log: [counted(summary), ...summary.notes],
+      withdrawn: withdrawals(before.filter(({ id }) => !left.has(id))),
+    }
   } catch (cause) {
     if (!(cause instanceof RegistryError)) throw cause
-    const sentence = `The files were copied, but people and rights were not: ${cause.message}. The plan can say people: false`
-    throw new RegistryError(cause.kind, sentence, { cause })
+    const outcome =
+      when === 'before copying'
+        ? 'No files were copied, since the rights to them could not be brought up to date'
+        : 'The files were copied, but people and rights were not'
+    throw new RegistryError(cause.kind, `${outcome}: ${cause.message}. The plan can say people: false`, { cause })
   }
+}
+
+function withdrawals(removed: readonly GrantRecord[]): string[] {
+  const rights = removed.filter(({ effect }) => effect !== 'deny')
+  const anonymous = rights.filter(({ subject }) => subject.kind === 'user' && subject.name === 'anonymous')
+  const closed = [...new Set(anonymous.map(({ repository }) => repository))].sort()
+  return [
+    rights.length > 0 && `Grants that the source has withdrawn, and that were removed here: ${rights.length}`,
+    closed.length > 0 && `Anonymous clients have lost rights in ${closed.join(', ')}`,
+  ].filter((note) => typeof note === 'string')
 }
 
 export function importSecrets(
@@ -64,9 +92,7 @@ export function importSecrets(
 
 /** `shared`: the keys of repositories that were here before, or that several of the source become. */
 async function targetOf(parts: ImportParts, plan: ImportPlan): Promise<{ target: PeopleImport; shared: string[] }> {
-  const created = new Set(
-    (await Journal.of(parts, plan.name)).flatMap(({ head }) => (head.is_created ? head.scope : [])),
-  )
+  const created = await Journal.createdBy(parts, plan.name)
   const [seen, shared] = [new Set<string>(), new Set<string>()]
   for (const { key } of wantedIn(plan)) {
     const present = parts.metadata.repository(key)

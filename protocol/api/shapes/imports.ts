@@ -53,6 +53,10 @@ const importRound = z.object({
   ...amounts.shape,
   removed: z.number(),
   failed: z.number(),
+  notes: z
+    .array(z.string())
+    .optional()
+    .meta({ description: 'Repositories that were closed, and rights that were withdrawn' }),
 })
 export type ImportRound = z.output<typeof importRound>
 
