@@ -196,6 +196,7 @@ async function compose(
   // Interfaces: REST, the console, SCIM.
   const doctor = primaryDoctor(settings, {
     storage,
+    advisories,
     upstreams,
     fleet,
     jobs,
@@ -282,7 +283,8 @@ async function compose(
       ready: databaseProblem,
       impaired: async () => {
         const problem = await contentProblem()
-        return problem && `${problem}. Publishing fails until it works again; files in the cache are served`
+        const bucket = problem && `${problem}. Publishing fails until it works again; files in the cache are served`
+        return [bucket, advisories.problem].filter(Boolean).join('. ') || undefined
       },
     },
     life,

@@ -4,6 +4,7 @@ import { errorFields, logger } from '../protocol/observe/log.js'
 import type { RecoveryKey } from '../protocol/recovery/key.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
+import { LOST } from './backups/rescue/losses.js'
 import { type RescueReport, saveReport } from './backups/rescue/report.js'
 import { type Rescued, refuseIfInUse, rescue } from './backups/rescue/rescue.js'
 import { type PrimaryProgram, startPrimary } from './main.js'
@@ -33,7 +34,7 @@ export async function runRescue(
     const blobs = await primary.fetchMissing(({ blobs: all, fetched, missing }) =>
       run.onProgress(`${all} blobs looked for, ${fetched} fetched, ${missing.length} not found`),
     )
-    const report = { ...rescued, returned, blobs }
+    const report = { ...rescued, returned, blobs, notRescued: Object.keys(LOST) }
     await saveReport(settings.data, report)
     return report
   } finally {

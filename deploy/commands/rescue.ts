@@ -52,7 +52,7 @@ export function rescueCommand(terminal: Terminal, ended: (code: number) => void)
         waitMs: flags.wait * 1000,
         onProgress,
       })
-      print(terminal, flags, report, () => reportText(report, reportPath(settings.data)))
+      print(terminal, flags, report, () => reportText(report, reportPath(settings.data), flags.restored === true))
       if (lost(report).length > 0 || report.hidden > 0 || report.lost.length > 0) ended(EXIT.missing)
     } finally {
       await claimed.release()
@@ -72,7 +72,7 @@ function lost({ blobs }: RescueReport) {
   return blobs.missing.filter(({ upstream }) => !upstream)
 }
 
-function reportText(report: RescueReport, file: string): string {
+function reportText(report: RescueReport, file: string, isRestored: boolean): string {
   const { epoch, changes, hidden, parcels, unopened, nodes, returned, blobs, unknown } = report
   const again = blobs.missing.length - lost(report).length
   const rows = lost(report).slice(0, SHOWN)
@@ -102,13 +102,17 @@ function reportText(report: RescueReport, file: string): string {
           table(
             ['NOBODY HAS', 'SIZE', 'DIGEST'],
             rows.map(({ at, size: bytes, digest }) => [
-              at.map(({ repository, path }) => `${repository}/${path}`).join(', '),
+              at.map(({ repository, path }) => (repository === '' ? path : `${repository}/${path}`)).join(', '),
               size(bytes),
               digest,
             ]),
           ),
         ]
       : []),
+    isRestored
+      ? 'Nodes do not keep the following, which is therefore as in the backup:'
+      : 'Nodes do not keep the following, which is therefore lost:',
+    ...report.notRescued.map((words) => `  - ${words}`),
     `All of it is in ${file}. Start the primary as before: what is missing is asked of each node that comes back.`,
   ].join('\n')
 }

@@ -25,6 +25,8 @@ tests:
       - { series: 'cairn_upstream_failing', values: 1+0x400 }
       - { series: 'cairn_upstream_requests_total{outcome="failed"}', values: 3+0x400 }
       - { series: 'cairn_advisory_sources_failing', values: 0+0x400 }
+      - { series: 'cairn_advisory_lists_behind{part="primary"}', values: 0+0x400 }
+      - { series: 'cairn_advisory_lists_behind{instance="m"}', values: 1+0x400 }
       - { series: 'cairn_versions_malicious', values: 0+0x400 }
       - { series: 'cairn_nodes{state="offline"}', values: 0+0x400 }
       - { series: 'cairn_primary_reachable{instance="n"}', values: 1+0x400 }
@@ -61,6 +63,7 @@ tests:
       - { series: 'cairn_upstream_failing', values: 1+0x400 }
       - { series: 'cairn_upstream_requests_total{outcome="failed"}', values: 0+1x400 }
       - { series: 'cairn_advisory_sources_failing', values: 1+0x400 }
+      - { series: 'cairn_advisory_lists_behind{part="primary"}', values: 1+0x400 }
       - { series: 'cairn_versions_malicious', values: 1+0x400 }
       - { series: 'cairn_nodes{state="offline"}', values: 1+0x400 }
       - { series: 'cairn_primary_reachable{instance="n"}', values: 0+0x400 }
@@ -100,6 +103,7 @@ tests:
           - { labels: '{alertname="CairnPluginFails"}', value: 1 }
           - { labels: '{alertname="CairnUpstreamFails"}', value: 1 }
           - { labels: '{alertname="CairnAdvisoriesStale"}', value: 1 }
+          - { labels: '{alertname="CairnAdvisoriesMissing"}', value: 1 }
           - { labels: '{alertname="CairnMalwareHeld"}', value: 1 }
           - { labels: '{alertname="CairnNodeOffline"}', value: 1 }
           - { labels: '{alertname="CairnNodeCutOff"}', value: 1 }

@@ -115,6 +115,13 @@ groups:
         annotations:
           summary: A source of advisories is not updated, so new vulnerabilities go unnoticed
           description: The page Advisory sources in the console names the source and the reason.
+      - alert: CairnAdvisoriesMissing
+        expr: cairn_advisory_lists_behind{part="primary"} > 0 or (cairn_advisory_lists_behind > 0 and cairn_primary_reachable == 1)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} lacks a list of advisories, and may serve malware'
+          description: Run `cairn doctor` at the primary, which names the source and the remedy.
       - alert: CairnMalwareHeld
         expr: cairn_versions_malicious > 0
         labels: { severity: critical }

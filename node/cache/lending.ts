@@ -33,12 +33,13 @@ export class Lending {
     if (wanted && this.#options.cache.has(wanted.digest)) this.#lend(wanted).catch(this.#options.onError)
   }
 
-  async #lend({ scope, digest, first, count }: WantedLeaves): Promise<void> {
+  async #lend({ scope, digest, first, count, size, root }: WantedLeaves): Promise<void> {
     const { link, cache, held } = this.#options
     const signal = deadline(DEADLINE_MS)
     await this.#slots.enter(signal)
     try {
-      const stored = await held(scope, digest)
+      const stored =
+        size === undefined || root === undefined ? await held(scope, digest) : { digest, size, root, hashes: {} }
       if (!stored) return
       const piece = await cache.disk.piece(stored, first, count, scope, signal)
       const path = `/fleet/v1/pieces/${digest}?scope=${encodeURIComponent(scope)}`

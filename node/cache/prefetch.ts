@@ -149,18 +149,22 @@ export class Prefetch {
       const policy = this.#policy(repository)
       const fetches = policy !== undefined && policy.mode !== 'on_demand' && (isRequested || this.#isDue(policy))
       if ((repository.type === 'virtual' && !repository.snapshot) || !policy || !(fetches || policy.pin)) continue
+      const take = async (file: HeldFile) => {
+        if (policy.pin) this.#pin(file.digest)
+        // Blobs that are here already must not take up room in the queue.
+        if (fetches && !(await this.#options.blobs.has(file.digest)))
+          this.#queue.add({ file, scope: repository.scope, isRequested })
+      }
+      // No upstream sends the listings of a snapshot again, and clients find its files only through them.
+      for await (const { key, value } of this.#options.metadata.snapshots.of(repository.scope)?.scan('listing', {}) ??
+        [])
+        await take({ ...value.blob, path: key.name })
       for (let after = ''; ; ) {
         const files = await this.#options.metadata.files(repository.scope, {
           limit: PAGE,
           ...(after === '' ? {} : { after }),
         })
-        for (const file of files) {
-          if (!wants(policy, file.path)) continue
-          if (policy.pin) this.#pin(file.digest)
-          // Blobs that are here already must not take up room in the queue.
-          if (fetches && !(await this.#options.blobs.has(file.digest)))
-            this.#queue.add({ file, scope: repository.scope, isRequested })
-        }
+        for (const file of files) if (wants(policy, file.path)) await take(file)
         after = files.at(-1)?.path ?? ''
         if (files.length < PAGE) break
       }

@@ -61,6 +61,14 @@ export class Advisories {
     return this.known.advisor(repository)?.findings(version) ?? []
   }
 
+  /** Says which lists the primary lacks; undefined: none. */
+  get problem(): string | undefined {
+    const { failing } = this.known.lists
+    return failing.length === 0
+      ? undefined
+      : `The advisories of ${failing.join(', ')} cannot be read, so the primary does not block by them`
+  }
+
   /** Adds the metrics that only the primary has. */
   observe(metrics: Metrics): void {
     observeAdvisories(metrics, this.#parts.metadata, this.known.lists)

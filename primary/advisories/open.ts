@@ -12,6 +12,7 @@ import type { PrimarySettings } from '../../protocol/settings.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { PrimaryUpstreams } from '../packages/upstream/open.js'
+import { piecesFromNodes } from '../storage/content/piece-requests.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { Advisories } from './advisories.js'
 import { AdvisoryMatcher } from './matcher.js'
@@ -31,14 +32,20 @@ export interface OpenAdvisoriesParts {
 const MATCH_MS = 1000
 
 export async function readAdvisories(
-  { state, blobs }: PrimaryStorage,
+  { state, blobs, pieceRequests }: PrimaryStorage,
   log: Logger,
   { ending }: Lifetime,
 ): Promise<KnownAdvisories> {
   const lists = new AdvisoryLists({
     metadata: state,
-    read: async (_, { blob }) => collect((await blobs.open(blob, FLEET)).read(undefined, ending), blob.size),
-    onError: (error, source) => log.error({ source, ...errorFields(error) }, 'a list of advisories cannot be read'),
+    read: async (_, { blob }) => {
+      // A list that fails is read again every few seconds, so a lost one returns soon after a node that has it connects.
+      if (pieceRequests.nodes > 0 && !(await blobs.has(blob.digest)))
+        await blobs.write(piecesFromNodes(blob, FLEET, pieceRequests, ending), { limit: blob.size })
+      return collect((await blobs.open(blob, FLEET)).read(undefined, ending), blob.size)
+    },
+    onError: (error, source) =>
+      log.error({ alarm: true, source, ...errorFields(error) }, 'a list of advisories cannot be read'),
     ending,
   })
   await lists.start()
@@ -58,6 +65,11 @@ export async function openAdvisories({ data }: PrimarySettings, parts: OpenAdvis
   const sources = new AdvisorySources({ metadata, ledger, blobs, lists, matcher, formats, folder, now })
   const updates = new SourceUpdates({ pool, client: upstreams.client, sources, lists, now })
   jobs.define(updates.job)
+  life.regularly(
+    () => updates.replaceLostLists(jobs),
+    MATCH_MS,
+    'a lost list of advisories was not asked for at its URL',
+  )
   life.regularly(() => matcher.catchUp(), MATCH_MS, 'versions were not compared with advisories')
   life.regularly(indexRenewal(parts), MATCH_MS, 'indexes were not built again for new advisories')
   return new Advisories({ metadata, formats, known, matcher, sources, updates })

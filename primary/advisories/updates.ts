@@ -9,10 +9,12 @@ import type { AdvisorySourceRecord } from '../../protocol/advisories/records.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../jobs/job.js'
+import type { Jobs } from '../jobs/jobs.js'
 import type { UpstreamClient } from '../packages/upstream/client.js'
 import type { AdvisorySources, ImportReport } from './sources.js'
 
 export const UPDATE_JOB = 'advisories'
+export const UPDATE_SECONDS = 3600
 
 export interface SourceUpdatesParts {
   pool: Pick<pg.Pool, 'query'>
@@ -37,19 +39,33 @@ const UPDATE_MS = 3_600_000
 
 export class SourceUpdates {
   readonly #parts: SourceUpdatesParts
+  #hasAskedForLost = false
 
   constructor(parts: SourceUpdatesParts) {
     this.#parts = parts
   }
 
-  /** It gets its schedule with the first source that has a URL. */
+  /** It gets its schedule with the first source that has a URL, or at the start if it has lost that. */
   get job(): JobKind {
+    const hasUrls = this.#parts.sources.all().some(({ url }) => url !== undefined)
     return jobKind({
       name: UPDATE_JOB,
       summary: 'Updates the sources of advisories that have a URL',
       input: z.strictObject({}),
+      ...(hasUrls && { schedule: { everySeconds: UPDATE_SECONDS, firstSeconds: 0 } }),
       run: (_, job) => this.#updateAll(job),
     })
+  }
+
+  /** Starts the job ahead of its schedule if, at its start, the primary lacks the list of a source with a URL. A paused schedule stays paused. */
+  async replaceLostLists(jobs: Pick<Jobs, 'add' | 'schedules'>): Promise<void> {
+    if (this.#hasAskedForLost) return
+    const { lists, sources } = this.#parts
+    if (lists.failing.some((name) => sources.get(name).url !== undefined)) {
+      const isPaused = (await jobs.schedules()).some((one) => one.kind === UPDATE_JOB && one.isPaused)
+      if (!isPaused) await jobs.add(UPDATE_JOB, {}, 'schedule')
+    }
+    this.#hasAskedForLost = true
   }
 
   /** Returns the last attempt at each source's present URL, by the name of the source. */

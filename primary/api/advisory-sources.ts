@@ -12,12 +12,12 @@ import {
 import { RegistryError } from '../../protocol/errors.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import type { Advisories } from '../advisories/advisories.js'
-import { type SourceCheck, UPDATE_JOB } from '../advisories/updates.js'
+import { type SourceCheck, UPDATE_JOB, UPDATE_SECONDS } from '../advisories/updates.js'
 import type { Jobs } from '../jobs/jobs.js'
 
 const PATH = `${API}/advisory-sources` as const
-const UPDATE_SECONDS = 3600
 const UPLOAD_MS = 3_600_000
+const UNREADABLE = 'The primary cannot read the list, and does not block by it'
 
 const sourceUrl = z
   .string()
@@ -43,7 +43,9 @@ export function advisorySourceEndpoints({ advisories, jobs }: { advisories: Advi
       reply: advisorySourceList,
       handle: async () => {
         const checks = await advisories.updates.checks()
-        return { items: advisories.sources.all().map((source) => sourceJson(source, checks.get(source.id))) }
+        const { failing } = advisories.known.lists
+        const items = advisories.sources.all().map((source) => sourceJson(source, checks.get(source.id)))
+        return { items: items.map((item) => (failing.includes(item.name) ? { ...item, problem: UNREADABLE } : item)) }
       },
     }),
     endpoint({

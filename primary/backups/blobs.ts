@@ -1,6 +1,7 @@
 /** Adds the blobs that records name to a backup. The lists of them are kept in the place itself, so that their number needs no memory. */
 import type pg from 'pg'
 import type { Digest } from '../../protocol/records.js'
+import { keptForReviews } from '../packages/admission/review-blobs.js'
 import { Sealing, type SealingOutcome, type SealingSetup } from './sealing.js'
 import { ahead } from './streams.js'
 import { blobPath, type RecordedBlob, type Vault } from './vault.js'
@@ -35,6 +36,8 @@ const BATCH = { blobs: 256, bytes: 16 * 1024 * 1024 }
  * can go back to any position, and snapshots have their files. The lists are in the order of the digests.
  */
 export async function listBlobs(vault: Vault, client: pg.Client, after: number): Promise<Digest[]> {
+  // The held files of upstreams have no records of their own.
+  const held = await keptForReviews(client)
   await client.query(
     `declare blobs no scroll cursor for
      select distinct on (digest) digest, size from (
@@ -42,8 +45,10 @@ export async function listBlobs(vault: Vault, client: pg.Client, after: number):
          coalesce(value::json ->> 'size', value::json -> 'blob' ->> 'size')::bigint as size
        from record where since > ${after} and kind in ('file', 'listing')
        union all select value::json #>> '{snapshot,rows,digest}', (value::json #>> '{snapshot,rows,size}')::bigint
-       from record where since > ${after} and kind = 'repository') as found
+       from record where since > ${after} and kind = 'repository'
+       union all select * from unnest($1::text[], $2::bigint[])) as found
      where digest is not null order by digest`,
+    [[...held.keys()], [...held.values()]],
   )
   const lists: Digest[] = []
   for (;;) {

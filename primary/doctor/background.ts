@@ -1,6 +1,7 @@
-/** The doctor's checks of what works unattended, and would fail unnoticed: jobs, webhooks, plugins, notifications, credentials. */
-import { type DoctorChecks, orOk, warning } from '../../protocol/doctor/examine.js'
+/** The doctor's checks of what works unattended, and would fail unnoticed: advisories, jobs, webhooks, plugins, notifications, credentials. */
+import { type DoctorChecks, failure, orOk, warning } from '../../protocol/doctor/examine.js'
 import type { Principal } from '../../protocol/ports.js'
+import type { Advisories } from '../advisories/advisories.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { LoadSubscriptions } from '../messages/open.js'
 import type { ExpiringCredentials } from '../people/accounts/expiring.js'
@@ -10,6 +11,7 @@ import type { Webhooks } from '../webhooks/webhooks.js'
 
 export interface BackgroundParts {
   storage: Pick<PrimaryStorage, 'pool'>
+  advisories: Pick<Advisories, 'problem'>
   jobs: Jobs
   webhooks: Webhooks
   plugins: OpenPlugins
@@ -18,8 +20,13 @@ export interface BackgroundParts {
 }
 
 export function backgroundChecks(parts: BackgroundParts, principal: Principal): DoctorChecks {
-  const { storage, jobs, webhooks, plugins, subscriptions, expiring } = parts
+  const { storage, advisories, jobs, webhooks, plugins, subscriptions, expiring } = parts
   return {
+    advisories: () => {
+      const remedy =
+        'Start a node that has the list, or run `cairn advisory update`. Otherwise remove the source, and add it again'
+      return advisories.problem === undefined ? [] : [failure(advisories.problem, remedy)]
+    },
     jobs: async () => {
       // The check of consistency reports the scrub.
       const failed = (await jobs.lastRuns()).filter(({ kind, state }) => state === 'failed' && kind !== 'scrub')

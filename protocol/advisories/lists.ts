@@ -81,6 +81,11 @@ export class AdvisoryLists {
     return this.#outdated().length
   }
 
+  /** Names of the sources whose newest list could not be read so far. */
+  get failing(): string[] {
+    return this.#outdated().flatMap(({ id, list }) => (this.#failed.get(id) === list.blob.digest ? id : []))
+  }
+
   /** The table of a source, if it is the one with this digest. */
   table(source: string, digest: Digest): AdvisoryTable | undefined {
     const held = this.#held.get(source)

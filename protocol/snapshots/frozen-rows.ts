@@ -66,14 +66,7 @@ export class FrozenRows {
     return undefined
   }
 
-  /** All blobs that the snapshot keeps, some of them several times. The first is that of the rows, and is known without reading it. */
-  async *blobs(): AsyncGenerator<StoredBlob & { path?: string }, void, undefined> {
-    yield this.record.snapshot.rows
-    for await (const { value } of this.scan('file', {})) yield value
-    for await (const { value } of this.scan('listing', {})) yield value.blob
-  }
-
-  /** The beginnings of the digests of these blobs. */
+  /** The beginnings of the digests of all blobs that the snapshot keeps. */
   async *digests(): AsyncGenerator<string, void, undefined> {
     yield this.record.snapshot.rows.digest.slice(0, DIGEST_DIGITS)
     for await (const [key] of this.#entries('blob\0')) yield key.split('\0')[1] ?? ''

@@ -17,6 +17,12 @@ const noticeShape = z.object({
       .transform((digest) => digest as Digest),
     first: z.int().nonnegative(),
     count: z.int().positive().max(MOST_WANTED_LEAVES),
+    /** With these, a node can send a cached blob that none of its records names any more. Older primaries leave them out. */
+    size: z.int().nonnegative().optional(),
+    root: z
+      .string()
+      .regex(/^[0-9a-f]{64}$/)
+      .optional(),
   }),
 })
 

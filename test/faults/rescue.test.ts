@@ -86,8 +86,9 @@ describe('a primary that burned down', () => {
     token = ((await reply.json()) as { value: string }).value
     await until(async () => {
       const { sealed } = (await api('GET', '/api/v1/recovery-key')) as { sealed: number }
+      const schedules = (await api('GET', '/api/v1/job-schedules')) as { items: object[] }
       // Keys, two users, three nodes, and the key that signs the Debian repository.
-      return sealed === 7
+      return sealed === 7 + schedules.items.length
     }, 60_000)
     signingKey = await (await file(fleet.primary.url, 'key.asc', 'signed')).text()
     await Promise.all(fleet.nodes.map(there))

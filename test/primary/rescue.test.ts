@@ -6,14 +6,17 @@ import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
 import { rescueHandler } from '../../node/membership/rescuing.js'
 import { Replica } from '../../node/replica/replica.js'
-import { fingerprints, readParcel, writeParcels } from '../../primary/backups/rescue/parcels.js'
+import { LOST, REBUILT } from '../../primary/backups/rescue/losses.js'
+import { CARRIED, fingerprints, readParcel, writeParcels } from '../../primary/backups/rescue/parcels.js'
 import { refuseIfInUse, rescue } from '../../primary/backups/rescue/rescue.js'
 import { fleetOf } from '../../primary/database/log/keys.js'
 import { LogTail } from '../../primary/database/log/tail.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { Uses } from '../../primary/packages/retention/uses.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { statusOf } from '../../protocol/http/status.js'
@@ -185,6 +188,18 @@ describe('rescuing a primary', () => {
     )
   })
 
+  it('retention counts every file as downloaded at the time of a rescue, which loses the counts', async () => {
+    const { items, note } = log.batch()
+    const uses = new Uses({
+      ...{ pool: database.pool, metadata: { repositories: () => [] }, downloads: { flush: async () => undefined } },
+      ...{ nodes: async () => [], members: () => [], nowMs: Date.now },
+    })
+    assert.equal((await uses.lastDownloads(record, ['one'])).size, 0)
+    const beforeMs = Date.now()
+    await run([await serve(await replicaOf(items, note))])
+    assert.ok(((await uses.lastDownloads(record, ['one'])).get('one') ?? 0) >= beforeMs)
+  })
+
   it('continues after an interruption', async () => {
     const first = log.batch()
     const node = await replicaOf(first.items, first.note)
@@ -231,6 +246,14 @@ describe('rescuing a primary', () => {
       assert.equal(await node.receive([], note, true, [note]), 'known')
       assert.deepEqual([node.head.epoch, node.head.number], [3, 8])
       assert.ok(await node.state.file(record.scope, 'three'))
+    })
+
+    it('loses the password of an account that was removed after the backup', async () => {
+      await commit({ kind: 'access', subject: 'escrow', id: 'user/ann', record: null })
+      const { items, note } = log.batch()
+      await node.receive(items, note, true, [])
+      await restored()
+      assert.deepEqual((await database.pool.query('select from password')).rows, [])
     })
 
     it('gets newer changes from its own disk, and reports those that are lost because earlier ones are missing', async () => {
@@ -328,6 +351,16 @@ describe('parcels of the escrow', () => {
     await to.close()
   })
 
+  it('every table is carried by a rescue, rebuilt, or named as lost in the report and in the manual', async () => {
+    const { rows } = await from.pool.query<{ tablename: string }>(
+      'select tablename from pg_tables where schemaname = current_schema()',
+    )
+    const listed = [...CARRIED, ...REBUILT, ...Object.values(LOST).flat()]
+    assert.deepEqual(listed.sort(), rows.map(({ tablename }) => tablename).sort())
+    const manual = await readFile(join(packageRoot(), 'primary/backups/rescue.md'), 'utf8')
+    for (const words of Object.keys(LOST)) assert.ok(manual.includes(words), words)
+  })
+
   it('parcels contain every column of their tables', async () => {
     const { pool } = from
     await pool.query(`
@@ -345,7 +378,12 @@ describe('parcels of the escrow', () => {
       insert into node_policy values ('n', '[]', now());
       insert into scim_user values ('u', 'corp', 'ann', null, '{"a": [1, null]}', 4, now(), now());
       insert into scim_group values ('g', 'corp', 'devs', 'Devs', null, 1, now(), now());
-      insert into scim_member values ('g', 'u');`)
+      insert into scim_member values ('g', 'u');
+      insert into plugin values ('gate', 'source', '{}', '\\x08', 1, 2);
+      insert into plugin_value values ('gate', 'denied', '\\x09');
+      insert into job_schedule values ('retention', '{}', 86400, 180, true, now());
+      insert into imported_access values ('https://old.example', '{"user": []}');
+      insert into import_series values ('scope', 'weekly', 7, '2026-01-01');`)
     const prints = await fingerprints(pool)
     const ids = [...prints.keys()]
     const parcels = new Map(await Promise.all(ids.map(async (id) => [id, await readParcel(pool, id)] as const)))
@@ -354,9 +392,14 @@ describe('parcels of the escrow', () => {
     assert.deepEqual(await writeParcels(to.pool, later), ['from_the_future'])
     assert.equal((await to.pool.query(`delete from password where user_name = 'ben'`)).rowCount, 1)
     assert.deepEqual(await fingerprints(to.pool), prints)
-    assert.deepEqual([...prints.keys()].sort(), [
+    assert.deepEqual([...prints.keys()].map((id) => id.replace(/[0-9a-f]{32}/, 'HASH')).sort(), [
+      'import-series/scope',
+      'imported-access/HASH',
       'node/n',
+      'plugin-value/HASH',
+      'plugin/gate',
       'provider/corp',
+      'schedule/retention',
       'scim-group/g',
       'scim-user/u',
       'signing-key/scope',

@@ -14,11 +14,11 @@ import type { ContentStore, Metadata } from '../../../protocol/ports.js'
 import type { HeldFile, PackageFile, RepositoryRecord, Step, VersionRecord } from '../../../protocol/records.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import type { PostgresRows } from '../../database/postgres/rows.js'
+import { filesOfReview } from '../../packages/admission/review-blobs.js'
 import { formerRepository, isSameRepository, type RestorableRepository } from '../../packages/repositories/former.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
-import type { PieceRequests } from '../../storage/content/piece-requests.js'
+import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
 import { urlOf } from '../database.js'
-import { piecesFromNodes } from '../rescue/missing.js'
 import { type RepositoryQuestion, withBackedUpRepository } from './records.js'
 
 export interface RepositoryRestoreParts {
@@ -193,6 +193,8 @@ class PackageRestore {
       this.#options.onRefused(`${label(version)}: neither the backup nor a node has ${lost.join(', ')}`)
       return []
     }
+    for (const path of await this.#fetchBytes(filesOfReview(version)))
+      this.#options.onRefused(`${label(version)} is held, and neither the backup nor a node has the earlier ${path}`)
     if (isSame) return [{ kind: 'restore', package: name, version: version.version }, ...amended]
     return [{ kind: 'publish', manifest: marked(version) }]
   }
@@ -212,6 +214,7 @@ class PackageRestore {
 
   /** Returns the paths of files whose bytes nobody has. */
   async #fetchBytes(files: readonly HeldFile[]): Promise<string[]> {
+    if (files.length === 0) return []
     const kept = await this.#keptDigests(files)
     const lost: string[] = []
     for (const file of files) if (!kept.has(file.digest) && !(await this.#fetch(file))) lost.push(file.path)

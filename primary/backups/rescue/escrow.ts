@@ -70,7 +70,7 @@ export class Escrow {
     const due = [...wanted].filter(([id, print]) => sealed.get(id) !== `${recovery.sealing} ${print}`)
     const gone = [...sealed.keys()].filter((id) => !wanted.has(id))
     for (let i = 0; i < due.length; i += STEPS) await this.#seal(due.slice(i, i + STEPS), recovery.sealing, files)
-    if (gone.length > 0) await this.#forget(gone)
+    for (let i = 0; i < gone.length; i += STEPS) await this.#forget(gone.slice(i, i + STEPS))
     return due.length + gone.length
   }
 

@@ -1,19 +1,23 @@
 /**
  * Divides the tables of the database that do not follow from the log into parcels that change independently: one for each user, provider,
- * credential, webhook or node. Columns that only record use, such as when a passkey was last used, are reset, so that use alone changes no parcel.
- * Sessions, refresh tokens, the audit trail and counters are left out.
+ * credential, webhook, node or schedule. Columns that only record use, such as when a passkey was last used, are reset, so that use alone changes no parcel.
+ * losses.ts lists the other tables.
  */
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
+import { JobTable } from '../../jobs/job-table.js'
+import { nextRun } from '../../jobs/timing.js'
 
 type Queryable = Pick<pg.Pool, 'query'>
 
 interface Part {
   table: string
-  /** The column that says which parcel a row belongs to. */
+  /** The column or expression that says which parcel a row belongs to. Nodes can read its value. */
   by: string
   /** Columns that are reset, with their initial values. */
   reset?: Record<string, unknown>
+  /** A condition for the rows that are written back, if they refer to another parcel, which may be lost. */
+  where?: string
 }
 
 /** A parcel's rows, by table, as Postgres writes them in JSON. */
@@ -21,6 +25,9 @@ export type Parcel = Record<string, unknown[]>
 
 /** A place behind every entry of the log: a webhook that a rescue brings back receives what happens from then on. */
 const AT_THE_END = { epoch: Number.MAX_SAFE_INTEGER, number: Number.MAX_SAFE_INTEGER }
+
+/** Marks a schedule whose next run is planned when it is written back. */
+const UNPLANNED = new Date(0).toISOString()
 
 /** Tables by kind of parcel, in an order that satisfies foreign keys when the rows are written back. */
 const KINDS: Record<string, Part[]> = {
@@ -38,6 +45,12 @@ const KINDS: Record<string, Part[]> = {
   webhook: [{ table: 'webhook', by: 'name', reset: { ...AT_THE_END, failing_since: null } }],
   subscription: [{ table: 'subscription', by: 'id' }],
   plugin: [{ table: 'plugin', by: 'name', reset: AT_THE_END }],
+  'plugin-value': [
+    { table: 'plugin_value', by: hashOf(`plugin || '/' || key`), where: 'plugin in (select name from plugin)' },
+  ],
+  schedule: [{ table: 'job_schedule', by: 'kind', reset: { next_at: UNPLANNED } }],
+  'imported-access': [{ table: 'imported_access', by: hashOf('source') }],
+  'import-series': [{ table: 'import_series', by: 'scope' }],
   node: [
     { table: 'node_join', by: 'id' },
     { table: 'node_policy', by: 'id' },
@@ -45,9 +58,11 @@ const KINDS: Record<string, Part[]> = {
   'scim-group': [{ table: 'scim_group', by: 'id' }],
   'scim-user': [
     { table: 'scim_user', by: 'id' },
-    { table: 'scim_member', by: 'user_id' },
+    { table: 'scim_member', by: 'user_id', where: 'group_id in (select id from scim_group)' },
   ],
 }
+
+export const CARRIED: readonly string[] = [...parts()].map(([, { table }]) => table)
 
 /** A hash of the contents of each parcel, by id. The database computes it, so that only changed parcels are read. */
 export async function fingerprints(db: Queryable): Promise<Map<string, string>> {
@@ -79,18 +94,30 @@ export async function readParcel(db: Queryable, id: string): Promise<Parcel> {
   return parcel
 }
 
-/** Replaces the rows of the given parcels. Tables that this version does not know are skipped; their names are returned. */
-export async function writeParcels(db: Queryable, parcels: ReadonlyMap<string, Parcel>): Promise<string[]> {
-  for (const [kind, { table, by }] of parts()) {
+/** Replaces the rows of the given parcels; an empty one removes them. Tables that this version does not know are skipped; their names are returned. */
+export async function writeParcels(
+  db: Queryable,
+  parcels: ReadonlyMap<string, Parcel>,
+  nowMs = Date.now(),
+): Promise<string[]> {
+  for (const [kind, { table, by, where = 'true' }] of parts()) {
     const own = [...parcels].filter(([id]) => id.startsWith(`${kind}/`))
     await db.query(`delete from ${table} where ${by} = any($1)`, [own.map(([id]) => id.slice(kind.length + 1))])
     const rows = own.flatMap(([, parcel]) => parcel[table] ?? [])
-    await db.query(`insert into ${table} select * from jsonb_populate_recordset(null::${table}, $1::jsonb)`, [
-      JSON.stringify(rows),
-    ])
+    await db.query(
+      `insert into ${table} select * from jsonb_populate_recordset(null::${table}, $1::jsonb) where ${where}`,
+      [JSON.stringify(rows)],
+    )
   }
-  const known = [...parts()].map(([, { table }]) => table)
-  return [...new Set([...parcels.values()].flatMap(Object.keys))].filter((table) => !known.includes(table))
+  const jobs = new JobTable(db)
+  for (const schedule of await jobs.schedules())
+    if (schedule.nextAt === UNPLANNED)
+      await jobs.replan({ ...schedule, nextAt: new Date(nextRun(schedule, nowMs)).toISOString() })
+  return [...new Set([...parcels.values()].flatMap(Object.keys))].filter((table) => !CARRIED.includes(table))
+}
+
+function hashOf(text: string): string {
+  return `left(encode(sha256(convert_to(${text}, 'UTF8')), 'hex'), 32)`
 }
 
 function* parts(): Iterable<[string, Part]> {

@@ -9,6 +9,8 @@ export interface RescueReport extends Rescued {
   /** Number of nodes that were connected when the blobs were requested. */
   returned: number
   blobs: BlobRecovery
+  /** What no rescue brings back, in words. After a restore, only what changed since the backup is lost of it. */
+  notRescued: string[]
 }
 
 export function reportPath(data: string): string {
@@ -24,7 +26,7 @@ export async function saveReport(data: string, report: RescueReport): Promise<vo
 /** Writes a report like that of a rescue, which makes the primary ask connecting nodes for the blobs that a restore lacks. */
 export async function askNodesFor(data: string, changes: number, blobs: BlobRecovery): Promise<void> {
   const nothing = { epoch: 1, hidden: 0, parcels: 0, unopened: [], unknown: [], lost: [], nodes: [], returned: 0 }
-  await saveReport(data, { ...nothing, changes, blobs })
+  await saveReport(data, { ...nothing, changes, blobs, notRescued: [] })
 }
 
 /** A task that looks for missing blobs again whenever more nodes are connected than at its last run. */

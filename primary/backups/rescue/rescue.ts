@@ -115,12 +115,12 @@ export async function rescue(options: RescueOptions): Promise<Rescued> {
   // Only successions that are in this log count, not others that nodes may have heard of.
   const newest = new LogKeys(known.fleet, recovery.logKey, await successionsIn(pool)).newest
   const key = signingKey(newest, options.keys, files)
-  const added = log.number > before ? parcels : new Map<string, Parcel>()
+  const added = log.number > before ? await withRemoved(pool, parcels, unopened) : new Map<string, Parcel>()
   const unknown =
     !files || options.restored
       ? await inTransaction(pool, async (client) => {
           await log.begin(client, length, { key, recovery, now: options.now() })
-          return writeParcels(client, accountsIn(added))
+          return writeParcels(client, accountsIn(added), Date.parse(options.now()))
         })
       : await restoreDatabase(options, log, parcels, files, key)
   if (files) await writeKeys(options.keys, options.restored ? keysOfLog(files) : files)
@@ -151,11 +151,21 @@ async function restoreDatabase(
   return inTransaction(pool, async (client) => {
     const { rows } = await client.query<{ done: boolean }>('select exists (select from escrow) as done')
     if (rows[0]?.done) return []
-    const unknown = await writeParcels(client, accountsIn(parcels))
+    const unknown = await writeParcels(client, accountsIn(parcels), Date.parse(now()))
     await noteRescued(client, new Set(parcels.keys()), files, publicHalves(recovery).sealing)
     await log.begin(client, log.number, { key, recovery, now: now() })
     return unknown
   })
+}
+
+/** Adds an empty parcel for each one that the restored database had sealed and the log has removed since, such as a revoked trust rule. */
+async function withRemoved(
+  pool: pg.Pool,
+  parcels: ReadonlyMap<string, Parcel | KeyFiles>,
+  unopened: readonly string[],
+): Promise<Map<string, Parcel | KeyFiles>> {
+  const { rows } = await pool.query<{ id: string }>('select id from escrow where id <> all($1)', [unopened])
+  return new Map<string, Parcel | KeyFiles>([...rows.map(({ id }) => [id, {}] as const), ...parcels])
 }
 
 function accountsIn(parcels: ReadonlyMap<string, Parcel | KeyFiles>): Map<string, Parcel> {

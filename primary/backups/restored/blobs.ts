@@ -7,7 +7,7 @@ import type { ContentStore } from '../../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../../protocol/records.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import { PostgresRows } from '../../database/postgres/rows.js'
-import { blobsOfSnapshots } from '../../packages/snapshots/kept-blobs.js'
+import { keptBlobs } from '../../packages/repositories/kept-blobs.js'
 import type { BackupContents } from '../contents/sealed-backup.js'
 import { type BlobRecovery, fetchMissing } from '../rescue/missing.js'
 import { ahead, begun } from '../streams.js'
@@ -41,7 +41,9 @@ export async function copyBlobs(
     for await (const _ of ahead(currentBlobs(client), AT_ONCE, copy, weightOf));
     const metadata = await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 })
     metadata.snapshots.readFrom(blobs)
-    const kept = blobsOfSnapshots(client, metadata, (key) => onProgress(`The snapshot ${key} cannot be read yet`))
+    const kept = keptBlobs(client, metadata, {
+      onUnreadable: (key) => onProgress(`The snapshot ${key} cannot be read yet`),
+    })
     for await (const _ of ahead(
       kept,
       AT_ONCE,

@@ -2,7 +2,7 @@
 
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
-import type { Manifest, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
+import type { HeldFile, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { withholds } from '../../../protocol/rules/review.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
@@ -63,14 +63,20 @@ export async function release(context: AdmissionContext, key: VersionKey, decisi
   await decide(context, key, decision, (version) => releaseSteps(context, version, decision))
 }
 
-/** A version that was usable before it got other files returns to what it was. Any other stays, and is refused with the reason. */
+/**
+ * A version that was usable before it got other files returns to what it was. Any other stays, and is refused with the reason. Throws
+ * `conflict` if the earlier files are lost.
+ */
 export function reject(context: AdmissionContext, key: VersionKey, decision: ReviewDecision): Promise<void> {
   return decide(context, key, decision, async (version) => {
     const { before } = version.review
     const review = decided(context, version, 'rejected', decision)
     const note = noteOf(context.format, version, review)
-    if (before && (await isRestorable(context, before, version))) return [{ kind: 'publish', manifest: before, note }]
-    return [{ kind: 'add', package: version.package, version: version.version, files: [markOf(review)], note }]
+    if (!before)
+      return [{ kind: 'add', package: version.package, version: version.version, files: [markOf(review)], note }]
+    const replaced = storedFiles(before.files).filter((file) => !includesFile(version.files, file))
+    await requireBytes(context, version, replaced, 'cannot return to what it was')
+    return [{ kind: 'publish', manifest: before, note }]
   })
 }
 
@@ -97,6 +103,9 @@ export async function releaseSteps(
   decision: ReviewDecision,
 ): Promise<Step[]> {
   const key = { package: version.package, version: version.version }
+  // A remote repository fetches lost files again.
+  if (context.repository.type === 'local')
+    await requireBytes(context, version, await filesWithParts(context, version), 'cannot be released')
   const review = decided(context, version, 'released', decision)
   const note = noteOf(context.format, version, review)
   // The release of an upstream's file must be known when the file is requested again.
@@ -130,14 +139,31 @@ async function current(
   })
 }
 
-/** Bytes that were replaced may be garbage by now. Writing them again keeps the collector from deleting them. */
-async function isRestorable({ blobs }: AdmissionContext, before: Manifest, now: Manifest): Promise<boolean> {
-  for (const { path, ...expected } of storedFiles(before.files)) {
-    if (includesFile(now.files, { path, digest: expected.digest })) continue
-    if (!(await blobs.has(expected.digest))) return false
-    await blobs.write(blobs.unverified(expected.digest), { limit: expected.size, expected })
+/** The files of a version, and those of its layers or other parts. */
+async function filesWithParts(
+  { metadata, repository }: AdmissionContext,
+  version: ReviewedVersion,
+): Promise<HeldFile[]> {
+  const { parts = [] } = version.review
+  const found = await Promise.all(parts.map((part) => metadata.version(repository.scope, part.package, part.version)))
+  return [version, ...found].flatMap((one) => storedFiles(one?.files ?? []))
+}
+
+/** No node has the files of a held version, so a rescue loses them. Throws `conflict`, and the version stays as it is. */
+async function requireBytes(
+  { blobs, format }: AdmissionContext,
+  version: ReviewedVersion,
+  files: readonly HeldFile[],
+  consequence: string,
+): Promise<void> {
+  for (const { path, digest } of files) {
+    if (await blobs.has(digest)) continue
+    throw new RegistryError(
+      'conflict',
+      `${labelOf(shownAs(format, version))} ${consequence}, because the bytes of ${path} are lost: upload them again, or delete the version`,
+      { code: 'bytes_lost' },
+    )
   }
-  return true
 }
 
 /** Whether a version that this one consists of is withheld. */

@@ -2,7 +2,8 @@
  * Deletes blobs that no record has referred to for the grace period: uploads that were refused, files that were replaced, files whose time
  * for being restored is over, and those of deleted repositories. Nobody restores old generations of an index set (protocol/format/index-set.ts).
  *
- * The files of a snapshot stay for as long as it exists. Uploads go on meanwhile. Whoever refers to a blob has either just written it,
+ * The files of a snapshot stay for as long as it exists, and those that a held version would replace stay until the decision.
+ * Uploads go on meanwhile. Whoever refers to a blob has either just written it,
  * which makes it new, or has seen a record that keeps it for at least another grace period. The grace period is longer than anything takes
  * from there to its commit.
  */
@@ -10,6 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { ContentStore, Metadata } from '../../../protocol/ports.js'
 import { type Digest, FLEET } from '../../../protocol/records.js'
+import { keptForReviews } from '../admission/review-blobs.js'
 
 export interface GarbageOptions {
   pool: Pick<pg.Pool, 'query'>
@@ -59,6 +61,7 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
   }
   const scopes = await scopesWithFiles(options)
   const isInSnapshot = await options.metadata.snapshots.keeper()
+  const reviewed = await keptForReviews(options.pool, scopes)
   let batch: Candidate[] = []
   const examine = async () => {
     signal?.throwIfAborted()
@@ -82,7 +85,8 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
   for await (const { digest, size, writtenAtMs } of blobs.list()) {
     collected.examined++
     collected.storedBytes += size
-    if (writtenAtMs < before && !keeps(digest) && !isInSnapshot(digest)) batch.push({ digest, size })
+    if (writtenAtMs < before && !keeps(digest) && !isInSnapshot(digest) && !reviewed.has(digest))
+      batch.push({ digest, size })
     if (batch.length === BATCH) await examine()
   }
   await examine()

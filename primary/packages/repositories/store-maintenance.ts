@@ -13,8 +13,8 @@ import { holdersIn } from '../../database/postgres/holders.js'
 import { type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
-import { blobsOfSnapshots } from '../snapshots/kept-blobs.js'
 import { type CollectedGarbage, collectGarbage } from './garbage.js'
+import { firstBlobs, keptBlobs } from './kept-blobs.js'
 import { recordedDigests } from './recorded-digests.js'
 
 const HOUR_S = 3600
@@ -127,11 +127,15 @@ function scrubJob(
         }
       }
       const onDone = (digest: Digest) => job.progress({ done: done.bytes, unit: 'bytes' }, { after: digest, ...done })
+      const others = async function* () {
+        yield* firstBlobs(state)
+        yield* keptBlobs(pool, state, { onUnreadable: (key) => job.log(`${key}: the snapshot cannot be read`) })
+      }
       await scrub({
         store: { list: () => recordedDigests(pool, after, onDone), check },
         metadata: state,
         holders: holdersIn(pool),
-        others: blobsOfSnapshots(pool, state, (key) => job.log(`${key}: the snapshot cannot be read`)),
+        others: others(),
         bytesPerSecond: scrubRate,
         done,
         onBytes: count,

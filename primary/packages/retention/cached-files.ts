@@ -9,6 +9,7 @@ import type { ContentStore, Metadata } from '../../../protocol/ports.js'
 
 import type { Digest, FileRecord, RepositoryRecord, RetentionPolicy } from '../../../protocol/records.js'
 import { Retention } from '../../../protocol/retention.js'
+import { keptForReviews } from '../admission/review-blobs.js'
 import { isMutable } from '../upstream/mutable.js'
 import type { Uses } from './uses.js'
 
@@ -110,7 +111,7 @@ export class CachedFiles {
     return { expired: rowCount ?? 0, freedBytes }
   }
 
-  /** Returns the number of bytes that were deleted. Bytes that another file, a listing or a snapshot needs stay. */
+  /** Returns the number of bytes that were deleted. Bytes that another file, a listing, a review or a snapshot needs stay. */
   async #delete(scope: string, files: readonly FileRecord[]): Promise<number> {
     if (files.length === 0) return 0
     const { pool, blobs, metadata, nowMs, restoreMs } = this.#parts
@@ -121,7 +122,7 @@ export class CachedFiles {
        union select listing_digest from record where kind = 'listing' and until is null and listing_digest = any($1)`,
       [files.map(({ digest }) => digest), new Date(nowMs() - restoreMs).toISOString()],
     )
-    const needed = new Set(rows.map(({ digest }) => digest))
+    const needed = new Set([...rows.map(({ digest }) => digest), ...(await keptForReviews(pool)).keys()])
     let freed = 0
     for (const { digest, size } of files)
       if (!needed.has(digest) && !isKept(digest) && (await blobs.delete(digest, nowMs() - restoreMs))) freed += size

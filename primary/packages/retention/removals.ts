@@ -1,5 +1,6 @@
 /** The versions that retention rules removed, with the rules that chose them. */
 import type pg from 'pg'
+import { lastLossMs } from '../../database/log/last-loss.js'
 
 export interface Removal {
   id: string
@@ -70,12 +71,19 @@ export class Removals {
     return rows.map((row) => ({ ...row, bytes: Number(row.bytes), at: row.at.toISOString() }))
   }
 
-  /** When each version of a package was last removed, in milliseconds since 1970. */
+  /**
+   * When each version of a package was last removed, in milliseconds since 1970. A rescue or restore loses rows of the table, so every
+   * removal in the log before that moment counts, whoever made it.
+   */
   async of(scope: string, name: string): Promise<Map<string, number>> {
     const { rows } = await this.#db.query<{ version: string; at: Date }>({
       name: 'removals_of',
-      text: 'select version, max(at) as at from retention_removal where scope = $1 and package = $2 group by version',
-      values: [scope, name],
+      text: `select version, max(at) as at from (
+               select version, at from retention_removal where scope = $1 and package = $2
+               union all select sub, log.at from record join log on number = since
+               where kind = 'version' and record.scope = $1 and name = $2 and until is not null
+                 and value like '%"removedAt":%' and log.at < $3) as removed group by version`,
+      values: [scope, name, new Date((await lastLossMs(this.#db)) ?? 0).toISOString()],
     })
     return new Map(rows.map(({ version, at }) => [version, at.getTime()]))
   }

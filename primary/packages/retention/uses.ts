@@ -1,11 +1,13 @@
 /**
  * When files were last downloaded, as far as the primary knows. A download through a virtual repository counts for its members. A node that
- * is cut off cannot report its downloads, so until it does, everything that it may serve counts as used.
+ * is cut off cannot report its downloads, so until it does, everything that it may serve counts as used. A rescue or restore
+ * loses downloads, so everything counts as used at that moment.
  */
 import type pg from 'pg'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
+import { lastLossMs } from '../../database/log/last-loss.js'
 import type { Downloads } from '../repositories/downloads.js'
 
 /** A node whose downloads count as uses. */
@@ -62,7 +64,8 @@ export class Uses {
   async lastDownloads(record: RepositoryRecord, paths: readonly string[]): Promise<Map<string, number>> {
     await this.#parts.downloads.flush()
     const scopes = this.#ways(record).map(({ scope }) => scope)
-    const found = new Map<string, number>()
+    const lossMs = await lastLossMs(this.#parts.pool)
+    const found = new Map(lossMs === undefined ? [] : paths.map((path) => [path, lossMs]))
     for (let i = 0; i < paths.length; i += BATCH) {
       const { rows } = await this.#parts.pool.query<{ path: string; last: Date }>({
         name: 'last_downloads',
@@ -71,7 +74,7 @@ export class Uses {
                  select last_at from download where scope = s and path = p order by day desc limit 1) as newest group by p`,
         values: [scopes, paths.slice(i, i + BATCH)],
       })
-      for (const { path, last } of rows) found.set(path, last.getTime())
+      for (const { path, last } of rows) found.set(path, Math.max(last.getTime(), lossMs ?? 0))
     }
     return found
   }

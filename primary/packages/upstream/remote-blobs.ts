@@ -19,6 +19,7 @@ import type {
   WriteOptions,
 } from '../../../protocol/ports.js'
 import type { Change, Digest, HeldFile, RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
+import { keptForReviews } from '../admission/review-blobs.js'
 import { isMutable } from './mutable.js'
 
 export interface RemoteBlobsParts {
@@ -224,7 +225,7 @@ export class RemoteBlobs implements Blobs {
       const format = formats.find((one) => one.name === record?.format)
       return record?.type !== 'remote' || record.snapshot || !format || isMutable(record, format, name)
     })
-    const stay = new Set(staying.map(({ digest }) => digest))
+    const stay = new Set([...staying.map(({ digest }) => digest), ...(await keptForReviews(pool)).keys()])
     const isKept = await metadata.snapshots.keeper()
     return new Set(digests.filter((digest) => !stay.has(digest) && !isKept(digest)))
   }

@@ -5,9 +5,11 @@
 import { setTimeout } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import { type BlobPiece, verifyPiece } from '../../../protocol/blobs/piece.js'
+import { RegistryError } from '../../../protocol/errors.js'
 import { LEAF_BYTES } from '../../../protocol/log/merkle.js'
 import type { Digest, StoredBlob } from '../../../protocol/records.js'
-import type { WantedLeaves } from '../../../protocol/wire/wanted.js'
+import { deadline } from '../../../protocol/runtime/deadline.js'
+import { MOST_WANTED_LEAVES, type WantedLeaves } from '../../../protocol/wire/wanted.js'
 
 /** Sends a request to a node. False: the node may not see the scope. */
 type NotifyNode = (wanted: WantedLeaves) => boolean
@@ -24,6 +26,9 @@ const POLL_MS = 100
 /** After a request that no node answered, the blob is not requested again for this time, since each reader would wait in vain. */
 const GIVEN_UP_MS = 30_000
 const GIVEN_UP = 10_000
+/** Longest wait for one piece of a whole blob. */
+const PIECE_MS = 10_000
+const PIECE_BYTES = MOST_WANTED_LEAVES * LEAF_BYTES
 
 export class PieceRequests {
   readonly #nodes = new Set<NotifyNode>()
@@ -63,7 +68,8 @@ export class PieceRequests {
   ): Promise<Uint8Array | undefined> {
     if (this.#givenUp.has(stored.digest)) return undefined
     const first = start / LEAF_BYTES
-    const wanted = { scope, digest: stored.digest, first, count: Math.ceil(end / LEAF_BYTES) - first }
+    const { digest, size, root } = stored
+    const wanted = { scope, digest, size, root, first, count: Math.ceil(end / LEAF_BYTES) - first }
     const key = keyOf(wanted)
     const requests = this.#open.get(key) ?? new Set()
     const stop = new AbortController()
@@ -105,6 +111,21 @@ export class PieceRequests {
       if (signal.aborted) break
     }
     return told > 0
+  }
+}
+
+/** Bytes of a blob, each piece checked. Throws `missing` if no node gives one. */
+export async function* piecesFromNodes(
+  stored: StoredBlob,
+  scope: string,
+  pieceRequests: Pick<PieceRequests, 'fetch'>,
+  ...signals: AbortSignal[]
+): AsyncGenerator<Uint8Array, void, undefined> {
+  for (let start = 0; start < stored.size; start += PIECE_BYTES) {
+    const end = Math.min(start + PIECE_BYTES, stored.size)
+    const bytes = await pieceRequests.fetch(stored, scope, start, end, deadline(PIECE_MS, ...signals))
+    if (!bytes) throw new RegistryError('missing', 'No node has the bytes')
+    yield bytes
   }
 }
 

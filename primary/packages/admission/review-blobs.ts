@@ -1,0 +1,47 @@
+/**
+ * The blobs that held versions need for their decision, and that no current record of a file may name: the files that a rejection brings
+ * back, and the files of an upstream that wait for their release.
+ */
+import type pg from 'pg'
+import { unmarked } from '../../../protocol/metadata/review-mark.js'
+import type { Digest, HeldFile, VersionRecord } from '../../../protocol/records.js'
+import { includesFile, storedFiles } from './versions.js'
+
+type Queryable = Pick<pg.Pool, 'query'>
+
+const PAGE = 1000
+
+/** The files that only the review of a version names. */
+export function filesOfReview({ files, review }: VersionRecord): HeldFile[] {
+  if (review?.state !== 'held') return []
+  return [...storedFiles(review.before?.files ?? []), ...review.arrived].filter((file) => !includesFile(files, file))
+}
+
+/** `scopes`: of the repositories that count. Default: all that ever existed. */
+export async function* blobsOfReviews(
+  database: Queryable,
+  scopes?: readonly string[],
+): AsyncGenerator<{ stored: HeldFile; scope: string }, void, undefined> {
+  for (let after = ['', '', '']; ; ) {
+    const { rows } = await database.query<Record<'scope' | 'name' | 'sub' | 'value', string>>(
+      // The conditions repeat those of the index `record_review`, so that the query uses it.
+      `select scope, name, sub, value from record
+       where kind = 'version' and until is null and value like '%"review":{"state":%' and value not like '%"removedAt":%'
+         and substring(value from '"review":\\{"state":"([a-z]+)"') = 'held' and ($4::text[] is null or scope = any($4))
+         and (scope, name, sub) > ($1, $2, $3) order by scope, name, sub limit ${PAGE}`,
+      [...after, scopes ?? null],
+    )
+    for (const { scope, name, sub, value } of rows) {
+      for (const stored of filesOfReview(unmarked(JSON.parse(value) as VersionRecord))) yield { stored, scope }
+      after = [scope, name, sub]
+    }
+    if (rows.length < PAGE) return
+  }
+}
+
+/** The sizes of these blobs, by digest. */
+export async function keptForReviews(database: Queryable, scopes?: readonly string[]): Promise<Map<Digest, number>> {
+  const sizes = new Map<Digest, number>()
+  for await (const { stored } of blobsOfReviews(database, scopes)) sizes.set(stored.digest, stored.size)
+  return sizes
+}
