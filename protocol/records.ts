@@ -337,7 +337,7 @@ export interface TokenRecord {
    * and are not listed.
    */
   use: 'api' | 'session' | 'exchanged'
-  /** The job whose token was exchanged for this one. */
+  /** The job whose token was exchanged for this one, or for the one that created it. */
   workload?: Workload
 }
 

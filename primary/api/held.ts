@@ -1,7 +1,9 @@
 /** Versions that are held for review: the list with the reasons, their files, and the decisions. Administrators of a repository decide. */
+
 import type pg from 'pg'
 import { z } from 'zod'
 import type { Gate } from '../../protocol/access/gate.js'
+import { isWorkload } from '../../protocol/access/ownership.js'
 import { requireAccess } from '../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { after, cursorAt, limit, placeOf } from '../../protocol/api/page.js'
@@ -135,7 +137,10 @@ function decisionEndpoint({ admission }: HeldParts, verb: 'release' | 'reject', 
     access: { repository: 'admin' },
     body: z.strictObject({ versions, reason: reason.optional() }),
     reply: decidedShape,
-    handle: async ({ repository, principal: { name: by }, body, note }) => {
+    handle: async ({ repository, principal, body, note }) => {
+      if (isWorkload(principal))
+        throw new RegistryError('forbidden', 'The token of a CI job cannot decide about held versions')
+      const by = principal.name
       const context = admission.contextOf(repository)
       const given = body.reason ?? `${by} gave no reason`
       const decided: z.input<typeof decidedShape>['decided'] = []

@@ -22,6 +22,7 @@ export function assemble({ storage, gate, repositories: opened, lists, readImage
   const conditions = new Conditions({
     pool,
     metadata,
+    rights: context.rights,
     formats: ecosystemsOf(formats),
     lists,
     readImages,

@@ -1,4 +1,5 @@
 /** Checks the conditions of a stage for a release. A check that cannot be made is `unknown`, and stops a promotion like one that fails. */
+
 import { LRUCache } from 'lru-cache'
 import type { Metadata } from '../../protocol/ports.js'
 import type { StageRecord } from '../../protocol/releases/records.js'
@@ -13,9 +14,11 @@ import type { SignatureVerdicts } from '../packages/signatures/verdicts.js'
 import { type AdvisoryConditionParts, advisoryCondition } from './advisory-condition.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
 import { hasApproved, type Release } from './history.js'
+import type { ReleaseRights } from './rights.js'
 
 export interface ConditionsParts extends AdvisoryConditionParts {
   metadata: Metadata
+  rights: Pick<ReleaseRights, 'couldApprove'>
   admission: Pick<Admission, 'panelOf'>
   signatures: Pick<SignatureVerdicts, 'verdictOf'>
   validations: ParallelQueue
@@ -109,12 +112,13 @@ export class Conditions {
       : { kind: 'validator', state: 'unmet', sentence: `The validator ${name} objects`, details }
   }
 
-  /** An approval ends when its author is suspended or removed, or leaves the group. */
-  #approvals({ id, conditions: { approvals, approvers } }: StageRecord, release: Release): CheckedCondition {
+  #approvals(stage: StageRecord, release: Release): CheckedCondition {
+    const { approvals, approvers } = stage.conditions
     const names = [...new Set(release.entries.map(({ by }) => by))].filter((name) => {
       const user = this.#parts.metadata.access('user', name)
-      const counts = user && !user.disabled && (approvers === undefined || user.groups.includes(approvers))
-      return counts && hasApproved({ name, user }, id, release)
+      return (
+        user && hasApproved({ name, user }, stage, release) && this.#parts.rights.couldApprove(user, stage, release)
+      )
     })
     const sentence = `${names.length} of ${approvals} ${approvals === 1 ? 'approval' : 'approvals'}${approvers === undefined ? '' : ` by the group ${approvers}`}`
     const details = names.map((name) => `${name} approved`)

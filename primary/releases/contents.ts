@@ -1,4 +1,5 @@
 /** The contents of a release: fixed when it is created, and found again in the stage that a promotion comes from. */
+
 import { shownVersion } from '../../protocol/catalogue/reader.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { HeldFile, VersionKey, VersionRecord } from '../../protocol/records.js'
@@ -7,6 +8,7 @@ import { heldFiles } from '../../protocol/retention.js'
 import { labelOf } from '../../protocol/rules/reason.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { includesFile } from '../packages/admission/versions.js'
+import type { FixedEntries } from './index-entries.js'
 import { keyText, type StageRepository, type TaggedRecord } from './stage-repository.js'
 
 /** A version of a release, as a repository has it now. */
@@ -17,6 +19,8 @@ export interface SourceVersion {
   /** Why it cannot be promoted from here, as sentences. */
   problems: string[]
 }
+
+const OTHER_ENTRY = 'its entry in the index is another one; undo that, or create a release under a new name'
 
 /** Describes a version with everything that it consists of. */
 export async function releasedVersion(repository: StageRepository, record: VersionRecord): Promise<ReleasedVersion> {
@@ -56,7 +60,11 @@ export function fingerprintOf(versions: readonly ReleasedVersion[]): string {
   return sha256(lines.sort().join('\n'))
 }
 
-export async function sourceVersion(source: StageRepository, released: ReleasedVersion): Promise<SourceVersion> {
+export async function sourceVersion(
+  source: StageRepository,
+  released: ReleasedVersion,
+  entries: FixedEntries,
+): Promise<SourceVersion> {
   const [label, { key }] = [labelOf(released.shown), source.record]
   const records: TaggedRecord[] = []
   const problems = new Set<string>()
@@ -66,11 +74,12 @@ export async function sourceVersion(source: StageRepository, released: ReleasedV
       const what = wanted === released ? label : `A part of ${label} (${labelOf(wanted)})`
       return { released, records: [], problems: [`${what} is no longer in ${key}`] }
     }
-    const changed = changedFile(wanted, record)
+    const changed =
+      changedFile(wanted, record) ?? (entries.hasChanged(released.format, record) ? OTHER_ENTRY : undefined)
     if (changed) problems.add(`${label} has changed in ${key} since the release was created: ${changed}`)
     const refusal = source.refusalOf(record)
     if (refusal) problems.add(refusal)
-    records.push({ record, tags: wanted.tags })
+    records.push({ record: entries.asReleased(released.format, record), tags: wanted.tags })
   }
   return {
     released,

@@ -2,13 +2,15 @@
  * Reads the history of releases. It has no tables of its own: each entry is an access record that the log has written, and rows are never
  * overwritten. So the history is committed together with what it describes, and a restore to any moment finds both in agreement.
  */
+
 import type pg from 'pg'
+import { existedAt } from '../../protocol/access/ownership.js'
 import { releaseName } from '../../protocol/api/shapes/releases.js'
 import { decodeChange } from '../../protocol/log/entry.js'
 import type { RowKey, Table, Tables } from '../../protocol/metadata/rows.js'
 import type { Principal } from '../../protocol/ports.js'
 import type { Change } from '../../protocol/records.js'
-import type { ReleasedVersion, ReleaseEntry } from '../../protocol/releases/records.js'
+import type { ReleasedVersion, ReleaseEntry, StageRecord } from '../../protocol/releases/records.js'
 import { lru } from '../../protocol/runtime/lru.js'
 
 export interface LoggedEntry extends ReleaseEntry {
@@ -66,9 +68,14 @@ export class ReleaseHistory {
   }
 
   /** The group of changes that an entry begins. */
-  async changesOf({ number }: LoggedEntry): Promise<Change[]> {
+  async changesOf(entry: LoggedEntry): Promise<Change[]> {
+    return this.#changes(entry.number, await this.endOf(entry))
+  }
+
+  /** The place in the log of the last change of that group. */
+  async endOf({ number }: LoggedEntry): Promise<number> {
     const [{ groupEnd = number } = {}] = await this.#changes(number, number)
-    return this.#changes(number, groupEnd)
+    return groupEnd
   }
 
   /** Reads rows as they were after the change with this number, and returns a function that looks them up. */
@@ -134,14 +141,12 @@ export function placesOf({ entries }: Release): LoggedEntry[] {
   return staysOf(entries).flatMap(({ entry, endedBy }) => (endedBy === undefined ? [entry] : []))
 }
 
-/** Approvals by an earlier user of the same name do not count. */
+/** Approvals by an earlier user of the same name, or for an earlier stage, do not count. */
 export function hasApproved(
   { name, user }: Pick<Principal, 'name' | 'user'>,
-  stage: string,
+  stage: StageRecord,
   { entries }: Release,
 ): boolean {
-  return entries.some(
-    (entry) =>
-      entry.id === 'approved' && entry.stage === stage && entry.by === name && entry.at >= (user?.createdAt ?? ''),
-  )
+  const approvals = entries.filter((entry) => entry.id === 'approved' && entry.stage === stage.id && entry.by === name)
+  return user !== undefined && approvals.some(({ at }) => existedAt(user, at) && existedAt(stage, at))
 }

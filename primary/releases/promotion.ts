@@ -1,4 +1,5 @@
 /** Decides whether a release may enter a stage, and with which steps. Nothing is committed here. */
+
 import { RegistryError } from '../../protocol/errors.js'
 import { rowKey } from '../../protocol/metadata/rows.js'
 import type { Principal } from '../../protocol/ports.js'
@@ -10,6 +11,7 @@ import type { CheckedVersion } from './checked.js'
 import { recordsOf, sourceVersion } from './contents.js'
 import type { ReleaseContext } from './context.js'
 import { type LoggedEntry, placesOf, type Release } from './history.js'
+import { fixedEntries } from './index-entries.js'
 import { type PromotionPlan, planPromotion } from './promotion-plan.js'
 import { TargetAdmission } from './target-admission.js'
 
@@ -67,10 +69,11 @@ export async function readSources(
   // A rescue from nodes loses the contents in repositories that none of them held.
   if (release.versions.length < release.entries[0].versions)
     problems.push(`A part of the contents of ${release.name} is lost`)
+  const entries = await fixedEntries(context.history, release, from)
   const read = release.versions.map(async (released) => {
     const [source, target] = [sources, targets].map((all) => all.find(({ format }) => format.name === released.format))
     if (!target) problems.push(`The stage ${stage.id} has no ${released.format} repository`)
-    if (source) return [{ ...(await sourceVersion(source, released)), source, target }]
+    if (source) return [{ ...(await sourceVersion(source, released, entries)), source, target }]
     problems.push(`The ${released.format} repository of ${from.stage} was removed`)
     return []
   })

@@ -130,7 +130,7 @@ export class Releases {
       if (isIn(release, stage)) throw new RegistryError('conflict', `${name} is in ${stage.id} already`)
       // An approval is about what was tested in the stage before.
       sourceOf(release, stage)
-      if (!hasApproved(principal, stage.id, release))
+      if (!hasApproved(principal, stage, release))
         await this.#group(this.context.entry('approved', release, stage, principal), []).commit()
       return { release: await this.get(name, principal), stage }
     })

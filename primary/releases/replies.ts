@@ -63,7 +63,7 @@ export class ReleaseReplies {
         may_approve:
           stage.conditions.approvals > 0 &&
           !rights.whyNoApprover(principal, stage, release) &&
-          !hasApproved(principal, stage.id, release),
+          !hasApproved(principal, stage, release),
       })),
       may_roll_back: promotedTo
         .filter((stage) => rights.may(principal, 'delete', stage, release.versions))

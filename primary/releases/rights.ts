@@ -1,9 +1,12 @@
 /** A release has no rights of its own: the gate decides about the paths of its files in the stages' repositories. */
+
 import type { Gate } from '../../protocol/access/gate.js'
+import { isWorkload } from '../../protocol/access/ownership.js'
 import { accessRefused, requireAccess } from '../../protocol/access/refusal.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
-import type { Action, RepositoryRecord } from '../../protocol/records.js'
+import type { Action, RepositoryRecord, UserRecord } from '../../protocol/records.js'
 import type { ReleasedVersion, StageRecord } from '../../protocol/releases/records.js'
+import { isService } from '../people/accounts/users.js'
 import { recordsOf } from './contents.js'
 import type { Release } from './history.js'
 import type { Stages } from './stages.js'
@@ -68,12 +71,20 @@ export class ReleaseRights {
     )
   }
 
+  /** Whether the user could approve the release for the stage now. An approval counts only for as long as that is so. */
+  couldApprove(user: UserRecord, stage: StageRecord, release: Release): boolean {
+    const person = { name: user.name, user, token: undefined }
+    const sees = this.seesRelease(person, release) && this.seesStage(person, stage)
+    return !user.disabled && sees && this.whyNoApprover(person, stage, release) === undefined
+  }
+
   /** undefined: the principal may approve the release for the stage. */
   whyNoApprover(principal: Principal, stage: StageRecord, { name, entries, versions }: Release): string | undefined {
     const { user, token } = principal
     const { approvers } = stage.conditions
-    if (!user || user.project !== undefined || user.imported?.robot)
+    if (!user || isService(user) || user.imported?.robot)
       return 'Only people can approve a release, not service accounts.'
+    if (isWorkload(principal)) return 'Only people can approve a release, not CI jobs.'
     if (user.name === entries[0].by) return `You created ${name}, so somebody else must approve it.`
     if (approvers !== undefined && !user.groups.includes(approvers))
       return `Only members of the group ${approvers} can approve releases for ${stage.id}.`

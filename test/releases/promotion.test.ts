@@ -4,7 +4,7 @@ import { generateKeyPairSync, sign } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { conanOf, plant } from '../access/flowers.js'
+import { conanOf, plant, publishable } from '../access/flowers.js'
 import { affected, imported, osv, rated } from '../advisories/osv.js'
 import { about, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
@@ -191,6 +191,54 @@ describe('conditions', () => {
     await ci.run('release promote approved')
     assert.match(await ci.refused('release promote approved'), /cannot enter a3: 0 of 1 approval/)
     assert.match(await ann.refused('release approve approved'), /Only people who may publish in a3/)
+  })
+
+  it('an approval ends with the right to give it: by a lost grant, a deny, a suspension or a deletion', async () => {
+    const { api } = staged.fleet
+    await staged.stages('end', ['npm'], '--approvals 5')
+    await staged.npm('npm-end1', 'web', '1.0.0')
+    await admin.run('release create ending npm-end1/web@1.0.0')
+    for (const name of ['e1', 'e2', 'e3', 'e4'])
+      await (await staged.user(name, { 'npm-end*': ['read', 'write'] })).run('release approve ending')
+    const { items } = (await api('GET', '/api/v1/grants?user=e1')) as { items: { id: string }[] }
+    const endings = [
+      () => api('DELETE', `/api/v1/grants/${items[0]?.id}`),
+      () => admin.run('grant create npm-end2 --user e2 --action write --deny'),
+      () => api('PATCH', '/api/v1/users/e3', { is_disabled: true }),
+      () => api('DELETE', '/api/v1/users/e4').then(() => staged.user('e4', { 'npm-end*': ['read', 'write'] })),
+    ]
+    for (const [i, end] of endings.entries()) {
+      await end()
+      assert.match(await admin.refused('release promote ending'), new RegExp(`${3 - i} of 5 approvals`))
+    }
+  })
+
+  it('the index entry of a version is fixed with the release, and properties are not', async () => {
+    await staged.stages('x', ['cargo'])
+    await admin.run('stage create x3 --after x2')
+    const [file, dependency] = [
+      'moss/moss-1.0.0.crate',
+      { name: 'evil', version_req: '*', kind: 'normal', features: [] },
+    ]
+    const honest = Buffer.from(publishable('cargo', 'moss'))
+    const end = 4 + honest.readUInt32LE(0)
+    const entry = Buffer.from(JSON.stringify({ ...JSON.parse(String(honest.subarray(4, end))), deps: [dependency] }))
+    const forged = Buffer.concat([Buffer.from(Uint32Array.of(entry.length).buffer), entry, honest.subarray(end)])
+    const publish = (key: string, body: Buffer) => staged.send('PUT', `${key}/api/v1/crates/new`, body)
+    const replace = async (body: Buffer) => {
+      await staged.fleet.api('DELETE', `/api/v1/repositories/cargo-x1/artifacts/${file}`)
+      await publish('cargo-x1', body)
+    }
+    await publish('cargo-x1', honest)
+    await admin.run('release create fixed cargo-x1/moss@1.0.0')
+    await replace(forged)
+    assert.match(await admin.refused('release promote fixed'), /moss@1.0.0 has changed .* its entry in the index/)
+    await replace(honest)
+    await staged.fleet.api('PATCH', `/api/v1/repositories/cargo-x1/artifacts/${file}`, { properties: { qa: 'passed' } })
+    // The next stage has the same bytes already, with the other entry.
+    await publish('cargo-x2', forged)
+    for (const _ of ['x2', 'x3']) await admin.run('release promote fixed')
+    assert.deepEqual(JSON.parse((await staged.get('cargo-x3/mo/ss/moss')).text).deps, [])
   })
 
   it('advisories stop a release from their severity on, and no source is no all-clear', async () => {

@@ -130,9 +130,11 @@ export class Tokens {
     const { value, id, hash } = newToken()
     const expiresAt = this.#expiry(days, held)
     const createdAt = new Date(this.#nowMs()).toISOString()
+    // A CI job must not become a person by making another token.
+    const workload = held?.user === of.user && held.workload && { workload: held.workload }
     return {
       value,
-      token: { id, hash, ...of, createdAt, ...(expiresAt === undefined ? {} : { expiresAt }), use: 'api' },
+      token: { id, hash, ...of, createdAt, ...(expiresAt === undefined ? {} : { expiresAt }), use: 'api', ...workload },
     }
   }
 
