@@ -8,7 +8,9 @@
 // A part that does not begin where the previous one ended is refused with 416 and the right offset. A part that begins at 0 restarts the
 // upload. An upload is identified by the user, the path, the total size and X-Checksum-Sha256. A client that sends this header must send it
 // with every part.
+
 import { createHash } from 'node:crypto'
+import { accountKey } from '../../protocol/access/ownership.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
@@ -102,7 +104,7 @@ async function append(
 }
 
 function uploadId({ repository, params, principal }: FileCall, total: number, { sha256 = '' }: Digests): string {
-  const parts = [repository.record.scope, params.path, principal.name, String(total), sha256]
+  const parts = [repository.record.scope, params.path, accountKey(principal), String(total), sha256]
   return createHash('sha256').update(parts.join('\0')).digest('hex')
 }
 

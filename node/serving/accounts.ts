@@ -1,4 +1,5 @@
 /** Accounts as a node has them: the primary checks passwords, and nothing can be changed here. */
+import { hasScopes } from '../../protocol/access/ownership.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Accounts } from '../../protocol/ports.js'
 import type { PrimaryLink } from '../link/link.js'
@@ -34,7 +35,11 @@ export function readOnly(state: Replica['state']): Accounts {
     revokeToken: refuse,
     session: refuse,
     exchange: refuse,
-    tokens: ({ user }) =>
-      user ? state.accessAll('token').filter((token) => token.user === user.name && token.use === 'api') : [],
+    tokens: (principal) =>
+      state
+        .accessAll('token')
+        .filter(
+          ({ user, use, scopes }) => user === principal.user?.name && use === 'api' && hasScopes(principal, scopes),
+        ),
   }
 }

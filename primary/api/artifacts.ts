@@ -5,6 +5,7 @@
  */
 
 import { z } from 'zod'
+import type { Gate } from '../../protocol/access/gate.js'
 import { noFile, requireFile } from '../../protocol/api/artifacts.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { propertyChanges, readProperties, writeProperties } from '../../protocol/api/properties.js'
@@ -23,14 +24,16 @@ import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
 import { HELD_HEADER } from '../../protocol/serving/held-notice.js'
 import type { Registry } from '../../protocol/serving/registry.js'
-import type { Downloads } from '../packages/repositories/downloads.js'
+import { sourceScope } from '../../protocol/snapshots/snapshot.js'
+import type { Downloads, StatisticsQuery } from '../packages/repositories/downloads.js'
 import { restoreVersion } from '../packages/repositories/restore.js'
 
 export interface ArtifactsOptions {
   metadata: Metadata
+  gate: Gate
   formats: readonly Format[]
   open: (record: RepositoryRecord, principal: Principal) => Repository
-  registry: Pick<Registry, 'writable'>
+  registry: Pick<Registry, 'writable' | 'members'>
   /** Handles a request below /repository/ as if it came from the format's own client (`Registry.handle`). */
   formatRoute: (request: HttpRequest) => Promise<Reply> | Reply | undefined
   downloads: Downloads
@@ -110,7 +113,8 @@ function fileEndpoints({
   ]
 }
 
-function propertyEndpoints({ open, downloads }: ArtifactsOptions): ApiEndpoint[] {
+function propertyEndpoints(options: ArtifactsOptions): ApiEndpoint[] {
+  const { open, downloads } = options
   return [
     endpoint({
       name: 'artifacts.update',
@@ -130,19 +134,39 @@ function propertyEndpoints({ open, downloads }: ArtifactsOptions): ApiEndpoint[]
       name: 'statistics.get',
       method: 'GET',
       path: `${API}/repositories/{key}/statistics`,
-      summary: 'Returns download counts of a repository, or of one file in it',
+      summary: 'Returns download counts of a repository, or of one file in it, as far as you may see the files',
       access: { repository: 'look' },
       query: z.strictObject({
         path: z.string().max(4096).optional(),
         days: z.coerce.number().int().min(1).max(366).default(30),
       }),
       reply: statisticsShape,
-      handle: async ({ repository, query }) => {
-        const { total, lastAt, days, top } = await downloads.statistics(repository.scope, query)
+      handle: async ({ repository, principal, query }) => {
+        const members = countedMembers(options, repository, principal)
+        const { total, lastAt, days, top } = await downloads.statistics(repository.scope, { ...query, members })
         return { total, last_download_at: lastAt ?? null, days, top }
       },
     }),
   ]
+}
+
+/**
+ * Downloads through a virtual repository are counted by path alone, and stay when a member is taken out. So only auditors get all of them,
+ * and others those of files in the members that they may see. The files of a snapshot are found in its source, whose rights it has.
+ */
+function countedMembers(
+  { gate, registry }: ArtifactsOptions,
+  repository: RepositoryRecord,
+  principal: Principal,
+): StatisticsQuery['members'] {
+  if (repository.type !== 'virtual') return undefined
+  const all = registry.members(repository).map(({ record }) => record)
+  const hidden = all.filter((record) => !gate.mayLook(principal, record))
+  if (hidden.length === 0 && gate.mayAudit(principal)) return undefined
+  // The indexes of the virtual repository itself are about all members.
+  const seen = hidden.length === 0 ? [repository, ...all] : all.filter((record) => !hidden.includes(record))
+  const scopesOf = (records: RepositoryRecord[]) => records.flatMap((record) => [record.scope, sourceScope(record)])
+  return { seen: scopesOf(seen), hidden: scopesOf(hidden) }
 }
 
 async function refuseIfImmutable(

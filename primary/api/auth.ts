@@ -1,5 +1,7 @@
 /** Logging in and out. Refusals are identical for unknown users, wrong passwords and disabled accounts. */
+
 import { z } from 'zod'
+import { refuseRestricted } from '../../protocol/access/ownership.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API } from '../../protocol/api/reads.js'
 import { time } from '../../protocol/api/shapes.js'
@@ -110,6 +112,7 @@ function consoleEndpoints({ consoleSessions }: PrimaryAccounts): ApiEndpoint[] {
       access: 'authenticated',
       reply: z.object({ items: z.array(consoleSessionShape) }),
       handle: async ({ principal }) => {
+        refuseRestricted(principal, 'see sessions')
         const sessions = await consoleSessions.list(principal.name)
         return {
           items: sessions.map(({ id, method, createdAt, seenAt, remote, agent }) => ({
@@ -128,6 +131,7 @@ function consoleEndpoints({ consoleSessions }: PrimaryAccounts): ApiEndpoint[] {
       access: 'authenticated',
       reply: 'empty',
       handle: async ({ principal, params }) => {
+        refuseRestricted(principal, 'end sessions')
         if (!(await consoleSessions.end(principal.name, params.id)))
           throw new RegistryError('missing', 'You have no such session')
       },

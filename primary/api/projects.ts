@@ -9,7 +9,7 @@ import { API } from '../../protocol/api/reads.js'
 import { projectList, projectShape } from '../../protocol/api/shapes/projects.js'
 import { userJson, userList, userShape } from '../../protocol/api/shapes.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Metadata } from '../../protocol/ports.js'
+import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { ProjectMember, ProjectRecord } from '../../protocol/records.js'
 import { groupNames } from '../people/accounts/groups.js'
 import type { Projects } from '../people/accounts/projects.js'
@@ -32,11 +32,14 @@ export function projectEndpoints(options: ProjectsOptions): ApiEndpoint[] {
 }
 
 function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): ApiEndpoint[] {
-  const repositories = ({ key }: ProjectRecord) => metadata.repositories().filter(({ project }) => project === key)
-  const json = (project: ProjectRecord, used: number | null) => projectJson(project, repositories(project), used)
-  const whole = async (project: ProjectRecord) => {
-    const scopes = repositories(project).map(({ scope }) => scope)
-    return json(project, await usage(...scopes))
+  // A deny, or the scopes of a token, can hide some of a project's repositories from a member.
+  const repositories = ({ key }: ProjectRecord, principal: Principal) =>
+    metadata.repositories().filter((record) => record.project === key && gate.sees(principal, record))
+  const json = (project: ProjectRecord, principal: Principal, used: number | null) =>
+    projectJson(project, repositories(project, principal), used)
+  const whole = async (project: ProjectRecord, principal: Principal) => {
+    const counted = repositories(project, principal).filter((record) => gate.mayLook(principal, record))
+    return json(project, principal, await usage(...counted.map(({ scope }) => scope)))
   }
   return [
     endpoint({
@@ -51,7 +54,7 @@ function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): Ap
         const seen = metadata.accessAll('project').filter((project) => gate.seesProject(principal, project))
         const sorted = seen.sort((a, b) => (a.key < b.key ? -1 : 1))
         const { items, next } = pageFrom(sorted, (project) => project.key, query)
-        return { items: items.map((project) => json(project, null)), next }
+        return { items: items.map((project) => json(project, principal, null)), next }
       },
     }),
     endpoint({
@@ -73,7 +76,7 @@ function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): Ap
         const { quota_bytes, ...draft } = body
         const project = await projects.create({ ...draft, quota: quota_bytes }, principal.name)
         response.headers.location = `${API}/projects/${project.key}`
-        return json(project, 0)
+        return json(project, principal, 0)
       },
     }),
     endpoint({
@@ -83,7 +86,7 @@ function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): Ap
       summary: 'Returns one project',
       access: { project: 'see' },
       reply: projectShape,
-      handle: async ({ project }) => whole(project),
+      handle: async ({ project, principal }) => whole(project, principal),
     }),
     endpoint({
       name: 'projects.update',
@@ -101,7 +104,7 @@ function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): Ap
         if (body.quota_bytes !== undefined && !gate.mayAdminister(principal))
           throw new RegistryError('forbidden', 'Only a system administrator changes quotas')
         const { quota_bytes, ...changes } = body
-        return whole(await projects.update(project.key, { ...changes, quota: quota_bytes }, principal.name))
+        return whole(await projects.update(project.key, { ...changes, quota: quota_bytes }, principal.name), principal)
       },
     }),
     endpoint({

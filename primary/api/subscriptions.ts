@@ -1,6 +1,6 @@
 /** "Tell me when …": the subscriptions of people, groups and channels, and test messages. */
 import { z } from 'zod'
-import { scopesAdminister } from '../../protocol/access/scope.js'
+import { isRestricted } from '../../protocol/access/ownership.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { after, limit, pageFrom } from '../../protocol/api/page.js'
 import { API } from '../../protocol/api/reads.js'
@@ -117,8 +117,8 @@ export function subscriptionEndpoints({ subscriptions }: { subscriptions: LoadSu
 
 /** Messages are written with all the rights of a user, so a restricted token would gain by them. */
 function subscriber(principal: Principal): Subscriber {
-  const { user, token } = principal
-  if (user && (!token || scopesAdminister(token.scopes))) return { ...principal, user }
+  const { user } = principal
+  if (user && !isRestricted(principal)) return { ...principal, user }
   throw new RegistryError('forbidden', 'A token with restricted scopes cannot see or change subscriptions')
 }
 

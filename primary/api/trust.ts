@@ -49,7 +49,7 @@ export function trustEndpoints(parts: {
         if (!account) throw new RegistryError('invalid', `There is no user ${body.account}`, { code: 'user_missing' })
         if (account.admin)
           throw new RegistryError('invalid', `${body.account} is an administrator; workloads must not act as one`)
-        await rules.put(name, body)
+        await rules.put(name, body, new Date(account.createdAt))
       },
     }),
     endpoint({

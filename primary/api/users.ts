@@ -1,6 +1,8 @@
 /** Users, for administrators. All users can read their own record and change their own password. */
+
 import { z } from 'zod'
 import type { Gate } from '../../protocol/access/gate.js'
+import { refuseRestricted } from '../../protocol/access/ownership.js'
 import { accessRefused } from '../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { pageFrom, pageQuery } from '../../protocol/api/page.js'
@@ -170,6 +172,7 @@ export function userEndpoints(parts: { accounts: PrimaryAccounts; metadata: Meta
       body: z.strictObject({ password, current_password: password.optional() }),
       reply: 'empty',
       handle: async ({ params, body, principal, request }) => {
+        refuseRestricted(principal, 'set a password')
         if (principal.user?.name === params.username)
           await confirm(accounts, params.username, body.current_password, request.remote)
         else if (!gate.mayAdminister(principal))

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { ecosystemsOf } from '../../formats/ecosystems.js'
+import { isRestricted, scopesOf } from '../../protocol/access/ownership.js'
 import { accessRefused } from '../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { pageFrom, pageQuery } from '../../protocol/api/page.js'
@@ -11,6 +12,8 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
 import type { Advisories } from '../advisories/advisories.js'
 import { block, unblock } from '../who-uses/blocks.js'
+import { ownsLockFile, scopesChangeLockFile, seesLockFile } from '../who-uses/lock-file-rights.js'
+import type { SavedLockFile } from '../who-uses/lock-files.js'
 import type { WhoUses } from '../who-uses/open.js'
 import { lockFileJson, reportUses, sightOf } from '../who-uses/report.js'
 import { parseQuestion, type UseQuestion } from '../who-uses/suspects.js'
@@ -96,6 +99,13 @@ function inOneFormat(question: UseQuestion): UseQuestion {
   throw new RegistryError('invalid', 'Name the format of the package', { code: 'usage' })
 }
 
+function outOfScope(action: 'replace' | 'remove', { name }: SavedLockFile): RegistryError {
+  return new RegistryError(
+    'forbidden',
+    `The lock file ${name} was saved with other scopes, so this token cannot ${action} it`,
+  )
+}
+
 function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts): ApiEndpoint[] {
   return [
     endpoint({
@@ -122,9 +132,17 @@ function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts): A
         const project = query.project === undefined ? undefined : metadata.access('project', query.project)
         if (query.project !== undefined && !(project && gate.seesProject(principal, project)))
           throw new RegistryError('invalid', `There is no project ${query.project}`, { code: 'project_missing' })
-        const { format, locked, unchecked } = await readLockFile(formats, repository, request, query)
         const file = { scope: repository.scope, owner: principal.name, name: query.name, project: project?.key ?? null }
-        const saved = await lockFiles.save({ ...file, savedAt: new Date(nowMs()) }, format, locked)
+        const before = await lockFiles.find(file)
+        if (
+          before &&
+          ownsLockFile(principal.user, before) &&
+          !scopesChangeLockFile(whoUses, principal, 'write', before)
+        )
+          throw outOfScope('replace', before)
+        const by = { ownerSince: principal.user.createdAt, scopes: scopesOf(principal) }
+        const { format, locked, unchecked } = await readLockFile(formats, repository, request, query)
+        const saved = await lockFiles.save({ ...file, ...by, savedAt: new Date(nowMs()) }, format, locked)
         return { ...lockFileJson(metadata, saved), versions: locked.length, unchecked: unchecked.length }
       },
     }),
@@ -151,8 +169,13 @@ function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts): A
       reply: 'empty',
       handle: async ({ principal, params }) => {
         const file = (await whoUses.lockFiles.all()).find(({ id }) => id === params.id)
-        if (!file || !(file.owner === principal.name || whoUses.gate.mayAdminister(principal)))
+        const isOwn =
+          file &&
+          ownsLockFile(principal.user, file) &&
+          (!isRestricted(principal) || seesLockFile(whoUses, principal, file))
+        if (!file || !(isOwn || whoUses.gate.mayAdminister(principal)))
           throw new RegistryError('missing', `You have no lock file ${params.id}`)
+        if (!scopesChangeLockFile(whoUses, principal, 'delete', file)) throw outOfScope('remove', file)
         await whoUses.lockFiles.remove(file.id)
       },
     }),

@@ -29,6 +29,15 @@ export interface BuildAddition {
   leftOut: number
 }
 
+/** What decides who may add to a record. */
+export interface BuildStanding {
+  /** The scopes of the tokens that have reported to it. */
+  scopes: string[]
+  outputs: Pick<BuildFile, 'scope' | 'path'>[]
+  /** The files that were published during the step that is being reported. */
+  published: Pick<BuildFile, 'scope' | 'path'>[]
+}
+
 export interface AddedToBuild {
   id: string
   inputs: number
@@ -71,15 +80,30 @@ export class BuildTable {
     this.#limits = { ...LIMITS, ...limits }
   }
 
-  /** Adds a report, and the publishes of its step. Facts that the record has already stay. Throws `too_large`. */
+  /** undefined: there is no such record. */
+  async standingOf({ identity }: BuildHead, stepKey: string | undefined): Promise<BuildStanding | undefined> {
+    const files = "select coalesce(json_agg(json_build_object('scope', scope, 'path', path)), '[]') from build_output"
+    const { rows } = await this.#pool.query<BuildStanding>(
+      `select scopes, (${files} where build = build.id) as outputs, (${files} where build is null and step = $2) as published
+       from build where identity = $1`,
+      [identity, stepKey],
+    )
+    return rows[0]
+  }
+
+  /**
+   * Adds a report, and the publishes of its step. Facts that the record has already stay, unless the report brings the first outputs with
+   * further scopes: a token that cannot publish must not say where a version comes from. Throws `too_large`.
+   */
   add(head: BuildHead, { step, inputs, outputs, leftOut }: BuildAddition): Promise<AddedToBuild> {
     const work = async (db: Queries): Promise<AddedToBuild> => {
       const id = await this.#open(db, head)
-      const { rows } = await db.query<{ steps: BuildStep[]; inputs: string[] }>(
-        'select steps, inputs from build where id = $1 for update',
-        [id],
+      const { rows } = await db.query<{ steps: BuildStep[]; inputs: string[]; isProvisional: boolean }>(
+        `select steps, inputs, not (scopes && '{*}' or scopes @> $2 or exists (select from build_output where build = $1)) as "isProvisional"
+         from build where id = $1 for update`,
+        [id, head.scopes],
       )
-      const [before = { steps: [], inputs: [] }] = rows
+      const [before = { steps: [], inputs: [], isProvisional: false }] = rows
       const steps = step ? [...before.steps.filter(({ key }) => key !== step.key), step] : before.steps
       if (steps.length > this.#limits.steps)
         throw new RegistryError('too_large', `The record of a build has at most ${this.#limits.steps} steps`)
@@ -90,9 +114,19 @@ export class BuildTable {
         Math.max(0, all.length - this.#limits.inputs) +
         (await this.#addOutputs(db, id, published, true)) +
         (await this.#addOutputs(db, id, outputs, false))
+      const facts =
+        before.isProvisional && published.length + outputs.length > 0 ? 'facts || $2::jsonb' : '$2::jsonb || facts'
       await db.query(
-        'update build set facts = $2::jsonb || facts, steps = $3, inputs = $4, left_out = left_out + $5 where id = $1',
-        [id, JSON.stringify(head.facts), JSON.stringify(steps), all.slice(0, this.#limits.inputs), leftOut + cut],
+        `update build set facts = ${facts}, steps = $3, inputs = $4, left_out = left_out + $5,
+           scopes = array(select unnest(scopes) union select unnest($6::text[])) where id = $1`,
+        [
+          id,
+          JSON.stringify(head.facts),
+          JSON.stringify(steps),
+          all.slice(0, this.#limits.inputs),
+          leftOut + cut,
+          head.scopes,
+        ],
       )
       return { id, inputs: named.length, outputs: published.length + outputs.length, leftOut: leftOut + cut }
     }
@@ -149,20 +183,20 @@ export class BuildTable {
   }
 
   /** Returns the id of the record, which is created if there is none. */
-  async #open(db: Queries, { identity, owner, facts, verified, issuer }: BuildHead): Promise<string> {
+  async #open(db: Queries, { identity, owner, facts, verified, issuer, scopes }: BuildHead): Promise<string> {
     const find = async () =>
       (await db.query<{ id: string }>('select id from build where identity = $1', [identity])).rows[0]?.id
     const known = await find()
     if (known !== undefined) return known
     await db.query(
       `delete from build where owner = $1 and not ${HAS_OUTPUT} and id = (
-         select id from build where owner = $1 order by id desc offset $2 limit 1)`,
-      [owner.name, this.#limits.perOwner - 1],
+         select id from build where owner = $1 and owner_since = $3 order by id desc offset $2 limit 1)`,
+      [owner.name, this.#limits.perOwner - 1, owner.createdAt],
     )
     await db.query(
-      `insert into build (identity, owner, owner_since, project, facts, verified, issuer, created_at)
-       values ($1, $2, $3, $4, $5, $6, $7, $8) on conflict do nothing`,
-      [identity, owner.name, owner.createdAt, owner.project, facts, verified, issuer, new Date(this.#nowMs())],
+      `insert into build (identity, owner, owner_since, project, facts, verified, issuer, scopes, created_at)
+       values ($1, $2, $3, $4, $5, $6, $7, $8, $9) on conflict do nothing`,
+      [identity, owner.name, owner.createdAt, owner.project, facts, verified, issuer, scopes, new Date(this.#nowMs())],
     )
     return (await find()) ?? ''
   }

@@ -1,8 +1,11 @@
 /**
  * Decides which record a report or a publish belongs to. The account is always part of the identity, so nobody adds to a stranger's record.
- * Many pipelines share one account; a job with a token from the exchange reaches only the record of the run that its token names.
+ * Many pipelines share one account; a job with a token from the exchange reaches only the record of the run that its token names, and a
+ * token with restricted scopes gets a record of its own where it may not add to the one that it names (report.ts).
  */
+
 import { randomUUID } from 'node:crypto'
+import { scopesOf } from '../../protocol/access/ownership.js'
 import { BUILD_FACTS, type BuildFact, type BuildFacts, cleanFacts } from '../../protocol/builds.js'
 import type { TokenRecord, UserRecord } from '../../protocol/records.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
@@ -13,6 +16,8 @@ export interface BuildHead {
   facts: BuildFacts
   verified: BuildFact[]
   issuer: string | null
+  /** The scopes of the sender's token. */
+  scopes: string[]
 }
 
 export interface BuildSender {
@@ -33,7 +38,13 @@ export function headOf({ user, token }: BuildSender, reported: BuildFacts = {}, 
     facts: { ...reported, ...stated },
     verified: BUILD_FACTS.filter((fact) => stated[fact] !== undefined),
     issuer: cleanFacts({ source: workload?.issuer }).source ?? null,
+    scopes: scopesOf({ token }),
   }
+}
+
+/** The record of the same run that only tokens with the same scopes reach. */
+export function separated(head: BuildHead): BuildHead {
+  return { ...head, identity: hashOf(head.owner, head.identity, head.scopes.toSorted()) }
 }
 
 /** What the publishes of a running step are kept under. */

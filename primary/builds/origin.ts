@@ -1,5 +1,7 @@
 /** Reads from the log how a file came into a repository: by somebody's publish, or by a promotion from an earlier stage. */
+
 import type pg from 'pg'
+import { existedAt } from '../../protocol/access/ownership.js'
 import { decodeChange } from '../../protocol/log/entry.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { Change, RepositoryRecord, UserRecord } from '../../protocol/records.js'
@@ -23,7 +25,7 @@ export async function isPublishedBy(
     change.groupEnd === undefined &&
     !change.imported &&
     change.by === user.name &&
-    change.at >= user.createdAt
+    existedAt(user, change.at)
   )
 }
 

@@ -1,11 +1,14 @@
 /**
  * Reads build records as far as one principal may see them. A record is seen by its owner, by the project of a service account, by
- * auditors, and by whoever sees one of its outputs, if only in a later stage. Seeing an input is not enough, since everybody sees public packages. Each file passes
- * the gate on its own.
+ * auditors, and by whoever sees one of its outputs, if only in a later stage. Seeing an input is not enough, since everybody sees public
+ * packages. Each file passes the gate on its own. A token that cannot read every repository has the view of an owner or a project only for
+ * records that were reported with its scopes.
  */
+
 import type pg from 'pg'
 import type { z } from 'zod'
 import type { Gate } from '../../protocol/access/gate.js'
+import { hasScopes, scopesOf } from '../../protocol/access/ownership.js'
 import type { buildShape } from '../../protocol/api/shapes/builds.js'
 import type { BuildFact, BuildFacts } from '../../protocol/builds.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
@@ -52,7 +55,9 @@ export interface BuildFilter {
 }
 
 const OUTPUT_COLUMNS = `id, build, is_verified as "isVerified", ${FILE_COLUMNS}`
-const IS_OWN = 'coalesce($1 or (owner = $2 and owner_since = $3) or project = any($4), false)'
+/** $4 and $5: the keys of the principal's projects, and when they were created. $6: its scopes, or null if they hide nothing. */
+const IS_OWN = `coalesce($1 or (($6::text[] is null or scopes <@ $6) and ((owner = $2 and owner_since = $3) or (project is not null and
+  exists (select from unnest($4::text[], $5::timestamptz[]) as team(key, since) where team.key = project and since <= created_at)))), false)`
 const SHOWN_OUTPUTS = 20
 const SMALLEST_BATCH = 20
 
@@ -129,7 +134,14 @@ export class BuildReader {
       .filter((record) => [record, ...laterRepositories(this.#parts, record)].some((one) => gate.sees(principal, one)))
       .map(({ scope }) => scope)
     const { name: user, createdAt } = principal.user ?? {}
-    const values: unknown[] = [gate.mayAudit(principal), user, createdAt, projects.map(({ key }) => key)]
+    const values: unknown[] = [
+      gate.mayAudit(principal),
+      user,
+      createdAt,
+      projects.map(({ key }) => key),
+      projects.map((project) => project.createdAt),
+      hasScopes(principal, ['read']) ? null : scopesOf(principal),
+    ]
     const parameter = (value: unknown) => `$${values.push(value)}`
     const took = inputs && `${parameter(inputs)}::bigint[]`
     // Plans do not depend on values here, so a filter that is not given must not be in the query.

@@ -1,12 +1,19 @@
 /** Checks what a build reports, and adds it to the build's record. */
+import { hasScopes } from '../../protocol/access/ownership.js'
 import { type BuildFact, cleanFacts } from '../../protocol/builds.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Principal } from '../../protocol/ports.js'
 import { labelOf } from '../../protocol/rules/reason.js'
 import type { BuildFile } from './build-file.js'
-import type { AddedToBuild, BuildStep, BuildTable } from './build-table.js'
-import { type BuildSender, headOf, stepKeyOf } from './identity.js'
-import { type ReportedFileParts, ReportedFiles, type ReportedInput, type ReportedOutput } from './reported-files.js'
+import type { AddedToBuild, BuildStanding, BuildStep, BuildTable } from './build-table.js'
+import { type BuildSender, headOf, separated, stepKeyOf } from './identity.js'
+import {
+  type ReportedFileParts,
+  ReportedFiles,
+  type ReportedInput,
+  type ReportedOutput,
+  scopesPublish,
+} from './reported-files.js'
 
 export interface BuildReport {
   facts: Partial<Record<BuildFact, string | undefined>>
@@ -30,7 +37,8 @@ export async function recordBuild(
   report: BuildReport,
 ): Promise<AddedToBuild> {
   const files = new ReportedFiles(parts, sender)
-  const head = headOf(sender, cleanFacts(report.facts), report.step?.id)
+  const { id, ...details } = report.step ?? {}
+  const step = id === undefined ? undefined : { ...details, key: stepKeyOf(sender.user, id) }
   const [inputs, outputs]: [BuildFile[], BuildFile[]] = [[], []]
   let { leftOut } = report
   for (const named of report.inputs) {
@@ -38,8 +46,14 @@ export async function recordBuild(
     if (found?.every(({ key }) => Buffer.byteLength(key) <= LONGEST_KEY_BYTES)) inputs.push(...found)
     else leftOut++
   }
-  for (const named of report.outputs) {
-    const own = await files.output(named)
+  const owned: (BuildFile[] | undefined)[] = []
+  for (const named of report.outputs) owned.push(await files.output(named))
+  const wanted = headOf(sender, cleanFacts(report.facts), id)
+  const standing = await parts.table.standingOf(wanted, step?.key)
+  const brought = owned.flatMap((own) => own ?? [])
+  const head = !standing || mayAdd(parts, sender, standing, brought) ? wanted : separated(wanted)
+  for (const [i, named] of report.outputs.entries()) {
+    const own = owned[i]
     const taken = own && (await parts.table.takenFrom(head, own))
     const free = own?.filter((file) => !taken?.has(file))
     if (free && (free.length > 0 || taken?.size === 0)) outputs.push(...free)
@@ -47,7 +61,20 @@ export async function recordBuild(
     else if (own) throw new RegistryError('conflict', `Another build has given out ${labelOf(named)}`)
     else throw new RegistryError('forbidden', `You have not published ${labelOf(named)} to ${named.repository}`)
   }
-  const { id, ...details } = report.step ?? {}
-  const step = id === undefined ? undefined : { ...details, key: stepKeyOf(sender.user, id) }
   return parts.table.add(head, { step, inputs, outputs, leftOut })
+}
+
+/**
+ * A token adds to a record if its issuer says that it belongs to the run, if it has the scopes of the tokens that reported before, or if
+ * the record has or gets outputs and the token's scopes permit publishing all of them.
+ */
+function mayAdd(
+  { metadata }: ReportedFileParts,
+  sender: Principal,
+  { scopes, outputs, published }: BuildStanding,
+  brought: readonly BuildFile[],
+): boolean {
+  if (sender.token?.workload?.run !== undefined || hasScopes(sender, scopes)) return true
+  const all = [...outputs, ...published, ...brought]
+  return all.length > 0 && all.every(({ scope, path }) => scopesPublish(sender, metadata.scope(scope), path ?? ''))
 }

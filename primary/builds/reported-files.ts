@@ -1,9 +1,12 @@
 /**
  * Finds the files that a report names. An input must be one that the sender may see. An output must be one that the log has from the
- * sender's account. The answer is the same for what is hidden and for what does not exist.
+ * sender's account, and that the sender's token could publish. The answer is the same for what is hidden and for what does not exist.
  */
+
 import type pg from 'pg'
 import type { Gate } from '../../protocol/access/gate.js'
+import { beginsWith } from '../../protocol/access/path.js'
+import { pathsInScope } from '../../protocol/access/rule.js'
 import { canonicalName } from '../../protocol/advisories/affects.js'
 import { readPackage } from '../../protocol/catalogue/reader.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
@@ -32,6 +35,11 @@ interface PlacedFile {
 
 /** Copies of the same bytes that are looked at. */
 const MOST_COPIES = 100
+
+/** Whether the principal's token permits publishing a file, whatever its user may do by now. */
+export function scopesPublish(principal: Principal, record: RepositoryRecord | undefined, path: string): boolean {
+  return record !== undefined && pathsInScope(principal, 'write', record).some((prefix) => beginsWith(path, prefix))
+}
 
 /** Each method returns undefined if the entry is not known, and no files if it is an index or a layer. */
 export class ReportedFiles {
@@ -125,6 +133,7 @@ export class ReportedFiles {
     const { user } = this.#principal
     if (!user || record.type !== 'local' || record.snapshot || !this.#parts.gate.sees(this.#principal, record))
       return false
+    if (!scopesPublish(this.#principal, record, file.path)) return false
     return await isPublishedBy(this.#parts, user, record.scope, file.path)
   }
 

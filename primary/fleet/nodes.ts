@@ -2,14 +2,15 @@
  * The members of the fleet: join tokens, joined nodes, their health and their sync policies. The record of a member is replicated, since
  * peers judge each other by it; join secrets, health and policies stay in Postgres. A join secret works for one node key only.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import type pg from 'pg'
 import { joinTokenText } from '../../protocol/access/join-token.js'
+import { isWithinLimits } from '../../protocol/access/rule.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type NodeRecord, type Position } from '../../protocol/records.js'
-import { matchesAny } from '../../protocol/runtime/glob.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { Downloads } from '../packages/repositories/downloads.js'
@@ -151,7 +152,7 @@ export class Nodes implements FleetMembers {
     ]) {
       const repository = this.#options.metadata.scope(scope)
       // Counts for repositories that the node may not hold are ignored.
-      if (repository && matchesAny(node.repositories, repository.key))
+      if (repository && isWithinLimits(node.repositories, repository))
         this.#options.downloads.count(scope, path, count, by)
     }
   }

@@ -1,4 +1,7 @@
-/** Lock files that people have saved, as the versions that they name. A later file of the same owner and name replaces the earlier one. */
+/**
+ * Lock files that people have saved, as the versions that they name. A later file of the same owner and name replaces the earlier one.
+ * lock-file-rights.ts says whose they are.
+ */
 import type pg from 'pg'
 import { packageKey } from '../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../protocol/advisories/affects.js'
@@ -17,9 +20,11 @@ export interface SavedLockFile {
   name: string
   project: string | null
   savedAt: Date
+  /** The scopes of the token that saved it. Empty: they are not known. */
+  scopes: string[]
 }
 
-const COLUMNS = 'id, scope, owner, name, project, saved_at as "savedAt"'
+const COLUMNS = 'id, scope, owner, name, project, saved_at as "savedAt", scopes'
 const MOST_PER_OWNER = 1000
 const MOST_VERSIONS = 50_000
 
@@ -32,19 +37,29 @@ export class SavedLockFiles {
     this.#onAdded = onAdded
   }
 
-  /** Throws `too_large`. */
-  async save(file: Omit<SavedLockFile, 'id'>, format: Format, locked: readonly VersionKey[]): Promise<SavedLockFile> {
+  /** `ownerSince`: when the owner's account was created. Throws `too_large`. */
+  async save(
+    { ownerSince, ...file }: Omit<SavedLockFile, 'id'> & { ownerSince: string },
+    format: Format,
+    locked: readonly VersionKey[],
+  ): Promise<SavedLockFile> {
     if (locked.length > MOST_VERSIONS) throw new RegistryError('too_large', 'The lock file names too many versions')
     const entries = locked
       .map((one) => ({ key: packageKey(format.name, canonicalName(format, one.package)), version: one.version }))
       .filter(({ key, version }) => isStorable(key) && isStorable(version))
     const keys = entries.map(({ key }) => key)
     const id = await inTransaction(this.#pool, async (client) => {
+      // The files of an earlier account of that name stay with their projects. They are neither replaced nor counted.
+      await client.query('update lock_file set owner = $3 where owner = $1 and saved_at < $2', [
+        file.owner,
+        ownerSince,
+        `${file.owner} (before ${ownerSince})`,
+      ])
       const { rows } = await client.query<{ id: string; others: string }>(
-        `insert into lock_file (scope, owner, name, project, saved_at) values ($1, $2, $3, $4, $5)
-         on conflict (scope, owner, name) do update set project = excluded.project, saved_at = excluded.saved_at
+        `insert into lock_file (scope, owner, name, project, saved_at, scopes) values ($1, $2, $3, $4, $5, $6)
+         on conflict (scope, owner, name) do update set project = excluded.project, saved_at = excluded.saved_at, scopes = excluded.scopes
          returning id, (select count(*) from lock_file where owner = $2 and (scope, name) <> ($1, $3)) as others`,
-        [file.scope, file.owner, file.name, file.project, file.savedAt],
+        [file.scope, file.owner, file.name, file.project, file.savedAt, file.scopes],
       )
       if (Number(rows[0]?.others) >= MOST_PER_OWNER)
         throw new RegistryError('too_large', `You have saved ${MOST_PER_OWNER} lock files; remove some first`)
@@ -61,6 +76,15 @@ export class SavedLockFiles {
 
   async all(): Promise<SavedLockFile[]> {
     return (await this.#pool.query<SavedLockFile>(`select ${COLUMNS} from lock_file order by id`)).rows
+  }
+
+  async find({
+    scope,
+    owner,
+    name,
+  }: Pick<SavedLockFile, 'scope' | 'owner' | 'name'>): Promise<SavedLockFile | undefined> {
+    const text = `select ${COLUMNS} from lock_file where scope = $1 and owner = $2 and name = $3`
+    return (await this.#pool.query<SavedLockFile>(text, [scope, owner, name])).rows[0]
   }
 
   async remove(id: string): Promise<void> {

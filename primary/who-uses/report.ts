@@ -1,4 +1,5 @@
 /** The answer to "who uses this?" for one principal. Everything in it has passed the gate. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { z } from 'zod'
@@ -17,6 +18,7 @@ import { concernedBy, isBlockedIn } from './blocks.js'
 import { type CountedScopes, downloadersOf, heldUses, nodesWith } from './held-uses.js'
 import { findIndirect } from './indirect.js'
 import type { Ingredients } from './ingredients.js'
+import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
 import type { UseSight } from './sight.js'
 import type { UseQuestion } from './suspects.js'
@@ -69,7 +71,10 @@ export async function reportUses(
     usingBuilds(new BuildReader(parts, principal), question.suspects, found.is, limit + 1),
   ])
   const users = [...found.contains, ...found.needs, ...indirect.found]
-  const projects = [...users.map(({ repository }) => repository.project), ...found.lockFiles.map((one) => one.project)]
+  const projects = [
+    ...users.map(({ repository }) => repository.project),
+    ...found.lockFiles.map((one) => projectOfLockFile(metadata, one)?.key),
+  ]
   const formats = [
     ...[...found.is, ...users, ...found.lockFiles].map(({ suspect }) => suspect.format.name),
     ...builds.flatMap(({ took }) => took.map(({ format }) => format)),
@@ -129,16 +134,7 @@ export function sightOf({ metadata, gate }: Pick<UseReportParts, 'metadata' | 'g
       isWhole: gate.mayLookBelow(principal, record, '') === true,
     })),
     seesFile: (record, path) => gate.mayLook(principal, record, path),
-    seesLockFile: ({ scope, owner, project }) => {
-      const record = metadata.scope(scope)
-      if (!record || !gate.sees(principal, record)) return false
-      const team = project === null ? undefined : metadata.access('project', project)
-      return (
-        owner === principal.name ||
-        gate.mayAudit(principal) ||
-        (team !== undefined && gate.seesProject(principal, team))
-      )
-    },
+    seesLockFile: (file) => seesLockFile({ metadata, gate }, principal, file),
   }
 }
 
@@ -152,8 +148,12 @@ export function countedScopes(
   return ({ scope }) => [scope, ...virtual.filter((_, i) => members[i]?.has(scope)).map((record) => record.scope)]
 }
 
-export function lockFileJson(metadata: Pick<Metadata, 'scope'>, file: SavedLockFile): z.input<typeof lockFileShape> {
-  const { id, name, owner, project, scope, savedAt } = file
+export function lockFileJson(
+  metadata: Pick<Metadata, 'scope' | 'access'>,
+  file: SavedLockFile,
+): z.input<typeof lockFileShape> {
+  const { id, name, owner, scope, savedAt } = file
+  const project = projectOfLockFile(metadata, file)?.key ?? null
   return { id, name, repository: metadata.scope(scope)?.key ?? '', owner, project, saved_at: savedAt.toISOString() }
 }
 

@@ -3,6 +3,7 @@
  * which reaches webhooks and subscriptions. Owners and projects of lock files, and people whose downloads are recorded, get a mail. Each is
  * told once of an advisory; a crash may repeat a message, and loses none.
  */
+import { accountKey, existedAt } from '../../protocol/access/ownership.js'
 import { type Advisory, isAtLeast } from '../../protocol/advisories/advisory.js'
 import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
 import { type AffectedNote, DEFAULT_POLICY } from '../../protocol/advisories/records.js'
@@ -16,6 +17,7 @@ import { sha256 } from '../../protocol/runtime/sha256.js'
 import { LONG_QUERY } from '../database/postgres/pool.js'
 import type { MessageFailure, OutgoingMessage } from '../messages/message.js'
 import { downloadersOf } from './held-uses.js'
+import { ownsLockFile, projectOfLockFile } from './lock-file-rights.js'
 import { countedScopes, type UseReportParts } from './report.js'
 import { suspectsOf } from './suspects.js'
 import { type FoundUse, type FoundUsers, findUsers } from './users.js'
@@ -135,16 +137,17 @@ export class UserWarnings {
     const people = new Map<UserRecord, string>()
     const certain = held.filter(({ isCertain }) => isCertain)
     const scopesOf = countedScopes(this.#parts, () => true)
-    for (const { user: name, version } of await downloadersOf(pool, certain, scopesOf, MOST_USERS)) {
+    for (const { user: name, version, lastAt } of await downloadersOf(pool, certain, scopesOf, MOST_USERS)) {
       const [user, use] = [users.get(name), certain[version]]
-      if (user && use) people.set(user, `You downloaded ${labelOf(use.details.shown)}`)
+      if (user && use && existedAt(user, lastAt)) people.set(user, `You downloaded ${labelOf(use.details.shown)}`)
     }
-    for (const { scope, owner, project, name, suspect, version } of lockFiles.filter(({ isCertain }) => isCertain)) {
-      const members = (project !== null && metadata.access('project', project)?.members) || []
+    for (const file of lockFiles.filter(({ isCertain }) => isCertain)) {
+      const { scope, name, suspect, version } = file
+      const members = projectOfLockFile(metadata, file)?.members ?? []
       const isMember = (user: UserRecord) =>
         members.some((one) => (one.kind === 'user' ? one.name === user.name : user.groups.includes(one.name)))
       const record = metadata.scope(scope)
-      for (const user of reachable.filter((one) => one.name === owner || isMember(one)))
+      for (const user of reachable.filter((one) => ownsLockFile(one, file) || isMember(one)))
         if (record && gate.sees({ name: user.name, user, token: undefined }, record))
           people.set(user, `The lock file ${name} names ${suspect.name}@${version}`)
     }
@@ -187,6 +190,6 @@ export class UserWarnings {
   }
 }
 
-function personKey({ name, createdAt }: UserRecord): string {
-  return sha256(`${name} ${createdAt}`)
+function personKey(user: UserRecord): string {
+  return sha256(accountKey({ name: user.name, user }))
 }

@@ -86,14 +86,14 @@ export function ruleFor(
   const { name, user, token } = principal
   if (snapshot && (action === 'write' || action === 'delete'))
     return { decision: no(() => `${readOnlySentence(key)}.`) }
-  if (isNode(principal)) return { decision: forNode(principal, action, key, context.metadata) }
+  if (isNode(principal)) return { decision: forNode(principal, action, repository, context.metadata) }
   const administers = new LazyDecision(true, () => `${name} is an administrator.`)
   if (user?.admin && !token) return { decision: administers }
   const rule: PathRule = {
     decision: undefined,
     denies: [],
     open: [],
-    scopes: token ? keysOf(repository).flatMap((one) => scopedPaths(token.scopes, action, one)) : WHOLE,
+    scopes: pathsInScope(principal, action, repository),
     allows: user?.admin ? [{ path: '', decision: administers }] : [],
     outOfScope: no(() => `The token's scopes do not include ${action} on ${key}.`),
     closed: no(() => `No grant lets ${name} ${action} ${key}.`),
@@ -189,7 +189,17 @@ export function sourcesOf(
   return found
 }
 
-/** The keys by which the scopes of a token may name a repository. */
+/** The prefixes of paths on which the principal's token permits an action, whatever its user may do. '' means every path. */
+export function pathsInScope({ token }: Principal, action: Action, repository: RuledRepository): string[] {
+  return token ? keysOf(repository).flatMap((key) => scopedPaths(token.scopes, action, key)) : WHOLE
+}
+
+/** Whether a node that is limited to these globs may hold a repository. For a snapshot, they must match its source, too. */
+export function isWithinLimits(globs: readonly string[], repository: RuledRepository): boolean {
+  return keysOf(repository).every((key) => matchesAny(globs, key))
+}
+
+/** The keys by which scopes and limits name a repository. */
 function keysOf({ key, snapshot }: RuledRepository): string[] {
   return snapshot ? [key, snapshot.source.key] : [key]
 }
@@ -311,12 +321,17 @@ function isWhole({ path }: PathDecision): boolean {
 }
 
 /** A node may hold the repositories that its record names. It never writes: clients that write through it send their own credentials. */
-function forNode({ name }: Principal, action: Action, key: string, metadata: Pick<Metadata, 'access'>): Decision {
+function forNode(
+  { name }: Principal,
+  action: Action,
+  repository: RuledRepository,
+  metadata: Pick<Metadata, 'access'>,
+): Decision {
   const record = metadata.access('node', name.slice(NODE_PRINCIPAL.length))
   if (!record || record.revoked) return no(() => 'The node is no member of the fleet.')
   if (action !== 'read') return no(() => 'Nodes only read.')
-  const covered = matchesAny(record.repositories, key)
-  return new LazyDecision(covered, () => `Node ${record.name} may ${covered ? '' : 'not '}hold ${key}.`)
+  const covered = isWithinLimits(record.repositories, repository)
+  return new LazyDecision(covered, () => `Node ${record.name} may ${covered ? '' : 'not '}hold ${repository.key}.`)
 }
 
 /** Formats the reason only when somebody reads it, which is rare. */

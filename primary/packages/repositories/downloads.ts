@@ -16,6 +16,13 @@ export interface Statistics {
   top: { path: string; count: number }[]
 }
 
+export interface StatisticsQuery {
+  path?: string | undefined
+  days: number
+  /** Only paths that a repository among `seen` has, and none among `hidden`. Both are scopes. Default: all paths. */
+  members?: { seen: string[]; hidden: string[] } | undefined
+}
+
 /** The sums for packages, which get the counts of files once these are written. */
 export interface DownloadSums {
   catchUp(): Promise<void>
@@ -89,22 +96,25 @@ export class Downloads {
   }
 
   /** Statistics of a repository or of one file, up to the moment, since it flushes first. `days` and `top` cover the same days. */
-  async statistics(scope: string, { path, days }: { path?: string | undefined; days: number }): Promise<Statistics> {
+  async statistics(scope: string, { path, days, members }: StatisticsQuery): Promise<Statistics> {
     await this.flush()
     const since = new Date(this.#nowMs() - (days - 1) * 86_400_000).toISOString().slice(0, 10)
-    const where = 'scope = $1 and ($2::text is null or path = $2)'
+    const isIn = (scopes: string) =>
+      `exists (select from record where kind = 'file' and record.scope = any(${scopes}) and name = path and sub = '' and until is null offset 0)`
+    const where = `scope = $1 and ($2::text is null or path = $2) and ($3::text[] is null or (${isIn('$3')} and not ${isIn('$4')}))`
+    const values = [scope, path, members?.seen, members?.hidden]
     const [all, perDay, top] = await Promise.all([
       this.#pool.query<{ sum: string; last: Date | null }>(
         `select coalesce(sum(count), 0) as sum, max(last_at) as last from download where ${where}`,
-        [scope, path ?? null],
+        values,
       ),
       this.#pool.query<{ day: string; sum: string }>(
-        `select to_char(day, 'YYYY-MM-DD') as day, sum(count) as sum from download where ${where} and day >= $3 and count > 0 group by download.day order by download.day`,
-        [scope, path ?? null, since],
+        `select to_char(day, 'YYYY-MM-DD') as day, sum(count) as sum from download where ${where} and day >= $5 and count > 0 group by download.day order by download.day`,
+        [...values, since],
       ),
       this.#pool.query<{ path: string; sum: string }>(
-        `select path, sum(count) as sum from download where ${where} and day >= $3 and count > 0 group by path order by sum(count) desc, path limit ${TOP}`,
-        [scope, path ?? null, since],
+        `select path, sum(count) as sum from download where ${where} and day >= $5 and count > 0 group by path order by sum(count) desc, path limit ${TOP}`,
+        [...values, since],
       ),
     ])
     return {

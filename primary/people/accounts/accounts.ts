@@ -3,10 +3,12 @@
  * committed to the log. Data that must not leave the primary (password hashes, refresh tokens) stays in Postgres. Failed
  * attempts are slowed down, but an account is never locked for good.
  */
+
 import { randomBytes } from 'node:crypto'
 import type pg from 'pg'
 import type { LoginStep } from '../../../admin/console-accounts.js'
 import { loginName } from '../../../protocol/access/imported.js'
+import { hasScopes } from '../../../protocol/access/ownership.js'
 import type { PasswordVerifier } from '../../../protocol/access/passwords.js'
 import { scopesAdminister } from '../../../protocol/access/scope.js'
 import { tokenHash, tokenId } from '../../../protocol/access/token.js'
@@ -271,8 +273,10 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
     return this.#tokens.revoke(principal, idOrValue, administrator)
   }
 
+  /** Scopes name repositories, so a restricted token sees only tokens that can do no more than itself. */
   tokens(principal: Principal): TokenRecord[] {
-    return principal.user ? this.#tokens.list(principal.user.name) : []
+    const all = principal.user ? this.#tokens.list(principal.user.name) : []
+    return all.filter(({ scopes }) => hasScopes(principal, scopes))
   }
 
   /** The same accounts, with attempts counted for a client address. */

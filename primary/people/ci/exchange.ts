@@ -3,8 +3,10 @@
  * only from issuers that a trust rule names. Each token can be exchanged once, unless the rule allows reuse. Every exchange,
  * successful or refused, is recorded in the audit trail.
  */
+
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { existedAt } from '../../../protocol/access/ownership.js'
 import { scopesWithin } from '../../../protocol/access/scope.js'
 import { newToken } from '../../../protocol/access/token.js'
 import type { AuditEntry } from '../../../protocol/api/serve.js'
@@ -137,13 +139,18 @@ export class WorkloadExchange {
     return this.#options.once.use('workload', `${iss}\0${id}`, (exp + 2 * LEEWAY_SECONDS) * 1000)
   }
 
-  #token({ key, rule }: KeyedRule, scopes: string[], claims: Claims): Promise<ExchangedToken> {
+  #token({ key, rule, accountAt }: KeyedRule, scopes: string[], claims: Claims): Promise<ExchangedToken> {
     const { account, lifetime_minutes } = rule
     const { directory, nowMs } = this.#options
     return directory.turn.run(async () => {
       const user = directory.user(account)
       if (!user || user.disabled || user.admin)
         throw new RegistryError('forbidden', 'The account of the trust rule is missing, disabled, or an administrator')
+      if (accountAt && !existedAt(user, accountAt))
+        throw new RegistryError(
+          'forbidden',
+          'The account of the trust rule was removed; an administrator must save the rule again for the new one',
+        )
       const { value, id, hash } = newToken()
       const now = nowMs()
       const token: TokenRecord = {

@@ -7,33 +7,36 @@ import type { TrustRule } from './rule.js'
 export interface KeyedRule {
   key: string
   rule: TrustRule
+  /** A moment at which the rule's account existed; null: none is known. */
+  accountAt: Date | null
 }
 
 export class TrustRules {
   readonly #pool: Pick<pg.Pool, 'query'>
-  readonly #rules = new Map<string, TrustRule>()
+  readonly #rules = new Map<string, KeyedRule>()
 
   constructor(pool: Pick<pg.Pool, 'query'>) {
     this.#pool = pool
   }
 
   async start(): Promise<void> {
-    const { rows } = await this.#pool.query<{ key: string; rule: string }>('select key, rule from trust_rule')
-    for (const { key, rule } of rows) this.#rules.set(key, trustRule.parse(JSON.parse(rule)))
+    const { rows } = await this.#pool.query<Omit<KeyedRule, 'rule'> & { rule: string }>(
+      'select key, rule, account_at as "accountAt" from trust_rule',
+    )
+    for (const row of rows) this.#rules.set(row.key, { ...row, rule: trustRule.parse(JSON.parse(row.rule)) })
   }
 
   /** Sorted by key, which is also the order in which they are tried. */
   list(): KeyedRule[] {
-    const all = [...this.#rules].map(([key, rule]) => ({ key, rule }))
-    return all.sort((a, b) => (a.key < b.key ? -1 : 1))
+    return [...this.#rules.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
-  async put(key: string, rule: TrustRule): Promise<void> {
+  async put(key: string, rule: TrustRule, accountAt: Date | null = null): Promise<void> {
     await this.#pool.query(
-      'insert into trust_rule (key, rule) values ($1, $2) on conflict (key) do update set rule = $2',
-      [key, JSON.stringify(rule)],
+      'insert into trust_rule (key, rule, account_at) values ($1, $2, $3) on conflict (key) do update set rule = $2, account_at = $3',
+      [key, JSON.stringify(rule), accountAt],
     )
-    this.#rules.set(key, rule)
+    this.#rules.set(key, { key, rule, accountAt })
   }
 
   async remove(key: string): Promise<void> {
