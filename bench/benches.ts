@@ -3,6 +3,7 @@
 import type { Bench } from './bench.js'
 import { advisories } from './rows/advisories.js'
 import { backups } from './rows/backup.js'
+import { budgets } from './rows/budgets.js'
 import { catchUp } from './rows/catch-up.js'
 import { engines } from './rows/engine.js'
 import { fanout } from './rows/fanout.js'
@@ -37,6 +38,7 @@ export const benches: readonly Bench[] = [
   advisories,
   whoUses,
   sbom,
+  budgets,
   promotion,
   fanout,
   mirror,

@@ -43,6 +43,12 @@ const known: Format[] = [
 /** The built-in formats, then those of the modules in CAIRN_FORMATS. These are added at the start: do not copy the list on import. */
 export const formats: readonly Format[] = known
 
+const builtIn = new Set(known.map(({ name }) => name))
+
+export function isBuiltIn(name: string): boolean {
+  return builtIn.has(name)
+}
+
 export function addFormat(format: Format): void {
   known.push(format)
 }

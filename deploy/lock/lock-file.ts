@@ -49,10 +49,10 @@ export async function readLockFile(
   const files = [{ file: path, isConstraint: false }]
   for (const { file, isConstraint } of files) {
     const { locked, elsewhere, unchecked = [], includes = [] } = reader.read(await readText(file), platform)
-    all.locked.push(...locked)
-    all.elsewhere.push(...elsewhere)
+    all.locked = all.locked.concat(locked)
+    all.elsewhere = all.elsewhere.concat(elsewhere)
     if (isConstraint) for (const one of locked) constrained.add(one.package)
-    else all.unchecked.push(...unchecked)
+    else all.unchecked = all.unchecked.concat(unchecked)
     for (const included of includes) {
       const next = { file: resolve(dirname(file), included.path), isConstraint: isConstraint || included.isConstraint }
       if (/^[a-z][a-z0-9+.-]+:/i.test(included.path)) all.unchecked.push(uncheckedInclude(included))

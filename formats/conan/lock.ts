@@ -44,7 +44,8 @@ function readConanLock(source: string): LockContent {
 
 /** `zlib/1.3.1#REVISION%TIME`, or a list that begins with it. */
 function readEntry(entry: unknown): LockedVersion {
-  const text = String(Array.isArray(entry) ? entry[0] : entry)
+  const first: unknown = Array.isArray(entry) ? entry[0] : entry
+  const text = typeof first === 'string' ? first : (JSON.stringify(first) ?? '')
   const [, name = '', revision = LATEST] = /^([^#%]+)(?:#([^%]+))?(?:%.*)?$/.exec(text) ?? []
   const reference = parseReference(name)
   if (!reference) throw new RegistryError('invalid', `${quoted(text)} in the lock file is no recipe`)

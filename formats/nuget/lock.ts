@@ -26,7 +26,7 @@ import { keyOf } from './version.js'
 
 export const lock: LockSupport = {
   names: 'packages.lock.json',
-  files: [{ name: /(?:.*\.)?packages.*\.lock\.json/, read: readLockFile }],
+  files: [{ name: /(?:.{0,255}\.)?packages.{0,255}\.lock\.json/, read: readLockFile }],
   find,
   sum,
 }

@@ -36,7 +36,7 @@ const MAX_MANIFESTS = 1000
 function readImages(source: string): LockContent {
   const locked: LockedVersion[] = []
   for (const [i, line] of source.split(/\r?\n/).entries()) {
-    const text = line.replace(/#.*$/, '').trim()
+    const text = line.replace(/#.*/s, '').trim()
     if (text === '') continue
     const [, first, rest, tag = 'latest', digest] = REFERENCE.exec(text) ?? []
     if (rest === undefined) throw new RegistryError('invalid', `Line ${i + 1} is no reference of an image`)

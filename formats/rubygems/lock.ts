@@ -20,7 +20,7 @@ export const lock: LockSupport = {
 }
 
 /** '    leaf (1.0.0)' in a section of sources; '  leaf (1.0.0) sha256=…,sha512=…' among the checksums. */
-const GEM = /^ {2,4}([^\s(]+) \(([^\s)]+)\)(?: (?:.*,)?sha256=([0-9a-f]{64})(?:,.*)?)?$/
+const GEM = /^ {2,4}([^\s(]+) \(([^\s)]+)\)(?: (?:.*,)?sha256=([0-9a-f]{64})(?:,.*)?)?$/s
 
 function readGemfileLock(source: string, platform?: Platform): LockContent {
   const lines = source.split('\n').map((line) => line.trimEnd())
@@ -46,9 +46,8 @@ function readGemfileLock(source: string, platform?: Platform): LockContent {
       }
     // Gems in the project itself are in a section PATH.
     if (kind === 'GIT' || kind === 'PLUGIN SOURCE')
-      content.elsewhere.push(
-        ...gemsIn(section).map(({ name, version }) => `${name} ${version} (${kind.toLowerCase()})`),
-      )
+      for (const { name, version } of gemsIn(section))
+        content.elsewhere.push(`${name} ${version} (${kind.toLowerCase()})`)
   }
   return content
 }

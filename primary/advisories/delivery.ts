@@ -6,21 +6,23 @@ import { randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readDirectory, type ZipLimits } from '../../formats/archive/zip.js'
-import { readEntries } from '../../formats/archive/zip-content.js'
+import { readDirectory, type ZipEntry, type ZipLimits } from '../../formats/archive/zip.js'
+import { readEntries, unpackOne, type ZipVisitor } from '../../formats/archive/zip-content.js'
 import { readRange } from '../../formats/archive/zip-range.js'
 import { quoted } from '../../formats/text/quoted.js'
 import type { AdvisedFormat } from '../../protocol/advisories/affects.js'
-import { BUCKETS, bucketOf, rowOf } from '../../protocol/advisories/table.js'
+import { BUCKETS, bucketOf } from '../../protocol/advisories/table.js'
 import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
-import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
-import { readOsv } from './osv.js'
+import { isOverBudget } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
+import { type AdvisoryRows, MOST_FILE_BYTES, readAdvisoryFile, rowsOf } from './documents.reader.js'
 
 const MIB = 1024 * 1024
 const MAX_DELIVERY_BYTES = 4096 * MIB
-const MAX_DOCUMENT_BYTES = 32 * MIB
+/** Files up to this size are read in place, in one pass over their archive. */
+const SMALL_FILE_BYTES = 64 * 1024
 /** Limit for what is kept of all documents, in characters. */
 const MAX_ROWS = 768 * MIB
 const ZIP: ZipLimits = {
@@ -43,11 +45,11 @@ export class AdvisoryDelivery {
   unreadable = 0
   /** Why the first unreadable documents are so. */
   readonly problems: string[] = []
-  readonly #formats: readonly AdvisedFormat[]
+  readonly #formats: string[]
   #characters = 0
 
   private constructor(formats: readonly AdvisedFormat[]) {
-    this.#formats = formats
+    this.#formats = formats.filter(({ advisories }) => advisories).map(({ name }) => name)
   }
 
   /** `folder`: where the bytes wait. Throws `invalid` if there is no advisory for any of the formats, and `too_large`. */
@@ -72,41 +74,58 @@ export class AdvisoryDelivery {
 
   async #read(bytes: Bytes, signal: AbortSignal): Promise<void> {
     this.isArchive = String(await readRange(bytes, 0, Math.min(2, bytes.size))) === 'PK'
+    const formats = this.#formats
+    const client = { client: 'advisories', signal }
     if (!this.isArchive) {
-      if (bytes.size > MAX_DOCUMENT_BYTES)
+      if (bytes.size > MOST_FILE_BYTES)
         throw new RegistryError('too_large', 'More than 32 MiB of advisories must come as a zip archive')
-      return this.#add('The file', await readRange(bytes, 0, bytes.size, signal))
+      const content = bytes.size === 0 ? Buffer.of() : bytes.read(undefined, signal)
+      return this.#addMany(await readAdvisoryFile(content, { name: undefined, formats }, client))
     }
-    const named = (await readDirectory(bytes, ZIP, signal)).filter(({ name }) => /(?:^|\/)[^./][^/]*\.json$/.test(name))
-    for (const { name, size } of named) if (size > MAX_DOCUMENT_BYTES) this.#skip(`${quoted(name)} is too large`)
+    const [small, large]: [ZipEntry[], ZipEntry[]] = [[], []]
+    for (const entry of await readDirectory(bytes, ZIP, signal)) {
+      if (pace.isDue) await pace.rest()
+      if (!/(?:^|\/)[^./][^/]*\.json$/.test(entry.name)) continue
+      if (entry.size > MOST_FILE_BYTES) this.#skip(`${quoted(entry.name)} is too large`)
+      else (entry.size > SMALL_FILE_BYTES ? large : small).push(entry)
+    }
     const chunks: Buffer[] = []
-    const visitor = {
+    const visitor: ZipVisitor = {
       begin: () => void chunks.splice(0),
-      content: (chunk: Uint8Array) => void chunks.push(Buffer.from(chunk)),
-      end: ({ name }: { name: string }) => this.#add(quoted(name), Buffer.concat(chunks)),
+      content: (chunk) => void chunks.push(Buffer.from(chunk)),
+      end: ({ name }) => {
+        try {
+          this.#add(rowsOf(Buffer.concat(chunks), { name: quoted(name), formats }))
+        } catch (error) {
+          this.#skipIfOverBudget(error)
+        }
+      },
     }
-    const readable = named.filter(({ size }) => size <= MAX_DOCUMENT_BYTES)
-    await readEntries(bytes, readable, visitor, signal)
+    await readEntries(bytes, small, visitor, signal)
+    for (const entry of large)
+      await readAdvisoryFile(unpackOne(bytes, entry, signal), { name: quoted(entry.name), formats }, client).then(
+        (read) => this.#addMany(read),
+        (error: unknown) => this.#skipIfOverBudget(error),
+      )
   }
 
-  #add(name: string, bytes: Buffer): void {
-    let parsed: unknown
-    try {
-      parsed = JSON.parse(decodeSavedText(bytes, name))
-    } catch {
-      this.#skip(`${name} is ${this.isArchive ? 'not' : 'neither a zip archive nor'} JSON`)
-      return
+  #add({ rows, foreign, problems }: AdvisoryRows): void {
+    for (const row of rows) this.#keep(row)
+    for (const problem of problems) this.#skip(problem)
+    this.foreign += foreign
+  }
+
+  async #addMany({ rows, ...others }: AdvisoryRows): Promise<void> {
+    this.#add({ ...others, rows: [] })
+    for (const row of rows) {
+      if (pace.isDue) await pace.rest()
+      this.#keep(row)
     }
-    for (const document of [parsed].flat()) {
-      try {
-        const advisory = readOsv(document, this.#formats)
-        if (advisory) this.#keep(rowOf(advisory))
-        else this.foreign++
-      } catch (error) {
-        if (!(error instanceof RegistryError) || error.kind !== 'invalid') throw error
-        this.#skip(this.isArchive ? `${name}: ${error.message}` : error.message)
-      }
-    }
+  }
+
+  #skipIfOverBudget(error: unknown): void {
+    if (!isOverBudget(error)) throw error
+    this.#skip(error.message)
   }
 
   #keep(row: string): void {

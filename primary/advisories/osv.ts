@@ -14,6 +14,8 @@ const ID = /^[A-Za-z0-9][\w.:-]{0,127}$/
 const PLAIN = /^[^\p{C}]{1,512}$/u
 const MAX_SUMMARY = 200
 const MAX_URL = 500
+/** Beyond this many spans, listed versions are kept without a look at whether a span covers them, which would take quadratic time. */
+const MOST_COMPARED_SPANS = 16
 
 /** undefined: the advisory names only packages of other ecosystems. Throws `invalid`. */
 export function readOsv(document: unknown, formats: readonly AdvisedFormat[]): Advisory | undefined {
@@ -60,13 +62,14 @@ function readAffected(entry: JsonObject, formats: readonly AdvisedFormat[]): Aff
   })
   const spans = read.flatMap((some) => some ?? [])
   const listed = textsIn(entry.versions).filter(isPlain)
+  const compared = spans.length > MOST_COMPARED_SPANS ? [] : spans
   const isPartial = read.includes(undefined) || ranges.length + listed.length === 0
   return {
     format: format.name,
     name: canonicalName(format, name),
     ...(format.advisories?.distribution ? { release: ecosystem } : {}),
     spans,
-    versions: listed.filter((version) => !spans.some((span) => verdictOfSpan(span, version, order) === 'affected')),
+    versions: listed.filter((version) => !compared.some((span) => verdictOfSpan(span, version, order) === 'affected')),
     ...(isPartial ? { isPartial } : {}),
   }
 }

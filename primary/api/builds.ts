@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { accessRefused, refuseStale } from '../../protocol/access/refusal.js'
 import { packageKey } from '../../protocol/advisories/advisory.js'
-import { readJson } from '../../protocol/api/body.js'
+import { requireJson } from '../../protocol/api/body.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { noPackage } from '../../protocol/api/packages.js'
 import { afterNumber, limit, numberedPage, packageName } from '../../protocol/api/page.js'
@@ -19,7 +19,8 @@ import {
 import { CatalogueView, type ViewParts } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Principal } from '../../protocol/ports.js'
-import { buildInfo, reportOf } from '../builds/build-info.js'
+import { clientOf } from '../../protocol/reading/reader.js'
+import { readBuildInfo } from '../builds/build-info.reader.js'
 import type { OpenBuilds } from '../builds/open.js'
 import { BuildReader, type SeenBuild, type StoredInput } from '../builds/reader.js'
 import { type BuildReport, recordBuild } from '../builds/report.js'
@@ -27,7 +28,6 @@ import type { ReportedFileParts } from '../builds/reported-files.js'
 
 export type BuildEndpointParts = ReportedFileParts & ViewParts & { builds: Pick<OpenBuilds, 'table'> }
 
-const MAX_BUILD_INFO_BYTES = 32 * 1024 * 1024
 const BUILDS_OF_VERSION = 10
 const ID = /^\d{1,15}$/
 const numberedQuery = z.strictObject({ limit, after: afterNumber })
@@ -73,7 +73,9 @@ function reportEndpoints(parts: BuildEndpointParts): ApiEndpoint[] {
       body: 'stream',
       reply: 'empty',
       handle: async ({ principal, request, note }) => {
-        note.build = (await record(principal, reportOf(await readJson(request, buildInfo, MAX_BUILD_INFO_BYTES)))).id
+        requireJson(request)
+        const report = await readBuildInfo(request.body, undefined, clientOf(request, principal))
+        note.build = (await record(principal, report)).id
       },
     }),
     endpoint({

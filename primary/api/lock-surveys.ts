@@ -8,11 +8,12 @@ import { surveyList, surveyShape } from '../../protocol/api/shapes/lock-surveys.
 import { RegistryError } from '../../protocol/errors.js'
 import { type LockSurveyParts, surveyLocks } from '../../protocol/lock-files/survey.js'
 import type { Principal } from '../../protocol/ports.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
 import { MAX_NAMED } from '../../protocol/wire/lock-survey.js'
 import type { LockSurvey, LockSurveys, SurveyedPlace } from '../fleet/lock-surveys.js'
 import type { Nodes } from '../fleet/nodes.js'
-import { lockFileQuery, readLockFile } from './lock-file-body.js'
+import { lockFileQuery, readLockFile } from './lock-file.reader.js'
 
 /** Nodes read a question of at most 4 MiB. */
 const MAX_QUESTION = 3_500_000
@@ -28,7 +29,7 @@ export interface LockSurveyEndpointsParts extends LockSurveyParts {
 }
 
 export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoint[] {
-  const { gate, formats, lockSurveys, nowMs } = parts
+  const { gate, lockSurveys, nowMs } = parts
   const begin = async (draft: Pick<LockSurvey, 'question' | 'elsewhere' | 'unchecked' | 'places'>) => {
     const survey = lockSurveys.start({ ...draft, startedAtMs: nowMs() })
     if (draft.places.some(({ id }) => id === PRIMARY)) void surveyHere(parts, survey)
@@ -53,7 +54,8 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
       status: 201,
       handle: async ({ repository, principal, request, query }) => {
         requireAuditor(principal)
-        const { locked, elsewhere, unchecked } = await readLockFile(formats, repository, request, query)
+        const sent = { ...query, format: repository.format, withFiles: true }
+        const { locked, elsewhere, unchecked } = await readLockFile(request.body, sent, clientOf(request, principal))
         const question = {
           ...{ repository: repository.key, user: principal.name, locked, isFetching: false },
           ...(query.platform === undefined ? {} : { platform: query.platform }),

@@ -10,6 +10,7 @@ import { API } from '../../protocol/api/reads.js'
 import { blockedShape, lockFileList, savedLockFileShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { Advisories } from '../advisories/advisories.js'
 import { block, unblock } from '../who-uses/blocks.js'
 import { ownsLockFile, scopesChangeLockFile, seesLockFile } from '../who-uses/lock-file-rights.js'
@@ -18,7 +19,7 @@ import type { WhoUses } from '../who-uses/open.js'
 import { lockFileJson, reportUses, sightOf } from '../who-uses/report.js'
 import { parseQuestion, type UseQuestion } from '../who-uses/suspects.js'
 import { findUsers } from '../who-uses/users.js'
-import { lockFileQuery, readLockFile } from './lock-file-body.js'
+import { lockFileQuery, readLockFile } from './lock-file.reader.js'
 
 export interface WhoUsesEndpointParts {
   whoUses: WhoUses
@@ -141,7 +142,10 @@ function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts): A
         )
           throw outOfScope('replace', before)
         const by = { ownerSince: principal.user.createdAt, scopes: scopesOf(principal) }
-        const { format, locked, unchecked } = await readLockFile(formats, repository, request, query)
+        const format = formats.find(({ name }) => name === repository.format)
+        if (!format) throw new RegistryError('invalid', `There are no lock files of the format ${repository.format}`)
+        const sent = { ...query, format: format.name, withFiles: false }
+        const { locked, unchecked } = await readLockFile(request.body, sent, clientOf(request, principal))
         const saved = await lockFiles.save({ ...file, ...by, savedAt: new Date(nowMs()) }, format, locked)
         return { ...lockFileJson(metadata, saved), versions: locked.length, unchecked: unchecked.length }
       },

@@ -17,7 +17,8 @@ import { mapRepositories } from './mapping.js'
 import type { ImportParts } from './parts.js'
 import type { SecretsSummary } from './people/secrets.js'
 import { importSecrets, surveyPeople } from './people/step.js'
-import { checkPlan, type ImportPlan, invalidPlan, parsePlan } from './plan.js'
+import { checkPlan, type ImportPlan, invalidPlan } from './plan.js'
+import { parsePlan } from './plan.reader.js'
 import { planText } from './plan-text.js'
 import { RoundProgress } from './progress.js'
 import { type ListPage, publishedHere, reportOf } from './report.js'
@@ -62,7 +63,7 @@ export class Imports {
       ...summary,
       plan: text ?? null,
       survey: record.survey ?? null,
-      secrets: text === undefined ? [] : await wantedSecrets(this.#parts, parsePlan(text)),
+      secrets: text === undefined ? [] : await wantedSecrets(this.#parts, await parsePlan(text)),
       repositories: await Promise.all(journals.map((journal) => repositoryStatus(this.#parts, journal))),
     }
   }
@@ -73,7 +74,7 @@ export class Imports {
       const { name, source } = input
       await checkSource(this.#parts, source)
       const [before] = await this.#table.list(name)
-      if (before?.plan !== undefined && parsePlan(before.plan).source.address !== source.address)
+      if (before?.plan !== undefined && (await parsePlan(before.plan)).source.address !== source.address)
         throw new RegistryError('conflict', `The import ${name} has another source; choose another name`)
       await this.#requireIdle(before)
       await this.#table.ensure(name, boundTo(source.address, credential))
@@ -88,13 +89,13 @@ export class Imports {
       const [before] = await this.#table.list(name)
       const text = given ?? before?.draft ?? before?.plan
       if (text === undefined) throw new RegistryError('missing', `There is no plan for an import ${name}`)
-      const plan = parsePlan(text)
+      const plan = await parsePlan(text)
       if (plan.name !== name) throw invalidPlan(`is that of the import ${plan.name}, not of ${name}`)
       await checkSource(this.#parts, plan.source)
       checkApplicable(this.#parts, plan, secrets)
       await this.#requireIdle(before)
       await this.#table.ensure(name, boundTo(plan.source.address, credential))
-      const applied = before?.plan === undefined ? undefined : parsePlan(before.plan)
+      const applied = before?.plan === undefined ? undefined : await parsePlan(before.plan)
       await applyRepositories(this.#parts, plan, applied, secrets, by)
       await this.#table.setPlan(name, text, { at: new Date(nowMs()).toISOString(), number: metadata.head.number })
       await this.#startRound(name, {}, by)
@@ -106,7 +107,7 @@ export class Imports {
       const record = await this.#existing(name)
       const { repository } = options.retry ?? {}
       if (
-        !appliedPlan(record).repositories.some(({ from }) => from === (repository ?? from)) &&
+        !(await appliedPlan(record)).repositories.some(({ from }) => from === (repository ?? from)) &&
         repository !== undefined
       )
         throw new RegistryError('missing', `The plan of ${name} has no repository ${repository}`)
@@ -134,7 +135,7 @@ export class Imports {
 
   /** `file`: password hashes or tokens for the accounts that the import has created. */
   async secrets(name: string, file: string, by: string): Promise<SecretsSummary> {
-    return importSecrets(this.#parts, appliedPlan(await this.#existing(name)), file, by)
+    return importSecrets(this.#parts, await appliedPlan(await this.#existing(name)), file, by)
   }
 
   async report(name: string, page: ListPage): ReturnType<typeof reportOf> {
@@ -150,7 +151,7 @@ export class Imports {
     const { signal } = job
     const { plan: applied } = await this.#ownedBy(job, name)
     const earlier = checkPlan(
-      applied === undefined ? { name, source: { ...wanted, kind: '' }, repositories: [] } : parsePlan(applied),
+      applied === undefined ? { name, source: { ...wanted, kind: '' }, repositories: [] } : await parsePlan(applied),
     )
     const limits = { ...earlier.limits, ...asked, requests: asked?.requests ?? earlier.limits.requests }
     const access = { source: wanted, limits, credential: await this.#table.credential(name), signal }
@@ -180,7 +181,7 @@ export class Imports {
     const { name, round } = input
     const { signal, by } = job
     const record = await this.#ownedBy(job, name)
-    const plan = appliedPlan(record)
+    const plan = await appliedPlan(record)
     const user = metadata.access('user', by)
     if (!user || user.disabled)
       throw new RegistryError('forbidden', `${by} may no longer import; start a round yourself`)
@@ -256,7 +257,7 @@ export class Imports {
   }
 
   async #journals({ plan }: ImportRecord): Promise<Journal[]> {
-    return plan === undefined ? [] : plannedJournals(this.#parts, parsePlan(plan))
+    return plan === undefined ? [] : plannedJournals(this.#parts, await parsePlan(plan))
   }
 
   /** Jobs are forgotten some months after their end. */
@@ -274,7 +275,7 @@ export class Imports {
   }
 }
 
-function appliedPlan({ name, plan }: ImportRecord): ImportPlan {
+async function appliedPlan({ name, plan }: ImportRecord): Promise<ImportPlan> {
   if (plan !== undefined) return parsePlan(plan)
   throw new RegistryError('conflict', `The plan of ${name} has not been applied`)
 }

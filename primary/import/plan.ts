@@ -1,9 +1,9 @@
 /** The plan of an import: a YAML file without secrets, which an administrator may edit and apply any number of times. */
-import { parseDocument } from 'yaml'
 import { z } from 'zod'
 import { bytesIn } from '../../protocol/amount.js'
 import { importName, importSource } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { checked } from '../../protocol/reading/checked.js'
 
 const names = z.array(z.string().min(1).max(255)).max(1000)
 /** A number of bytes, or a text such as `20MiB`. */
@@ -57,27 +57,10 @@ const planShape = z.strictObject({
 export type ImportPlan = z.output<typeof planShape>
 export type PlannedRepository = ImportPlan['repositories'][number]
 
-/** Throws `invalid` with the place of the first fault. */
-export function parsePlan(text: string): ImportPlan {
-  const document = parseDocument(text)
-  const [fault] = document.errors
-  if (fault) throw invalidPlan(`is not YAML (${fault.code} in line ${fault.linePos?.[0].line ?? 1})`)
-  let value: unknown
-  try {
-    value = document.toJS()
-  } catch {
-    throw invalidPlan('has aliases that cannot be resolved')
-  }
-  return checkPlan(value)
-}
-
 /** Fills in the defaults. */
 export function checkPlan(value: unknown): ImportPlan {
-  const { data: plan, error } = planShape.safeParse(value)
-  if (!plan) {
-    const { path = [], message = '' } = error.issues[0] ?? {}
-    throw invalidPlan(`is wrong at ${path.join('.') || 'its top'}: ${message}`)
-  }
+  const { data: plan, problems } = checked(planShape, value, 'its top')
+  if (!plan) throw invalidPlan(`is wrong at ${problems[0]?.slice(0, 1000)}`)
   const seen = new Set<string>()
   for (const { from } of plan.repositories) {
     if (seen.has(from)) throw invalidPlan(`names the repository ${from} twice`)

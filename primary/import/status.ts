@@ -6,20 +6,21 @@ import type { ImportRecord } from './import-table.js'
 import { PLAN_JOB, planInput } from './job-inputs.js'
 import type { ItemState, Journal } from './journal.js'
 import type { ImportParts } from './parts.js'
-import { parsePlan } from './plan.js'
+import { parsePlan } from './plan.reader.js'
 
 export type ImportSummary = z.output<typeof importSummary>
 
-export function summaryOf(
+export async function summaryOf(
   record: ImportRecord,
   job: JobRecord | undefined,
   progress: ImportProgress | undefined,
-): ImportSummary {
+): Promise<ImportSummary> {
   const { name, draft, plan, began, rounds } = record
   const text = draft ?? plan
   return {
     name,
-    address: planInput.safeParse(job?.input).data?.source.address ?? (text ? parsePlan(text).source.address : ''),
+    address:
+      planInput.safeParse(job?.input).data?.source.address ?? (text ? (await parsePlan(text)).source.address : ''),
     state: stateOf(record, job),
     error: job?.error ?? null,
     job: job?.id ?? null,

@@ -11,12 +11,12 @@ import { parsePath } from '../../protocol/http/path.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Principal } from '../../protocol/ports.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { HeldFile, VersionRecord } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
-import { sha256 } from '../../protocol/runtime/sha256.js'
 import { asRequest, type BareFilesOptions, refuseFailure } from '../packages/repositories/bare-files.js'
-import { collectBill, kindOfBill } from './uploaded.js'
+import { readBill } from './uploaded.reader.js'
 
 export interface AttachedBill {
   kind: BillKind
@@ -83,9 +83,7 @@ export async function attachBill(change: BillChange): Promise<{ id: string; kind
   if (!holder || !artifact)
     throw new RegistryError('conflict', 'The version has no file that a bill could be kept with')
   requireAccess(gate, principal, 'write', repository, artifact.path)
-  const document = await collectBill(request.body)
-  const kind = kindOfBill(document)
-  const digest = sha256(document)
+  const { kind, digest, document } = await readBill(request.body, undefined, clientOf(request, principal))
   const images = await view.format?.images?.()
   if (images)
     for (const sent of images.attach(holder, document, kind))

@@ -12,6 +12,7 @@ import { formatMissingError } from '../../protocol/format.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../protocol/http/request.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { RepositoryRecord } from '../../protocol/records.js'
 import type { BareFilesOptions } from '../packages/repositories/bare-files.js'
 import type { OpenReleases } from '../releases/open.js'
@@ -30,7 +31,7 @@ import { cyclonedxOf } from './cyclonedx.js'
 import { releaseBill } from './release.js'
 import { repositoryBill } from './repository.js'
 import { spdxOf } from './spdx.js'
-import { billInAttestation, collectBill } from './uploaded.js'
+import { readAttestedBill } from './uploaded.reader.js'
 import { type BillSource, versionBill } from './version.js'
 
 export interface BillParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
@@ -117,7 +118,9 @@ export class BillReplies {
     const { kind, file, isAttestation } = await requireBill(view, version, id)
     requireAccess(this.#parts.gate, principal, 'read', repository, file.path)
     const bytes = await view.repository.open(file)
-    const body = isAttestation ? billInAttestation(await collectBill(bytes.read(undefined, request.signal))) : bytes
+    const body = isAttestation
+      ? await readAttestedBill(bytes.read(undefined, request.signal), undefined, clientOf(request, principal))
+      : bytes
     return { status: 200, headers: headersOf(kind, `${nameOf(version)}-${id.slice(0, 8)}`), body }
   }
 

@@ -14,15 +14,15 @@ import { collect } from '../runtime/chunks.js'
 const MAX_JSON_BYTES = 1024 * 1024
 const MAX_FORM_BYTES = 64 * 1024
 const DEADLINE_MS = 30_000
-/** Checking this many takes about 30 ms. */
-const MAX_VALUES = 100_000
+/** Real bodies have at least this many bytes for each value. */
+const BYTES_PER_VALUE = 10
 
 /** Throws `invalid` with the first few problems, or `too_large`. */
 export async function readJson<T>(request: HttpRequest, schema: z.ZodType<T>, maxBytes = MAX_JSON_BYTES): Promise<T> {
   requireJson(request)
   const bytes = await readAll(request, maxBytes)
   if (pace.isDue) await pace.rest()
-  return parseBody(bytes, schema, MAX_VALUES)
+  return parseBody(bytes, schema, Math.floor(maxBytes / BYTES_PER_VALUE))
 }
 
 /** Throws `invalid` unless the headers allow the body to be read as JSON. */

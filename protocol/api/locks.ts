@@ -14,6 +14,7 @@ import {
 } from '../lock-files/holding.js'
 import { type LockedVersion, parsePlatform } from '../lock-files/lock-file.js'
 import type { Blobs, Principal } from '../ports.js'
+import { pace } from '../reading/pace.js'
 import type { RepositoryRecord } from '../records.js'
 import type { Repository } from '../repository.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
@@ -132,6 +133,7 @@ export async function* run<F>(
   const running = new Set<Promise<void>>()
   const done: (() => F)[] = []
   for (const one of locked) {
+    if (pace.isDue) await pace.rest()
     holding.signal.throwIfAborted()
     const task = of(holding, one)
       .then(

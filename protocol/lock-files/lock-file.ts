@@ -120,11 +120,17 @@ export function uncheckedInclude({ line }: IncludedFile): UncheckedEntry {
 /** Merges entries for the same version. Lock files have one for each place that needs the version, or for each of its files. */
 export function withoutRepeats(locked: readonly LockedVersion[]): LockedVersion[] {
   const all = new Map<string, LockedVersion>()
+  /** The files so far, of the versions that have several entries. */
+  const seenOf = new Map<LockedVersion, Set<string>>()
   for (const one of locked) {
-    const before = all.get(versionKey(one))?.files ?? []
-    const seen = new Set(before.map((file) => JSON.stringify(file)))
-    const more = one.files.filter((file) => !seen.has(JSON.stringify(file)))
-    all.set(versionKey(one), { ...one, files: [...before, ...more] })
+    const merged = all.get(versionKey(one))
+    if (!merged) {
+      all.set(versionKey(one), { ...one, files: [...one.files] })
+      continue
+    }
+    const seen = seenOf.get(merged) ?? new Set(merged.files.map((file) => JSON.stringify(file)))
+    seenOf.set(merged, seen)
+    for (const file of one.files) if (seen.size < seen.add(JSON.stringify(file)).size) merged.files.push(file)
   }
   return [...all.values()]
 }

@@ -5,7 +5,7 @@
 import { amount } from '../amount.js'
 import { RegistryError } from '../errors.js'
 
-const OVER_BUDGET = 'over_budget'
+export const OVER_BUDGET = 'over_budget'
 
 /** `Cost`: plural nouns that complete the sentence "… has more than 100 …". The limit of one that ends in "bytes" is shown as a size. */
 export class Budget<Cost extends string> {

@@ -7,7 +7,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { type ErrorDetails, type ErrorKind, RegistryError } from '../errors.js'
 import { FairQueue } from '../runtime/fair-queue.js'
-import { overBudget } from './budget.js'
+import { OVER_BUDGET } from './budget.js'
 
 export interface ReadingOrder {
   module: string
@@ -31,6 +31,14 @@ export type ReadingMessage =
 export interface LaneLimits {
   heapMiB: number
   deadlineMs: number
+}
+
+export class HeapExhausted extends RegistryError {
+  constructor(what: string, heapMiB: number) {
+    super('too_large', `${what} needs more than ${heapMiB} MiB of memory to be read, which is the limit`, {
+      code: OVER_BUDGET,
+    })
+  }
 }
 
 const IDLE_MS = 10_000
@@ -99,7 +107,7 @@ export class Lane {
       const onEnd = (cause: unknown): void =>
         reject(
           isOutOfMemory
-            ? overBudget(`${order.what} needs more than ${heapMiB} MiB of memory to be read, which is the limit`)
+            ? new HeapExhausted(order.what, heapMiB)
             : new RegistryError('unavailable', `${order.what} could not be read just now`, { cause, retryAfter: 5 }),
         )
       const timer = setTimeout(() => {

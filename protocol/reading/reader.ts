@@ -3,13 +3,14 @@
  * larger one arrives completely, waits for its turn, and is read in another process (lane.ts), where it can neither delay requests nor
  * exhaust the memory of the registry.
  */
+import { readFile } from 'node:fs/promises'
 import { bounded } from '../blobs/bounded.js'
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import { singleChunk } from '../runtime/chunks.js'
 import { pastLimit } from './budget.js'
-import { Lane } from './lane.js'
+import { HeapExhausted, Lane } from './lane.js'
 import { pace } from './pace.js'
 import { waitingRoom } from './waiting-room.js'
 
@@ -21,6 +22,8 @@ export interface ReaderDefinition<Options, Result> {
   mostBytes: number
   /** The size up to which even the worst input takes only some milliseconds. Default: 64 KiB. */
   inPlaceBytes?: number
+  /** Whether the input needs code of a format module. Lanes do not load modules, so it is read in place. */
+  needsModule?(options: Options): boolean
   /** Has no side effects. Options and result are data that `structuredClone` can copy. */
   read(bytes: Buffer, options: Options): Result | Promise<Result>
 }
@@ -60,12 +63,17 @@ export function reader<Options, Result>(
     const waiting = await waitingRoom.admit(limited(chunks, what, mostBytes), client)
     try {
       const { content } = waiting
-      if (typeof content !== 'string' && content.length <= inPlaceBytes) {
+      if ((typeof content !== 'string' && content.length <= inPlaceBytes) || definition.needsModule?.(options)) {
+        const bytes = typeof content === 'string' ? await readFile(content) : content
         if (pace.isDue) await pace.rest()
-        return await definition.read(content, options)
+        return await definition.read(bytes, options)
       }
-      const lane = typeof content === 'string' ? large : ordinary
-      return (await lane.read({ module: module.href, what, content, options }, client, signal)) as Result
+      const inLane = (lane: Lane) => lane.read({ module: module.href, what, content, options }, client, signal)
+      if (typeof content === 'string') return (await inLane(large)) as Result
+      return (await inLane(ordinary).catch((error: unknown) => {
+        if (error instanceof HeapExhausted) return inLane(large)
+        throw error
+      })) as Result
     } finally {
       await waiting.leave()
     }

@@ -324,12 +324,12 @@ describe('reading lock files', () => {
     ['npm', 'pnpm-lock.yaml', "lockfileVersion: '9.0'\npackages:\n  a@1.0.0:\n    resolution: {}\n<<<<<<< HEAD\n"],
     ['rubygems', 'Gemfile.lock', 'GEM\n  specs:\n    moss 1.0\n\nDEPENDENCIES\n'],
     ['npm', 'yarn.lock', 'a: b'],
-    ['npm', 'package-lock.json', JSON.stringify(nested(2000))],
     ['pypi', 'uv.lock', 'a = "b"'],
     ['pypi', 'poetry.lock', '[[package]'],
     ['cargo', 'Cargo.lock', ''],
     ['conan', 'conan.lock', '{"version":"0.5"}'],
     ['conan', 'conan.lock', '{"requires":["fern"]}'],
+    ['conan', 'conan.lock', '{"requires":[{"toString":1}]}'],
     ['go', 'go.sum', 'not a sum'],
     ['maven', 'gradle.lockfile', 'not:coordinates'],
     ['maven', 'verification-metadata.xml', '<project/>'],
@@ -355,9 +355,3 @@ describe('reading lock files', () => {
     assert.equal(locked.length, 2)
   })
 })
-
-function nested(depth: number): object {
-  let inner: object = { version: '1.0.0' }
-  for (let i = 0; i < depth; i++) inner = { version: '1.0.0', dependencies: { a: inner } }
-  return { lockfileVersion: 1, dependencies: { a: inner } }
-}

@@ -36,13 +36,13 @@ export function contentOf(entries: Iterable<NpmLockEntry>, platform: Platform | 
   return content
 }
 
-/** {URL of any registry}/{package}/-/{file}.tgz */
-const TARBALL = /^https?:\/\/(?:[^/]+\/)+?((?:@[^/]+(?:\/|%2f))?[^/@]+)\/-\/[^/]+\.tgz(?:[?#].*)?$/i
+/** {URL of any registry}/{package}/-/{file}.tgz. The name of a package has at most 214 characters. */
+const TARBALL = /^https?:\/\/(?:[^/]+\/)+?((?:@[^/]{1,214}(?:\/|%2f))?[^/@]{1,214})\/-\/[^/]+\.tgz$/i
 const VERSION = /^\d+\.\d+\.\d+(?:[-+][0-9A-Za-z.+-]+)?$/
 
 function lockedBy({ name, version, resolved, integrity }: NpmLockEntry): LockedVersion | undefined {
   if (!VERSION.test(version)) return undefined
-  const named = TARBALL.exec(resolved)?.[1]
+  const named = TARBALL.exec(resolved.replace(/[?#].*/s, ''))?.[1]
   // Some registries have their tarballs at other paths. Those are recognised by their hash, because the archive of a Git repository has
   // none.
   if (resolved !== '' && named === undefined && !(/^https?:/.test(resolved) && integrity !== '')) return undefined

@@ -5,12 +5,10 @@ import { isObject, type JsonObject, parseJson } from '../../text/json.js'
 import { text } from '../notes.js'
 import { contentOf, type NpmLockEntry } from './entry.js'
 
-const MAX_DEPTH = 1000
-
 export function readPackageLock(source: string, platform?: Platform): LockContent {
   const document = parseJson(source, 'The lock file')
   if (isObject(document) && isObject(document.packages)) return contentOf(flat(document.packages), platform)
-  if (isObject(document) && isObject(document.dependencies)) return contentOf(tree(document.dependencies, 0), platform)
+  if (isObject(document) && isObject(document.dependencies)) return contentOf(tree(document.dependencies), platform)
   if (isObject(document) && typeof document.lockfileVersion === 'number') return { locked: [], elsewhere: [] }
   throw new RegistryError('invalid', "The lock file is not one of npm's")
 }
@@ -26,15 +24,14 @@ function* flat(packages: JsonObject): Iterable<NpmLockEntry> {
   }
 }
 
-function* tree(dependencies: JsonObject, depth: number): Iterable<NpmLockEntry> {
-  if (depth > MAX_DEPTH) throw new RegistryError('invalid', 'The lock file is nested too deep')
+function* tree(dependencies: JsonObject): Iterable<NpmLockEntry> {
   for (const [name, entry] of Object.entries(dependencies)) {
     if (!isObject(entry)) continue
     if (entry.bundled !== true) {
       const [, alias, version] = /^npm:(.+)@([^@]+)$/.exec(text(entry.version)) ?? []
       yield entryOf(alias ?? name, version ?? text(entry.version), entry)
     }
-    if (isObject(entry.dependencies)) yield* tree(entry.dependencies, depth + 1)
+    if (isObject(entry.dependencies)) yield* tree(entry.dependencies)
   }
 }
 

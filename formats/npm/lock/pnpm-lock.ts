@@ -41,7 +41,7 @@ function* entries(lines: readonly string[]): Iterable<NpmLockEntry> {
 }
 
 function named(key: string): NpmLockEntry {
-  const plain = key.replace(/^\//, '').replace(/\(.*$/, '')
+  const plain = key.replace(/^\//, '').replace(/\(.*/s, '')
   const [, name = plain, version = ''] =
     /^((?:@[^/@]+\/)?[^/@]+)@(.+)$/.exec(plain) ?? /^((?:@[^/]+\/)?[^/]+)\/([^_/]+)(?:_.*)?$/.exec(plain) ?? []
   return { name, version, resolved: '', integrity: '', os: [], cpu: [] }

@@ -28,13 +28,14 @@ export function readYarnLock(source: string, platform?: Platform): LockContent {
 
 function* blocks(source: string): Iterable<Block> {
   let block: Block | undefined
-  for (const line of source.split(/\r?\n/)) {
-    const range = /^"?([^\s#"][^",]*)"?.*:\s*$/.exec(line)?.[1]
+  for (const untrimmed of source.split('\n')) {
+    const line = untrimmed.trimEnd()
+    const range = line.endsWith(':') ? /^"?([^\s#"][^",]*)/.exec(line.slice(0, -1))?.[1] : undefined
     if (range !== undefined) {
       if (block) yield block
       block = { range, fields: new Map() }
     }
-    const [, key, value = ''] = /^ {2}([a-zA-Z]+):? "?(.*?)"?\s*$/.exec(line) ?? []
+    const [, key, value = ''] = /^ {2}([a-zA-Z]+):? "?(.*?)"?$/s.exec(line) ?? []
     if (key !== undefined) block?.fields.set(key, value)
   }
   if (block) yield block

@@ -14,14 +14,14 @@ import { normalVersion } from '../version.js'
 
 /** A comment ends the line that is continued, even if a backslash is at its end. */
 const CONTINUED = /^((?![ \t]*#).*)\\\n/gm
-const COMMENT = /(?:^|\s)#.*$/
+const COMMENT = /(?:^|\s)#.*/s
 const INCLUDE = /^(?:-([rc])\s*|--(requirement|constraint)(?:\s+|=))(\S.*)$/
 const SEARCH_OPTION =
   /^(?:-[if]|--(?:index-url|pypi-url|extra-index-url|no-index|find-links|no-binary|only-binary|prefer-binary|require-hashes|pre|trusted-host|use-feature)\b)/
 /** An editable project, 'name @ URL', a URL, or the path of a file or folder. */
 const ELSEWHERE =
-  /^(?:-e|--editable\b|[\w.-]+\s*(?:\[[^\]]*\])?\s*@|[a-z][a-z0-9+.-]*:|\.|[^\s;=<>!~]*[\\/]|\S+\.(?:whl|zip|tgz|tar\.\w+)(?:\s|$))/i
-const REQUIREMENT = /^([a-z0-9][a-z0-9._-]*)\s*(?:\[[^\]]*\])?\s*(?:(?=[(=<>!~;])(.*))?$/i
+  /^(?:-e|--editable\b|[\w.-]+\s*(?:\[[^\]]*\]\s*)?@|[a-z][a-z0-9+.-]*:|\.|[^\s;=<>!~]*[\\/]|\S+\.(?:whl|zip|tgz|tar\.\w+)(?:\s|$))/i
+const REQUIREMENT = /^([a-z0-9][a-z0-9._-]*)\s*(?:\[[^\]]*\]\s*)?(?:(?=[(=<>!~;])(.*))?$/is
 const PIN = /^={2,3}\s*([^\s*]+)$/
 
 export function readRequirements(source: string): LockContent {
@@ -61,5 +61,5 @@ function entry(name: string, version: string, reason: string): UncheckedEntry {
 }
 
 function filesOf(hashes: readonly string[]): LockedFile[] {
-  return hashes.map((hash) => ({ sums: [hash.replace(/\s.*$/, '').toLowerCase()] }))
+  return hashes.map((hash) => ({ sums: [hash.replace(/\s.*/s, '').toLowerCase()] }))
 }

@@ -12,6 +12,7 @@ import {
   type LockedFile,
   withoutVersion,
 } from '../../../protocol/lock-files/lock-file.js'
+import { Budget } from '../../../protocol/reading/budget.js'
 import { parseToml, type TomlTable, tableAt, tablesAt, textAt } from '../../text/toml.js'
 import { normalName } from '../name.js'
 import { normalVersion } from '../version.js'
@@ -23,6 +24,8 @@ export function readTomlLock(source: string): LockContent {
   if (packages.length === 0 && !document.has('metadata') && !/^(?:lock-)?version\b/m.test(source))
     throw new RegistryError('invalid', 'The lock file is none of uv, Poetry or PEP 751')
   const content = emptyContent()
+  // In Poetry's older layout, any number of packages can name one list of files.
+  const budget = new Budget('The lock file', { 'files of versions': 250_000 })
   for (const table of packages) {
     const [name, version] = [textAt(table, 'name') ?? '', textAt(table, 'version') ?? '']
     const origin = originOf(table)
@@ -31,6 +34,8 @@ export function readTomlLock(source: string): LockContent {
     else if (version === '') content.unchecked.push(withoutVersion(name))
     else {
       const listed = filesOf(table)
+      const shared = older.get(name)
+      budget.spend('files of versions', listed.length || (Array.isArray(shared) ? shared.length : 0))
       const files = listed.length > 0 ? listed : tablesAt(older, name).flatMap(fileOf)
       content.locked.push({ package: normalName(name), version: normalVersion(version) ?? version, files })
     }
@@ -69,7 +74,7 @@ function strongest(hashes: TomlTable): string | undefined {
 }
 
 function lastOf(address: string): string {
-  const path = address.replace(/[?#].*$/, '')
+  const path = address.replace(/[?#].*/s, '')
   const name = path.slice(path.lastIndexOf('/') + 1)
   try {
     return decodeURIComponent(name)

@@ -37,7 +37,7 @@ describe('the door for documents', () => {
 
   const refusals: [SampleTask, RegExp][] = [
     ['overspend', /The sample has more than 1,000 entries, which is the limit/],
-    ['allocate', /The sample needs more than 96 MiB of memory/],
+    ['allocate', /The sample needs more than 224 MiB of memory/],
     ['recurse', /The sample is nested too deeply/],
   ]
   for (const [task, message] of refusals)

@@ -4,6 +4,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
+import { parseBody } from '../../protocol/api/body.js'
+import { reader } from '../../protocol/reading/reader.js'
 import type { BuildReport } from './report.js'
 
 const text = z
@@ -13,7 +15,7 @@ const text = z
 const file = z.object({ sha256: text, sha1: text, path: text, remotePath: text })
 const files = z.array(file).nullish()
 
-export const buildInfo = z.object({
+const buildInfo = z.object({
   name: z.string().min(1),
   number: z.union([z.string().min(1), z.number()]),
   started: text,
@@ -28,8 +30,17 @@ export const buildInfo = z.object({
 
 /** Files that are looked up for each of the two lists. */
 const MOST = 20_000
+const LONGEST_PATH = 1024
 
-export function reportOf(info: z.output<typeof buildInfo>): BuildReport {
+/** Throws `invalid`, `too_large`. */
+export const readBuildInfo = reader({
+  module: new URL('./build-info.reader.js', import.meta.url),
+  what: 'The build-info',
+  mostBytes: 32 * 1024 * 1024,
+  read: (bytes: Buffer, _: undefined): BuildReport => reportOf(parseBody(bytes, buildInfo)),
+})
+
+function reportOf(info: z.output<typeof buildInfo>): BuildReport {
   const [vcs] = info.vcs ?? []
   const modules = info.modules ?? []
   const made = namedAmong(
@@ -69,7 +80,9 @@ function byPath({
   path = remotePath,
   sha1,
 }: z.output<typeof file>): { path: string; sha1: string } | undefined {
-  return path && sha1 && !path.includes('\0') ? { path, sha1: sha1.toLowerCase() } : undefined
+  return path && sha1?.length === 40 && path.length <= LONGEST_PATH && !path.includes('\0')
+    ? { path, sha1: sha1.toLowerCase() }
+    : undefined
 }
 
 /** Modules repeat their dependencies. */
