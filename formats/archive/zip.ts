@@ -114,19 +114,16 @@ function nameOf(bytes: Buffer, limit: number): string {
 
 const UNIX = [3, 19]
 const TYPE = 0xf000
-const FILE = 0x8000
-const FOLDER = 0x4000
-const DOS_FOLDER = 0x10
+/** The Unix types of a pipe, a character device, a block device, a symbolic link and a socket. */
+const IRREGULAR = [0x1000, 0x2000, 0x6000, 0xa000, 0xc000]
 
-/** Throws `invalid` for an entry that is marked both as a folder and as something else. */
+/**
+ * A slash at the end of the name makes a folder, as it does for every package client. The attributes often say something else: for years,
+ * Maven's archiver wrote the mode 0177777 for "unknown".
+ */
 function kindOf(name: string, host: number, attributes: number): Pick<ZipEntry, 'isFolder' | 'isIrregular'> {
-  const type = UNIX.includes(host) ? (attributes >>> 16) & TYPE : 0
   const isFolder = name.endsWith('/')
-  const isIrregular = type !== 0 && type !== FILE && type !== FOLDER
-  const saysFolder = type === FOLDER || (attributes & DOS_FOLDER) !== 0
-  if (isFolder ? type === FILE || isIrregular : saysFolder)
-    throw brokenZip(`has an entry that is file and folder: ${quoted(name)}`)
-  return { isFolder, isIrregular }
+  return { isFolder, isIrregular: !isFolder && UNIX.includes(host) && IRREGULAR.includes((attributes >>> 16) & TYPE) }
 }
 
 function checkMethod(method: number, { size, compressed }: Extra, isFolder: boolean): boolean {

@@ -82,6 +82,17 @@ describe('reading zip archives', () => {
     })
   }
 
+  it('tells folders from files by the slash at the end of the name, whatever their modes say', async () => {
+    for (const mode of [0o177777, 0o100644, 0o040755, 0o000644]) {
+      const archive = zip([
+        { name: 'a/', mode },
+        { name: 'a/b', content: 'b', mode },
+      ])
+      const kinds = (await readDirectory(bytesOf(archive), LIMITS)).map(({ isFolder }) => isFolder)
+      assert.deepEqual(kinds, [true, false], mode.toString(8))
+    }
+  })
+
   it('reads a single entry, up to a limit', async () => {
     const bytes = bytesOf(zip(entries))
     const entry = (await readDirectory(bytes, LIMITS)).find(({ name }) => name === 'a/large.bin')
@@ -149,10 +160,6 @@ describe('readDirectory: invalid archives', () => {
     },
     'with a link': { archive: zip([{ ...a, mode: 0o120777 }]), sentence: /neither file nor folder/ },
     'with a device': { archive: zip([{ ...a, mode: 0o020666 }]), sentence: /neither file nor folder/ },
-    'with a folder that is named like a file': {
-      archive: zip([{ ...a, mode: 0o040755 }]),
-      sentence: /file and folder/,
-    },
     'with a folder that has content': {
       archive: zip([{ name: 'a/', content: 'x', stored: true }]),
       sentence: /folder with content/,

@@ -6,6 +6,7 @@ import type { Step } from '../../../protocol/records.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { overtakeNextCommit } from '../../support/overtake.js'
 import { ORIGIN } from '../../support/request.js'
+import { zip } from '../../support/zip-writer.js'
 import { jar, pluginJar, pom } from './jar.js'
 
 const at = (key: string, path: string): string => `${ORIGIN}/repository/${key}/${path}`
@@ -89,6 +90,18 @@ describe('a hosted Maven repository', () => {
       const reply = await ann(at('one', `g/x-maven-plugin/${version}`), { method: 'DELETE' })
       assert.equal(reply.status, 204)
     }
+
+    it('is read from a jar whose folders have the mode 0177777, like those of maven-jar-plugin 2.4', async () => {
+      const { ann } = await setting()
+      const old = zip([
+        { name: 'META-INF/maven/g/', mode: 0o177777 },
+        { name: 'META-INF/maven/plugin.xml', content: '<plugin><goalPrefix>old</goalPrefix></plugin>' },
+      ])
+      await stores(ann, at('one', `${path('1')}.jar`), old)
+      const body = pom('g', 'x-maven-plugin', '1', '<packaging>maven-plugin</packaging>')
+      await stores(ann, at('one', `${path('1')}.pom`), body)
+      assert.deepEqual(all(await text(ann, groups), 'prefix'), ['old'])
+    })
 
     it('is forgotten with the last version, and learned again', async () => {
       const { ann } = await setting()
