@@ -3,7 +3,6 @@
  * because packages that predate today's rules keep their names.
  */
 
-import { isBuiltin } from 'node:module'
 import semver from 'semver'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Package } from '../../protocol/records.js'
@@ -32,8 +31,8 @@ export function checkName(name: string): void {
 }
 
 /**
- * Throws `invalid` for a name that a new package may not have, by the rules of validate-npm-package-name. Capital letters are allowed, because
- * forks of old packages keep their names.
+ * Throws `invalid` for a name that a new package may not have, by the rules of validate-npm-package-name. Capital letters and the names
+ * of Node's own modules are allowed, because copies and forks of old packages, such as JSONStream and buffer, keep their names.
  */
 export function checkNewName(name: string): void {
   checkName(name)
@@ -46,7 +45,6 @@ export function checkNewName(name: string): void {
   if (/^[._-]/.test(name) || bare.startsWith('.') || name.startsWith('@.'))
     throw invalid(`${name} is not a package name: it begins with ".", "_" or "-"`)
   if (TAKEN.has(name.toLowerCase())) throw invalid(`${name} is not a package name`)
-  if (isBuiltin(name)) throw invalid(`${name} is a module of Node.js`)
 }
 
 /** '@scope/name' → 'name'. */

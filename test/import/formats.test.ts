@@ -71,7 +71,7 @@ const FILES: Record<string, ScriptedFile[]> = {
       entry: JSON.stringify({ name: 'left', version: '1.0.0', gitHead: 'abc' }),
     }),
     ...['1.10.0', '1.9.0'].map((version) => npm('untagged', version)),
-    npm('http', '0.0.1'),
+    npm('h~t', '0.0.1'),
     { path: 'left', bytes: '{}' },
   ],
   maven: [
@@ -190,23 +190,23 @@ describe('importing every format', () => {
         'failed torn/1.0/_/_/conanmanifest.txt',
         'marked com/example/lib/1.1/lib-1.1.pom',
         'marked example.com/old/@v/v1.0.0.zip',
-        'marked http/-/http-0.0.1.tgz',
+        'marked h~t/-/h~t-0.0.1.tgz',
         `marked ${oddWheel.file}`,
       ],
       JSON.stringify(report),
     )
-    const { properties } = await artifact('npm', 'http/-/http-0.0.1.tgz')
-    assert.deepEqual(properties, { 'import.waived': 'http-0.0.1.tgz: http is a module of Node.js' })
+    const { properties } = await artifact('npm', 'h~t/-/h~t-0.0.1.tgz')
+    assert.match(JSON.stringify(properties), /^{"import.waived":"h~t-0.0.1.tgz: h~t is not a name for a new package/)
     assert.equal((await ask('conan', 'v2/conans/torn/1.0/_/_/latest')).status, 404)
   })
 
   it('still refuses the same package from a client', async () => {
-    const reply = await fetch(`${fleet.primaryUrl}/api/v1/repositories/old-npm/upload/fs.tgz`, {
+    const reply = await fetch(`${fleet.primaryUrl}/api/v1/repositories/old-npm/upload/f~s.tgz`, {
       method: 'PUT',
       headers: { authorization: fleet.admin },
-      body: packed({ name: 'fs', version: '1.0.0' }),
+      body: packed({ name: 'f~s', version: '1.0.0' }),
     })
-    assert.match(await reply.text(), /fs is a module of Node/)
+    assert.match(await reply.text(), /f~s is not a name for a new package/)
   })
 
   it('keeps dates, tags, deprecations and entries of npm', async () => {

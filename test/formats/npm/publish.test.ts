@@ -258,8 +258,6 @@ describe('npm publish: invalid requests', () => {
     '-dash',
     'node_modules',
     'favicon.ico',
-    'http',
-    'fs',
     'a~b',
     "a'b",
     'a(b)',
@@ -349,6 +347,13 @@ describe('npm publish', () => {
       assert.deepEqual(Object.fromEntries(shown), { ...packedFields, bin: { a: 'lantern.js' } })
     }
     assert.equal((await json('/a')).versions['1.0.0']?.description, 'A lantern')
+  })
+
+  it("a package can have the name of one of Node's own modules, as many packages for browsers do", async () => {
+    for (const name of ['buffer', 'string_decoder']) {
+      assert.ok((await publish({ name, version: '1.0.0' })).ok, name)
+      assert.equal((await ann(`${BASE}/${name}/-/${name}-1.0.0.tgz`)).status, 200)
+    }
   })
 
   it('the name of a fork can have capitals, unless another name differs in them only', async () => {
