@@ -13,6 +13,9 @@ const BUILDER = join(root, 'deploy', 'build.mjs')
 const DECLARER = join(root, 'deploy', 'declare.mjs')
 const COMPLETER = join(root, 'deploy', 'packaging', 'complete.mjs')
 const BUNDLER = join(root, 'node_modules', 'esbuild')
+const LOCK_FILE = join(root, 'package-lock.json')
+/** npm hands its settings on to the npm that a script starts. These flags undo the settings that would leave packages out. */
+const WHOLE_INSTALL = ['--global=false', '--location=project', '--dry-run=false', '--include=dev', '--include=optional']
 const SOURCES = ['protocol', 'primary', 'node', 'formats', 'admin', 'deploy', 'bench', 'test']
 const parent = process.ppid
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
@@ -31,30 +34,69 @@ else {
 async function install() {
   const stamp = join(root, 'node_modules', '.cairn-lock')
   // Not by Node version: native packages here have one binary for all versions, or one for each.
-  const lock = `${hash(readFileSync(join(root, 'package-lock.json')))} ${process.platform}-${process.arch}`
+  const lock = `${hash(readFileSync(LOCK_FILE))} ${process.platform}-${process.arch}`
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lock) return
-  process.stderr.write('Installing dependencies from the lock file …\n')
-  const npm = process.env.npm_execpath
-  const [command, args] = npm?.endsWith('.js') ? [process.execPath, [npm]] : ['npm', []]
-  const status = await run(command, [...args, 'ci', '--no-audit', '--no-fund', '--loglevel=error'])
-  if (status !== 0) fail('The dependencies could not be installed; npm says why above.')
+  await installLocked()
   writeFileSync(stamp, lock)
 }
 
-/** Without the development dependencies there is no bundler, and what was built before stays. */
+async function installLocked(...flags) {
+  process.stderr.write('Installing dependencies from the lock file …\n')
+  const npm = process.env.npm_execpath
+  const [command, args] = npm?.endsWith('.js') ? [process.execPath, [npm]] : ['npm', []]
+  const quietly = ['--no-audit', '--no-fund', '--loglevel=error']
+  const status = await run(command, [...args, 'ci', ...WHOLE_INSTALL, ...flags, ...quietly])
+  if (status !== 0) fail('The dependencies could not be installed; npm says why above.')
+}
+
+/** Ends with 0 only if there is a program afterwards. */
 async function prepare() {
-  if (!existsSync(BUNDLER)) return
+  if (isLinkingTemporaryClone())
+    fail(
+      'npm cannot install Cairn globally from a Git URL: it would link to a temporary clone, and then delete that clone.\n' +
+        'Run `npm pack` with the same URL, and then `npm install -g` with the file that it makes.',
+    )
+  if (isPacking()) await preparePackage()
+  else if (existsSync(BUNDLER)) await build()
+  // An install without the development dependencies keeps what was built before.
+  else if (!existsSync(join(root, 'dist', 'deploy', 'cairn.js')))
+    fail('Cairn cannot be built without its development dependencies. Run `npm ci --include=dev`.')
+}
+
+async function preparePackage() {
+  if (!hasLockedPackages()) await installLocked('--ignore-scripts')
   await build()
-  if (!isPacking()) return
   for (const script of [DECLARER, COMPLETER])
     if ((await run(process.execPath, [script, join(root, 'dist')])) !== 0)
       fail('The package could not be made; the reason stands above.')
 }
 
-/** npm also packs a clone of its own when it installs from Git. It then works for a project in another folder. */
+/** npm also prepares a clone when it installs Cairn from there: globally, or for a project in another folder. */
 function isPacking() {
   const { npm_command: command, npm_config_local_prefix: project = root } = process.env
-  return command === 'pack' || command === 'publish' || project !== root
+  return command === 'pack' || command === 'publish' || project !== root || isGlobal()
+}
+
+function isGlobal() {
+  return process.env.npm_config_global === 'true' || process.env.npm_config_location === 'global'
+}
+
+/**
+ * npm prepares a Git URL by running a second `npm install` in a temporary clone, and marks that run with the variable below. The second
+ * npm inherits `--global`, so it installs a link to the clone instead of the clone's dependencies. `--install-links` makes it a copy.
+ */
+function isLinkingTemporaryClone() {
+  return '_PACOTE_NO_PREPARE_' in process.env && isGlobal() && process.env.npm_config_install_links !== 'true'
+}
+
+/** Compares npm's own list of what it has installed with the lock file. Most optional packages are for other systems. */
+function hasLockedPackages() {
+  const list = join(root, 'node_modules', '.package-lock.json')
+  if (!existsSync(list)) return false
+  const [installed, locked] = [list, LOCK_FILE].map((file) => JSON.parse(readFileSync(file, 'utf8')).packages)
+  return Object.entries(locked).every(
+    ([folder, { version, optional }]) => folder === '' || optional || installed[folder]?.version === version,
+  )
 }
 
 async function build() {

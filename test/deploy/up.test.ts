@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { requireFreePorts } from '../../deploy/ports.js'
 import { formats } from '../../formats/index.js'
 import { readPostmaster } from '../../primary/database/postgres/postmaster.js'
 import { isAlive, isRunning } from '../../primary/database/postgres/process.js'
 import { until } from '../support/fleet.js'
+import { freePortOfUp } from '../support/ports.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 const START_MS = 600_000
@@ -33,7 +33,7 @@ const running = new Set<ChildProcess>()
 
 before(async () => {
   dir = await mkdtemp(join(tmpdir(), 'cairn-up-'))
-  port = await freeBase()
+  port = await freePortOfUp()
 })
 after(async () => {
   for (const child of running) child.kill('SIGKILL')
@@ -46,19 +46,6 @@ after(async () => {
   await until(async () => !postmaster || !isAlive(postmaster.pid))
   await rm(dir, { recursive: true, force: true })
 })
-
-/** A port for which all derived ports of `up` (HTTP, TLS, mesh) are free too. */
-async function freeBase(): Promise<number> {
-  for (;;) {
-    const base = 20_000 + Math.floor(Math.random() * 10_000)
-    const wanted = [base, base + 1, base + 1000, base + 2001]
-    const free = requireFreePorts(wanted.map((port) => ({ host: '127.0.0.1', port, setting: 'port' }))).then(
-      () => true,
-      () => false,
-    )
-    if (await free) return base
-  }
-}
 
 function up(...more: string[]): Started {
   const args = [PROGRAM, 'up', '--nodes', '1', '--port', String(port), '--data', join(dir, 'data'), '--json', ...more]

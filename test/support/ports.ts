@@ -4,6 +4,7 @@
  */
 import { randomInt } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
+import { requireFreePorts } from '../../deploy/ports.js'
 
 const FIRST = 10_240
 const PARTS = 87
@@ -49,4 +50,17 @@ function listen(port: number): Promise<Server | undefined> {
     server.once('error', () => resolve(undefined))
     server.listen({ port, host: '127.0.0.1' }, () => resolve(server))
   })
+}
+
+/** A port for which all derived ports of `cairn up` with one node (HTTP, TLS, mesh) are free too. */
+export async function freePortOfUp(): Promise<number> {
+  for (;;) {
+    const base = 20_000 + Math.floor(Math.random() * 10_000)
+    const wanted = [base, base + 1, base + 1000, base + 2001]
+    const free = requireFreePorts(wanted.map((port) => ({ host: '127.0.0.1', port, setting: 'port' }))).then(
+      () => true,
+      () => false,
+    )
+    if (await free) return base
+  }
 }
