@@ -1,5 +1,5 @@
 /** The versions of a package that retention rules keep as its newest ones. */
-import { newestOf } from './catalogue/newest.js'
+import { highestFirst, newestOf } from './catalogue/newest.js'
 import type { Grammar } from './format/grammar.js'
 import type { LabelledVersion } from './retention.js'
 
@@ -11,21 +11,17 @@ export interface VersionOrder {
 }
 
 /**
- * Returns the highest versions, those that were published last, and those that a tag was moved to last: `most` of each. The highest one is
- * what every page calls the newest. Builds of one version for several platforms count once. `versions`: in order of publication.
+ * Returns the highest versions, those that were published last, and those that a tag was moved to last: `most` of each. The version
+ * that pages call the newest is among them, although it may have the tag `latest` without being the highest. Builds of one version for
+ * several platforms count once. `versions`: in order of publication.
  */
 export function newestVersions(
   versions: readonly LabelledVersion[],
   most: number,
   { grammar, lastTags }: VersionOrder,
 ): Set<LabelledVersion> {
-  const isAtLeast = (a: LabelledVersion, b: LabelledVersion) => newestOf([b, a], grammar) === a
-  const newest = grammar && newestOf(versions, grammar)
-  const newestFirst = grammar?.compare
-    ? versions.toReversed().sort((a, b) => Number(isAtLeast(b, a)) - Number(isAtLeast(a, b)))
-    : versions.toReversed().sort((a, b) => Number(b === newest) - Number(a === newest))
   const releases: [LabelledVersion, ...LabelledVersion[]][] = []
-  for (const version of newestFirst) {
+  for (const version of grammar ? highestFirst(versions, grammar) : versions.toReversed()) {
     const release = releases.at(-1)
     if (release && grammar?.compare?.(version.label, release[0].label) === 0) release.push(version)
     else releases.push([version])
@@ -38,5 +34,7 @@ export function newestVersions(
       .map(({ release }) => release)
   const published = last(({ record }) => Date.parse(record.publishedAt))
   const tagged = last(({ record }) => lastTags.get(record.version))
-  return new Set([releases, published, tagged].flatMap((order) => order.slice(0, most).flat()))
+  const newest = grammar && newestOf(versions, grammar)
+  const shown = releases.filter((release) => release.some((version) => version === newest))
+  return new Set([releases, published, tagged, shown].flatMap((order) => order.slice(0, most).flat()))
 }

@@ -42,6 +42,14 @@ export function newestFirst<T extends { label: string }>(versions: readonly T[],
     .map(({ version }) => version)
 }
 
+/** Like `newestFirst`, but where an ecosystem has no order, labels that look like versions are ordered by their numbers. Tags do not count. */
+export function highestFirst<T extends { label: string }>(
+  versions: readonly T[],
+  { compare = compareTags }: Grammar = {},
+): T[] {
+  return newestFirst(versions, { compare })
+}
+
 /** The tag that says most about an image: its version, as exactly as possible, or else `latest`, or the longest one. */
 export function clearestTag(tags: readonly string[]): string | undefined {
   const groupOfTag = (tag: string) => (TAGGED_VERSION.test(tag) ? 0 : tag === LATEST ? 1 : 2)

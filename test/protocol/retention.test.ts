@@ -50,7 +50,7 @@ const ROWS: [
     'keeps the newest versions of a package',
     { rules: [rule({ newest: 2 })] },
     ['1.0.0 40', '1.1.0 30', '1.0.1 20', '2.0.0 10'],
-    ['1.0.0', '1.1.0'],
+    ['1.0.0'],
   ],
   [
     'removes an image whose tags are all those of pull requests, and none that has another tag or no tag',
@@ -183,6 +183,18 @@ describe('retention', () => {
         assert.ok(!victims.has(newest) && victims.size > 0, `${name}: ${newest.label}`)
       }
   })
+
+  for (const { name, grammar } of formats)
+    it(`keeps the highest versions of ${name} although a lower one has the tag latest`, async () => {
+      const versions = ['1.0.0 9', '3.0.0 8', '2.0.0 7', '1.9.3 6 latest', '1.9.4 5', '1.9.5 4'].map(versionOf)
+      const removedBy = async (newest: number) => {
+        const retention = new Retention([{ keepTags: [], keepPackages: [], rules: [rule({ newest })] }], grammar)
+        const victims = await retention.victims('p', versions, { ...UNUSED, nowMs: NOW_MS })
+        return [...victims.keys()].map(({ label }) => label)
+      }
+      assert.deepEqual(await removedBy(1), ['1.0.0', '2.0.0', '1.9.4'])
+      assert.deepEqual(await removedBy(2), ['1.0.0'])
+    })
 
   it('names the first rule that chose a version', async () => {
     const rules = [rule({ name: 'snapshots', versions: '*-SNAPSHOT', days: 1 }), rule({ name: 'old', days: 30 })]
