@@ -191,11 +191,9 @@ function commit(
   inspected: Inspected,
 ): Promise<Position | undefined> {
   const name = step.manifest.package
-  return changePackage(call, name, async ({ package: known, isLastAttempt }) => {
+  return changePackage(call, name, async ({ package: known }) => {
     const tags = await tagsFor(call, published.tags, known)
-    // Other writers can change the notes again and again. The last attempt leaves the notes alone, so that the publish itself does not
-    // fail.
-    const notes = isLastAttempt ? undefined : changedNotes(call, published, inspected, tags, known)
+    const notes = changedNotes(call, published, inspected, tags, known)
     const steps: Step[] = [{ ...step, tags }]
     if (notes !== undefined) steps.push({ kind: 'amend', package: name, version: null, meta: notes })
     return { steps, isLocked: notes !== undefined }

@@ -1,13 +1,17 @@
 /**
  * Changes a package on the basis of what it holds: reads it, lets the caller decide on the steps, and commits them. When another writer
- * was faster, it reads and decides again, a bounded number of times. Every other refusal goes to the caller at once.
+ * was faster, it waits for its turn (writers-line.ts), then reads and decides again. Every other refusal goes to the caller at once.
+ * Callers receive their files beforehand, so a slow upload keeps nobody waiting.
  */
 import { RegistryError } from '../errors.js'
 import type { RouteCall } from '../format/route.js'
 import type { Package, Position, Step, VersionKey } from '../records.js'
+import { WritersLines } from './writers-line.js'
 
-/** Each attempt that fails means that another writer succeeded, so this many can work on one package at the same time. */
-const ATTEMPTS = 20
+/** Each attempt that fails means that another writer succeeded. A server handles fewer uploads than this at the same time. */
+const ATTEMPTS = 1000
+const OVERTAKEN = Symbol('overtaken')
+const lines = new WritersLines()
 
 /** Codes of refusals that another writer may have caused since the package was read. */
 const CAUSED_BY_WRITERS: ReadonlySet<string> = new Set(['conflict', 'path_taken', 'missing'])
@@ -22,8 +26,6 @@ export interface PackageChange {
 
 export interface PackageReading {
   package: Package | undefined
-  /** If these steps are refused too, the caller gets the refusal. */
-  isLastAttempt: boolean
 }
 
 /**
@@ -37,19 +39,27 @@ export async function changePackage(
   alsoRead: readonly string[] = [],
 ): Promise<Position | undefined> {
   const read = () => Promise.all([name, ...alsoRead].map((each) => call.repository.package(each)))
-  for (let attempt = 1; ; attempt++) {
+  const attempt = async (): Promise<Position | undefined | typeof OVERTAKEN> => {
     const before = await read()
-    const change = await decide({ package: before[0], isLastAttempt: attempt === ATTEMPTS })
+    const change = await decide({ package: before[0] })
     if (!change) return undefined
     const { steps, isLocked = true, present } = change
     const lock = isLocked ? { package: name, last: before[0]?.last ?? 0 } : undefined
     try {
       return await call.target().commit(steps, call.principal, lock, present)
     } catch (error) {
-      const mayRetry = error instanceof RegistryError && CAUSED_BY_WRITERS.has(error.code) && attempt < ATTEMPTS
-      if (!mayRetry) throw error
+      if (!(error instanceof RegistryError && CAUSED_BY_WRITERS.has(error.code))) throw error
       const after = await read()
       if (after.every((one, i) => one?.last === before[i]?.last)) throw error
+      return OVERTAKEN
     }
   }
+  const key = `${call.repository.record.scope}\0${name}`
+  let result = await lines.first(key, attempt)
+  for (let attempts = 1; result === OVERTAKEN; attempts++) {
+    if (attempts === ATTEMPTS)
+      throw new RegistryError('unavailable', `Others keep changing ${name}; try again`, { retryAfter: 1, code: 'busy' })
+    result = await lines.again(key, attempt)
+  }
+  return result
 }

@@ -18,8 +18,8 @@ export const AWAITS_RELEASE: ReviewReason = { reason: 'every new version waits u
 export const NEEDS_HELD: ReviewReason = { reason: 'it needs a version that is held' }
 
 const MAX_REASON_CHARACTERS = 800
-/** A publish that loses against another writer of its package is proposed again at once. */
-const RETRY = { max: 1000, ttl: 5000 }
+/** A publish that loses against another writer of its package is proposed again when its turn comes. */
+const RETRY = { max: 1000, ttl: 30_000 }
 
 export class ValidatorPanel {
   readonly #validators: readonly Validator[]

@@ -3,6 +3,7 @@ import { before, describe, it } from 'node:test'
 import { RegistryError } from '../../../protocol/errors.js'
 import { changePackage } from '../../../protocol/kinds/change-package.js'
 import type { LeaseRecord, Step } from '../../../protocol/records.js'
+import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 import { ORIGIN } from '../../support/request.js'
 
@@ -60,19 +61,45 @@ describe('changePackage', () => {
     assert.equal(count, 5, 'three attempts and two writes in between')
   })
 
-  it('gives up after 20 attempts, and says that the package changed', async () => {
-    await fleet.repository('busy', 'generic')
+  it('200 writers of one package all succeed, each with at most two proposals', async () => {
+    await fleet.repository('crowded', 'generic')
+    const write = (i: number) => changePackage(call('crowded'), 'moss', async () => ({ steps: [publish(`1.${i}`)] }))
+    const count = await counted(() => Promise.all(Array.from({ length: 200 }, (_, i) => write(i))))
+    assert.equal((await call('crowded').repository.package('moss'))?.versions, 200)
+    assert.ok(count < 400, `${count} proposals`)
+  })
+
+  it('a writer that hangs in its turn does not hold up the others', async (t) => {
+    await fleet.repository('stuck', 'generic')
+    t.mock.timers.enable({ apis: ['setTimeout'] })
+    const [inTurn, released] = [withResolvers<void>(), withResolvers<void>()]
     let attempts = 0
-    const changed = changePackage(call('busy'), 'moss', async ({ isLastAttempt }) => {
-      attempts++
-      assert.equal(isLastAttempt, attempts === 20)
-      await call('busy')
-        .target()
-        .commit([publish(`0.${attempts}`)], call('busy').principal)
+    const slow = changePackage(call('stuck'), 'moss', async () => {
+      if (++attempts === 1) await changePackage(call('stuck'), 'moss', async () => ({ steps: [publish('0.1')] }))
+      else {
+        inTurn.resolve()
+        await released.promise
+      }
       return { steps: [publish('1.0')] }
     })
-    await assert.rejects(changed, /moss was changed by somebody else meanwhile/)
-    assert.equal(attempts, 20)
+    await inTurn.promise
+    const next = changePackage(call('stuck'), 'moss', async () => ({ steps: [publish('2.0')] }))
+    t.mock.timers.tick(1000)
+    await next
+    released.resolve()
+    await slow
+    assert.equal((await call('stuck').repository.package('moss'))?.versions, 3)
+  })
+
+  it('a writer that is overtaken without end is told to try again, and not that there is a conflict', async () => {
+    await fleet.repository('busy', 'generic')
+    const { principal, target } = call('busy')
+    let attempts = 0
+    const changed = changePackage(call('busy'), 'moss', async () => {
+      await target().commit([publish(`0.${++attempts}`)], principal)
+      return { steps: [publish('1.0')] }
+    })
+    await assert.rejects(changed, { kind: 'unavailable', message: 'Others keep changing moss; try again' })
   })
 
   it('passes on at once a refusal that no other writer caused', async () => {
