@@ -4,15 +4,16 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
+import { heldFiles } from '../../protocol/retention.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { checkDigests, type Digests, digestsOf } from '../generic/digests.js'
 import { encodeFacts } from '../text/facts.js'
 import { kindOf } from './archive.js'
 import { EMPTY_ENTRY, writeBinary } from './entry.js'
 import { factsOfRecipe } from './facts.js'
-import { MANIFEST, parseManifest, type Sums } from './manifest.js'
+import { haveSameFiles, MANIFEST, MANIFEST_LIMIT, parseManifest, type Sums } from './manifest.js'
 import { filePath, labelOf, type Revision, recipeOf, textOf, uploadsOf, versionOf } from './reference.js'
-import { type StagedFile, stagedFiles } from './staged.js'
+import { isSameKind, type StagedFile, stagedFiles } from './staged.js'
 
 const CONANFILE = 'conanfile.py'
 const CONANINFO = 'conaninfo.txt'
@@ -33,12 +34,12 @@ export async function complete(call: Writer, revision: Revision, bytes: Buffer, 
     recipeOf(reference),
   ]
   const sums = parseManifest(bytes)
-  mainFile(revision, await stagedFiles(repository, revision), sums)
+  mainFile(revision, await sentFiles(repository, revision, sums), sums)
   const stored = await call.target().receive(singleChunk(bytes), { hashes: ['md5', 'sha1'], limit: bytes.length })
   checkDigests(expected, digestsOf(stored))
   const decide = async (): Promise<PackageChange | undefined> => {
     if (!call.target().record.redeploy && (await repository.version(name, version))) return undefined
-    const staged = await stagedFiles(repository, revision)
+    const staged = await sentFiles(repository, revision, sums)
     const main = mainFile(revision, staged, sums)
     // The first file keeps its bytes if the revision is removed and comes back. Archives may be packed anew.
     const sent = [main, ...staged.filter((one) => one !== main)]
@@ -48,10 +49,8 @@ export async function complete(call: Writer, revision: Revision, bytes: Buffer, 
       ? writeBinary(await collect((await repository.open(main.file)).read(), CONANINFO_LIMIT))
       : await describe(repository, main)
     const publishedAt = call.target().now()
-    const steps: Step[] = [
-      { kind: 'publish', manifest: { package: name, version, files, meta, publishedAt } },
-      { kind: 'remove', package: uploads, version },
-    ]
+    const steps: Step[] = [{ kind: 'publish', manifest: { package: name, version, files, meta, publishedAt } }]
+    if (await repository.version(uploads, version)) steps.push({ kind: 'remove', package: uploads, version })
     if (binary) return { steps, present: [{ package: name, version: recipe }] }
     const before = await repository.version(of.package, of.version)
     if (!before) steps.push({ kind: 'publish', manifest: { ...of, files: [], meta, publishedAt } })
@@ -59,6 +58,22 @@ export async function complete(call: Writer, revision: Revision, bytes: Buffer, 
     return { steps }
   }
   await changePackage(call, name, decide, [uploads, of.package])
+}
+
+/**
+ * The files that wait for the manifest. The jobs of a build matrix all upload the same recipe, and the first manifest takes the files of
+ * the others along. So the files of a published revision with the same contents count as sent.
+ */
+async function sentFiles(repository: Repository, revision: Revision, sums: Sums): Promise<StagedFile[]> {
+  const staged = await stagedFiles(repository, revision)
+  const published = await repository.version(textOf(revision.reference), versionOf(revision))
+  const start = filePath(revision, '').length
+  const files = heldFiles(published ?? { files: [] }).map((file) => ({ name: file.path.slice(start), file }))
+  const manifest = files.find(({ name }) => name === MANIFEST)
+  const bytes = manifest && (await collect((await repository.open(manifest.file)).read(), MANIFEST_LIMIT))
+  if (!bytes || !haveSameFiles(sums, parseManifest(bytes))) return staged
+  const isMissing = ({ name }: StagedFile) => name !== MANIFEST && !staged.some((one) => isSameKind(one.name, name))
+  return [...staged, ...files.filter(isMissing)]
 }
 
 /** The entry of a recipe's revision. */

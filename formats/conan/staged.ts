@@ -50,7 +50,7 @@ function filesIn(revision: Revision, { files }: VersionRecord): StagedFile[] {
   return files.flatMap((file) => ('offered' in file ? [] : [{ name: file.path.slice(start), file }]))
 }
 
-function isSameKind(one: string, other: string): boolean {
+export function isSameKind(one: string, other: string): boolean {
   return one === other || (kindOf(one) !== undefined && kindOf(one) === kindOf(other))
 }
 
