@@ -12,6 +12,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { pinned } from '../../protocol/trust/pinned.js'
 import { NODE_HEADER, nodeIdentity } from '../../protocol/wire/identity.js'
+import { pacedConnector } from './paced-connector.js'
 
 const FIRST_BYTE_MS = 30_000
 /** For a client's write, while the primary is reachable. It may have to unpack an archive, ask validators, or move gigabytes to a bucket. */
@@ -20,6 +21,9 @@ const IDLE_MS = 30_000
 const REFRESH_BEFORE_MS = 60_000
 /** The primary closes connections that were idle for 10 s, and a request that is sent at that moment is lost. */
 const KEPT_MS = 5_000
+const OWN_CONNECTIONS = 64
+/** Further writes wait at the node. The primary takes 512 uploads of all nodes together at the same time. */
+const WRITE_CONNECTIONS = 128
 const FLEET_PATHS = '/fleet/v1/'
 export const TIME_PATH = `${FLEET_PATHS}time`
 
@@ -63,27 +67,31 @@ export interface LinkReply {
 
 export class PrimaryLink {
   readonly #options: LinkOptions
-  readonly #agent: Agent
-  readonly #sender: Dispatcher
+  readonly #own: Dispatcher
+  /** Clients' writes have connections of their own, so that slow uploads keep neither downloads nor the log waiting. */
+  readonly #writes: Dispatcher
   #identity: { text: string; expiresMs: number } | undefined
   /** The primary's clock minus this one, so that a wrong clock here does not break the connection. */
   #skewMs = 0
   #reachable = false
   #since: number
   #answeredMs = Number.NEGATIVE_INFINITY
+  #answers = 0
 
   constructor(options: LinkOptions) {
     this.#options = options
     this.#since = options.now()
-    this.#agent = new Agent({
-      connect: pinned(options.pin),
-      connections: 64,
-      pipelining: 1,
-      headersTimeout: options.firstByteMs ?? FIRST_BYTE_MS,
-      bodyTimeout: IDLE_MS,
-      keepAliveTimeout: KEPT_MS,
-    })
-    this.#sender = this.#agent.compose(refuseUnsendable)
+    const agent = (connections: number) =>
+      new Agent({
+        connect: pacedConnector(pinned(options.pin), () => this.#answers),
+        connections,
+        pipelining: 1,
+        headersTimeout: options.firstByteMs ?? FIRST_BYTE_MS,
+        bodyTimeout: IDLE_MS,
+        keepAliveTimeout: KEPT_MS,
+      }).compose(refuseUnsendable)
+    this.#own = agent(OWN_CONNECTIONS)
+    this.#writes = agent(WRITE_CONNECTIONS)
   }
 
   /** True if the last exchange reached the primary. */
@@ -128,6 +136,7 @@ export class PrimaryLink {
       const reply = await (isWrite ? this.#sendWrite(method, path, noted) : this.#send(method, path, noted))
       this.mark(true)
       this.#answeredMs = this.#options.now()
+      this.#answers++
       return reply
     } catch (cause) {
       if (options.signal?.aborted || cause instanceof RegistryError) throw cause
@@ -160,7 +169,7 @@ export class PrimaryLink {
   }
 
   async close(): Promise<void> {
-    await this.#agent.destroy()
+    await Promise.all([this.#own.destroy(), this.#writes.destroy()])
   }
 
   async #sendWrite(method: string, path: string, options: LinkRequest): Promise<LinkReply> {
@@ -171,23 +180,23 @@ export class PrimaryLink {
     }, firstByteMs)
     const signal = options.signal ? AbortSignal.any([options.signal, gone.signal]) : gone.signal
     try {
-      return await this.#send(method, path, { ...options, signal }, WRITE_MS)
+      return await this.#send(method, path, { ...options, signal }, true)
     } finally {
       clearInterval(watch)
     }
   }
 
-  async #send(method: string, path: string, options: LinkRequest, headersTimeout?: number): Promise<LinkReply> {
+  async #send(method: string, path: string, options: LinkRequest, isWrite = false): Promise<LinkReply> {
     const headers: Record<string, string> = { ...(await this.#credentials()) }
     for (const [name, value] of Object.entries(options.headers ?? {})) headers[name] ??= encodeHeaderValue(value)
-    const reply = await this.#sender.request({
+    const reply = await (isWrite ? this.#writes : this.#own).request({
       origin: this.#options.url,
       path,
       method: method as Dispatcher.HttpMethod,
       headers,
       ...(options.body === undefined ? {} : { body: options.body as string }),
       ...(options.signal ? { signal: options.signal } : {}),
-      ...(headersTimeout === undefined ? {} : { headersTimeout }),
+      ...(isWrite ? { headersTimeout: WRITE_MS } : {}),
       ...(options.idleMs === undefined ? {} : { bodyTimeout: options.idleMs }),
     })
     const time = Number(reply.headers['x-cairn-time'])
