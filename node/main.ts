@@ -42,6 +42,7 @@ import { Pending } from './lease/pending.js'
 import { publishing } from './lease/publishing.js'
 import { LinkBytes } from './link/bytes.js'
 import { forward } from './link/forward.js'
+import { LinkIndexProgress } from './link/index-progress.js'
 import { KeptDownloads } from './membership/kept-downloads.js'
 import { OwnIdentity } from './membership/own-identity.js'
 import { reporting } from './membership/reporting.js'
@@ -266,6 +267,14 @@ async function compose(
     accounts: () => accounts,
     formats,
     ...openRepositories({ replica, link, blobs, hosted: publishes.hosted }),
+    indexProgress: new LinkIndexProgress({
+      state,
+      formats,
+      link,
+      pending,
+      reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
+      members: (record) => registry.members(record),
+    }),
     holds,
     primary: {
       get reachable() {

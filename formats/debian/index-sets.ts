@@ -22,6 +22,7 @@ export const indexSets: IndexSetSupport = {
   alongside: listsAlongside,
   repeats: repeatedList,
   setOf,
+  followsDocument: (path) => path.endsWith('Release.gpg') || path.includes('by-hash/'),
   files: filesOf,
 }
 

@@ -1,6 +1,6 @@
 /** The lists of packages and sources, by component and architecture, and what each package adds to them. */
 import type { ListEntry } from '../../protocol/format/index-set.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { RepositoryRecord, VersionRecord } from '../../protocol/records.js'
 import { listArtifacts } from './entry.js'
 import { FLAT, type Place } from './place.js'
 
@@ -13,8 +13,9 @@ const FIRST = listOf('stable/main', 'binary-amd64')
 const USUAL = ['binary-all', 'binary-amd64', 'binary-arm64', 'binary-armhf', 'binary-i386', 'source']
 const IN_SUITE = /^dists\/(.+)\/((?:binary-[^/]+|source))\/(?:Packages|Sources)\.gz$/
 
-export function firstLists(): string[] {
-  return ['Packages.gz', FIRST]
+export function firstLists({ settings }: RepositoryRecord): string[] {
+  const suite = settings?.default_suite
+  return ['Packages.gz', FIRST, ...(suite === undefined ? [] : [listOf(`${suite}/main`, 'binary-amd64')])]
 }
 
 /** Each component has a list for every architecture of its suite. */

@@ -25,7 +25,7 @@ export async function publishChart(call: RouteCall<unknown>, chart: PublishedCha
   const { name } = chart.metadata
   const manifest = await storeManifest(call, chart.manifest)
   await changePackage(call, name, () => changeFor(call, chart, manifest), [blobsOf(name)])
-  // Scripts publish a chart, run `helm repo update`, and expect to find it.
+  // Scripts publish a chart, run `helm repo update` against any node, and expect to find it.
   await call.indexed()
 }
 

@@ -5,7 +5,7 @@
 import type { IndexFile, IndexSetSupport, ListFrame } from '../../protocol/format/index-set.js'
 import { readExtras, writeExtra } from './extras.js'
 import { LISTS, type ListName, listedPackage, writeEntry } from './lists.js'
-import { INDEXES } from './name.js'
+import { INDEXES, isMutable } from './name.js'
 import { repomd } from './repomd.js'
 import { unchangedFiles } from './upstream.js'
 
@@ -17,6 +17,7 @@ export const indexSets: IndexSetSupport = {
   keyType: 'rsa',
   lists: () => LISTS.map(pathOfList),
   setOf: () => `${INDEXES}/`,
+  followsDocument: (path) => path.endsWith('repomd.xml.asc') || !isMutable(path),
   *entries(versions) {
     for (const version of versions) {
       const extra = writeExtra(version)

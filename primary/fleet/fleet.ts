@@ -15,6 +15,7 @@
  *     POST bundle                                             small blobs together: wire/swarm.ts
  *     GET  leaves/{digest}?scope                           -> 32 bytes for each 64 KiB
  *     GET  listing?scope&package&reference&anew            -> {known, stale, age, epoch, number}: recorded at that position of the log
+ *     GET  indexes?scope                                   -> {listed, epoch, number}: waits for the index sets that are due
  *     GET  arriving?scope&path&anew                        -> bytes that are arriving from an upstream; 204: recorded already, with Age,
  *                                                             and Warning if it may be old; 404: there is no such file
  *     PUT, POST leases/…                                      lease-returns.ts
@@ -38,6 +39,7 @@ import { encodeParts } from '../../protocol/log/snapshot.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import { type Digest, FLEET, type NodeRecord } from '../../protocol/records.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import type { IndexProgress } from '../../protocol/serving/index-progress.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
 import { decodeHoldings, MAX_ANSWER_BYTES } from '../../protocol/wire/holdings.js'
 import { type LockQuestion, lockReportShape } from '../../protocol/wire/lock-survey.js'
@@ -71,6 +73,7 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   metadata: Metadata
   gate: Pick<Gate, 'node' | 'decide'>
   signer: Signer
+  listed: IndexProgress['listed']
   pieceRequests: PieceRequests
   holdings: HoldingsSurvey
   lockSurveys: LockSurveys
@@ -175,6 +178,8 @@ export class Fleet {
         return json({})
       case 'GET listing':
         return this.#upstreams.listing(query, sees)
+      case 'GET indexes':
+        return this.#indexes(query.get('scope') ?? '', sees)
       case 'GET arriving':
         return this.#upstreams.arriving(query, sees)
       case 'PUT leases':
@@ -191,6 +196,13 @@ export class Fleet {
       default:
         throw new RegistryError('missing', 'There is no such fleet endpoint')
     }
+  }
+
+  async #indexes(scope: string, sees: (scope: string) => boolean): Promise<Reply> {
+    const { metadata, listed } = this.#options
+    const record = metadata.scope(scope)
+    if (!record || !sees(scope)) throw new RegistryError('missing', 'There is no such scope')
+    return json({ listed: await listed(record), ...metadata.head })
   }
 
   async #piece(digest: string, scope: string, request: HttpRequest, sees: (scope: string) => boolean): Promise<Reply> {

@@ -129,6 +129,7 @@ export async function openFleet(
     witnesses,
     snapshots,
     open: (record) => registry.repository(record, gate.anonymous),
+    listed: (record) => indexer.listed(record),
     buildIndexes: (record, set) => indexer.include(record, set),
     passes: (scope, digest) => registry.passes(scope, digest),
     leaseReturns,

@@ -1,7 +1,8 @@
 /**
  * Indexes over a whole repository, such as the Packages files of a Debian suite. Files that must agree with each other form an index set.
  * The primary builds the sets of a repository soon after it has changed, and replaces a set by one change, so no client sees half of one.
- * Nodes receive records and bytes like those of any other file; they build and sign nothing.
+ * A client that reads a set waits for the changes before its request (serving/index-progress.ts). Nodes receive records and bytes like those
+ * of any other file; they build and sign nothing.
  *
  * A set consists of lists, which grow with the repository, and of documents about these lists, such as a signed Release file. Only the
  * parts of a list that belong to changed packages are made again. A signed list cannot be filtered for each reader, so it is for those who may
@@ -96,6 +97,11 @@ export interface IndexSetSupport {
   repeats?(list: string): string | undefined
   /** The name of the set that a list belongs to, with a slash at its end. */
   setOf(list: string): string
+  /**
+   * Whether clients read the file after a document of its set, with which it must agree: a detached signature, or a list that is named by
+   * its digest. Such a read does not wait for the next generation. Default: all reads wait.
+   */
+  followsDocument?(path: string): boolean
   /** All files of a set. `lists`: its lists in order of their paths. */
   files(lists: readonly StoredList[], parts: IndexSetParts): readonly IndexFile[]
 }

@@ -45,7 +45,8 @@ export interface RouteCall<P = Record<string, string>> {
   send(path: string, headers?: (file: FileRecord) => Record<string, string>): Promise<Reply | undefined>
   /**
    * Resolves when the indexes over the whole repository contain what was just committed. Does not wait if they were built less than a
-   * second ago; the next build follows within a second. For clients that find a package only by these indexes.
+   * second ago; the next build follows within a second. Readers at this machine wait for that build by themselves, so this only helps
+   * those at other machines.
    */
   indexed(): Promise<void>
   /** Whether the principal may perform the action here. Reads on read routes and writes on write routes are already checked. */

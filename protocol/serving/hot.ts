@@ -11,6 +11,7 @@ import type { Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
 import { lru } from '../runtime/lru.js'
 import type { CountFor } from './counting.js'
+import type { IndexProgress } from './index-progress.js'
 import type { Repeatable } from './repeatable.js'
 
 interface Found {
@@ -20,6 +21,8 @@ interface Found {
   /** The package or path that the gate decides about; undefined: the whole repository. */
   subject: string | undefined
   repeatable: Repeatable
+  /** Set if the reply is a file of an index set, which readers wait for. */
+  progress: IndexProgress | undefined
 }
 
 interface Hot extends Found {
@@ -51,7 +54,7 @@ export class HotReplies {
   reply(request: HttpRequest): Reply | undefined {
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
     const hot = this.#hot.get(request.path)?.find((each) => isFor(each, request))
-    if (!hot || hot.configured !== this.#metadata.configured) return undefined
+    if (!hot || hot.configured !== this.#metadata.configured || hot.progress?.isBehind(hot.record)) return undefined
     const principal = this.#principal(request, hot.format)
     if (!principal || !this.#gate.decide(principal, 'read', hot.record, hot.subject).allowed) return undefined
     return hot.repeatable.again(request, this.#countFor(principal, request))

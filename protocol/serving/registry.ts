@@ -32,6 +32,7 @@ import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
 import { asksAsSigner, asksForOwnPart, forPublishers, withHeldNotice } from './held-notice.js'
 import { HotReplies } from './hot.js'
+import { asOutdated, type IndexProgress } from './index-progress.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
@@ -59,6 +60,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   gateway?: UpstreamGateway
   /** At the primary: resolves when no index over a whole repository is being built. */
   indexed?: (scope: string) => Promise<void>
+  /** Lets the readers of index sets wait for recent changes. Default: they do not wait. */
+  indexProgress?: IndexProgress
   /** Builds an index set of a virtual repository over upstreams, as in `IndexMerging`. */
   buildIndexes?: (record: RepositoryRecord, set: string) => Promise<boolean>
   cacheBytes: number
@@ -240,6 +243,8 @@ export class Registry {
     // Artifactory's clients offer a checksum in place of the body first, and send the body after a 404.
     if (route?.writes && !route.takesChecksum && request.headers.get('x-checksum-deploy')?.toLowerCase() === 'true')
       throw new RegistryError('missing', 'A checksum is not enough here; send the bytes')
+    const progress = this.#progressFor(target)
+    const isCurrent = !progress?.isBehind(record) || (await progress.listed(record))
     const call = this.#call(request, address, target, principal)
     const { configured } = metadata
     let reply: Reply | undefined
@@ -256,10 +261,17 @@ export class Registry {
     }
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
     if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
+    if (!isCurrent) return asOutdated(reply)
     // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read.
     if (reply === call.made?.reply && record.type !== 'virtual')
-      this.#hot.remember(request, { ...call.made, configured, record, format, subject })
+      this.#hot.remember(request, { ...call.made, configured, record, format, subject, progress })
     return reply
+  }
+
+  /** undefined: the request reads no index that it would have to wait for. */
+  #progressFor({ route, format: { indexSets }, path }: RequestTarget): IndexProgress | undefined {
+    const isIndex = route?.whole && !route.writes && indexSets && !indexSets.followsDocument?.(path.slice(1))
+    return isIndex ? this.#options.indexProgress : undefined
   }
 
   #call(

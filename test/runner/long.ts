@@ -32,6 +32,7 @@ const LONG = [
   'protocol/http/flow.',
   'returns.',
   'simulation/',
+  'simultaneous.',
 ]
 
 export function isLong(file: string): boolean {

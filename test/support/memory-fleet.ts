@@ -163,6 +163,10 @@ export class MemoryFleet {
     this.primary = new Registry({
       ...shared,
       indexed: (scope) => this.indexer.built(scope),
+      indexProgress: {
+        isBehind: (record) => this.indexer.isBehind(record),
+        listed: (record) => this.indexer.listed(record),
+      },
       buildIndexes: (record, set) => this.indexer.include(record, set),
       gateway: new UpstreamQueries({
         client: this.upstreams,

@@ -1,6 +1,7 @@
 /**
  * Keeps the index sets of all repositories up to date. A set is built at once after a change, and at most once a second while changes go
- * on, so the newest generation lacks no change that is older than a second and a build.
+ * on, so the newest generation lacks no change that is older than a second and a build. Readers wait for the build that is due. It is
+ * not started earlier for them, because two generations never have the same second, and clients refuse dates in the future.
  */
 import { setTimeout } from 'node:timers/promises'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
@@ -8,6 +9,8 @@ import type { Proposal } from '../../../protocol/ledger.js'
 import { changedPackage } from '../../../protocol/metadata/reduce.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Change, RepositoryRecord } from '../../../protocol/records.js'
+import { Pulse } from '../../../protocol/runtime/pulse.js'
+import { INDEX_PATIENCE_MS, type IndexProgress } from '../../../protocol/serving/index-progress.js'
 import type { RepositoryIndex } from './repository-index.js'
 
 export interface IndexerOptions {
@@ -42,15 +45,22 @@ interface IndexedRepository {
   ready: Promise<unknown> | undefined
   /** Called after the next build that begins. */
   waiting: (() => void)[]
+  /** Counts the changes that readers wait for, and how many of them the newest generation has. */
+  noted: number
+  listed: number
+  /** When readers stop waiting for the builds that are under way, by `performance.now()`. 0: the last build has failed. */
+  patientUntilMs: number
+  /** Beats at the end of each build. */
+  ended: Pulse
 }
 
 const EVERY_MS = 1000
 const MEMORY_BYTES = 128 * 1024 * 1024
-/** How long a client waits for a build. */
+/** How long a writer waits for a build. */
 const PATIENCE_MS = 5000
 const [FIRST_RETRY_MS, LAST_RETRY_MS] = [1000, 60_000]
 
-export class Indexer {
+export class Indexer implements IndexProgress {
   readonly #options: IndexerOptions
   /** Keyed by scope, the most recently built one last. */
   readonly #indexed = new Map<string, IndexedRepository>()
@@ -79,11 +89,35 @@ export class Indexer {
     }
     const name = changedPackage(change)
     if (name === undefined) return
-    for (const record of isIndexSet(name) ? merging(change.scope) : covering(change.scope)) {
+    const records = isIndexSet(name) ? merging(change.scope) : covering(change.scope)
+    // Readers do not wait for files that were only fetched from an upstream.
+    const isPublished = records.some(({ scope, type }) => scope === change.scope && type === 'local')
+    for (const record of records) {
       const indexed = this.#indexed.get(record.scope) ?? this.#open(record)
-      indexed?.changed.add(name)
-      if (indexed) this.#build(indexed)
+      if (!indexed) continue
+      indexed.changed.add(name)
+      if (isPublished) indexed.noted++
+      this.#build(indexed)
     }
+  }
+
+  isBehind({ scope }: RepositoryRecord): boolean {
+    const indexed = this.#indexed.get(scope)
+    return indexed !== undefined && indexed.listed < indexed.noted
+  }
+
+  async listed({ scope }: RepositoryRecord): Promise<boolean> {
+    const indexed = this.#indexed.get(scope)
+    if (!indexed) return true
+    const { noted } = indexed
+    const { signal } = this.#stop
+    const endMs = performance.now() + INDEX_PATIENCE_MS
+    while (indexed.listed < noted) {
+      const timeoutMs = Math.min(endMs, indexed.patientUntilMs) - performance.now()
+      if (timeoutMs <= 0 || signal.aborted) return false
+      await indexed.ended.next({ signal, timeoutMs })
+    }
+    return true
   }
 
   /**
@@ -175,6 +209,7 @@ export class Indexer {
     const indexed = this.#open(record)
     if (!indexed) return
     indexed.ready = Promise.all([before?.running, this.#proposing])
+    indexed.noted++
     this.#build(indexed)
   }
 
@@ -190,6 +225,10 @@ export class Indexer {
       users: 0,
       ready: undefined,
       waiting: [],
+      noted: 0,
+      listed: 0,
+      patientUntilMs: 0,
+      ended: new Pulse(),
     }
     this.#indexed.set(record.scope, indexed)
     return indexed
@@ -202,6 +241,7 @@ export class Indexer {
   }
 
   async #run(indexed: IndexedRepository): Promise<void> {
+    indexed.patientUntilMs = performance.now() + INDEX_PATIENCE_MS
     await indexed.ready
     const { signal } = this.#stop
     const { everyMs = EVERY_MS } = this.#options
@@ -231,15 +271,20 @@ export class Indexer {
 
   /** Tells whether it worked. */
   async #buildOnce(indexed: IndexedRepository): Promise<boolean> {
-    const { changed } = indexed
+    const { changed, noted } = indexed
     indexed.changed = new Set()
     try {
       await indexed.index.build(changed)
+      indexed.listed = noted
+      indexed.patientUntilMs = performance.now() + (this.#options.everyMs ?? EVERY_MS) + INDEX_PATIENCE_MS
       return true
     } catch (error) {
+      indexed.patientUntilMs = 0
       for (const name of changed) indexed.changed.add(name)
       if (!this.#stop.signal.aborted) this.#options.onError(error, indexed.record)
       return false
+    } finally {
+      indexed.ended.beat()
     }
   }
 

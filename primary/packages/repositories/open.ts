@@ -124,6 +124,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
     cacheBytes: INDEX_CACHE_BYTES,
     indexed: (scope) => indexer.built(scope),
+    indexProgress: { isBehind: (record) => indexer.isBehind(record), listed: (record) => indexer.listed(record) },
     buildIndexes: (record, set) => indexer.include(record, set),
   })
   admission.start({ repositories, recorded: (record) => registry.recorded(record) })

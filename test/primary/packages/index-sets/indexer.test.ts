@@ -192,6 +192,27 @@ describe('the indexer', () => {
     await indexer.close()
   })
 
+  it('a reader waits for the build that is due, which all changes before it share', async () => {
+    const builds: string[][] = []
+    const indexer = indexerOf(async (names) => void builds.push([...names]))
+    indexer.note(changed('first'))
+    await indexer.built(record.scope)
+    assert.equal(indexer.isBehind(record), false)
+    for (const name of ['second', 'third']) indexer.note(changed(name))
+    assert.equal(indexer.isBehind(record), true)
+    assert.equal(await indexer.listed(record), true)
+    assert.deepEqual(builds, [['first'], ['second', 'third']])
+    await indexer.close()
+  })
+
+  it('a reader does not wait for the repetition of a build that has failed', async () => {
+    const errors: unknown[] = []
+    const indexer = indexerOf(() => Promise.reject(new Error('the disk is full')), 20, errors)
+    indexer.note(changed('first'))
+    assert.deepEqual([await indexer.listed(record), await indexer.listed(record), errors.length], [false, false, 1])
+    await indexer.close()
+  })
+
   it('ignores changes to the index sets themselves', async () => {
     const builds: string[][] = []
     const indexer = indexerOf(async (names) => void builds.push([...names]))

@@ -1,0 +1,133 @@
+/**
+ * Lets a node's clients find their own changes in the next index. The first read after a change asks the primary to finish the build that
+ * is due, and waits until its result has arrived here. Readers share that question. It is asked once for each change, whatever comes of it,
+ * and not at all while the node is cut off.
+ */
+import { z } from 'zod'
+import { RegistryError } from '../../protocol/errors.js'
+import { isIndexSet } from '../../protocol/format/index-set.js'
+import type { Format } from '../../protocol/format.js'
+import { changedPackage } from '../../protocol/metadata/reduce.js'
+import type { MetadataState } from '../../protocol/metadata/state.js'
+import type { Position, RepositoryRecord } from '../../protocol/records.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { lru } from '../../protocol/runtime/lru.js'
+import { Pulse } from '../../protocol/runtime/pulse.js'
+import { INDEX_PATIENCE_MS, type IndexProgress } from '../../protocol/serving/index-progress.js'
+import type { PrimaryLink } from './link.js'
+
+export interface LinkIndexProgressParts {
+  state: Pick<MetadataState, 'scope' | 'onChange' | 'onTouched'>
+  formats: readonly Format[]
+  link: Pick<PrimaryLink, 'json' | 'reachable'>
+  reached: (position: Position, timeoutMs: number) => Promise<boolean>
+  /** The repositories behind a virtual one. */
+  members: (record: RepositoryRecord) => readonly { record: RepositoryRecord }[]
+  /** Changes under leases that are not in the log yet. */
+  pending: { readonly entries: readonly { scope: string; lease: string; number: number }[] }
+}
+
+interface IndexQuestion {
+  /** The newest change that the answer covers. */
+  noted: number
+  answer: Promise<boolean>
+  isAnswered: boolean
+}
+
+const REPOSITORIES = 10_000
+/** The index with a change that is older has arrived with the log, or is not worth waiting for. */
+const RECENT_MS = 60_000
+const ANSWER_MS = INDEX_PATIENCE_MS + 1000
+/** Longest wait while changes under a lease return to the primary one after another. */
+const RETURN_MS = 25_000
+const answerShape = z.object({ listed: z.boolean(), epoch: z.number(), number: z.number() })
+
+export class LinkIndexProgress implements IndexProgress {
+  readonly #parts: LinkIndexProgressParts
+  readonly #indexedFormats: ReadonlySet<string>
+  /** Counts changes in repositories with index sets. */
+  #noted = 0
+  /** The count at the newest change, by scope. */
+  readonly #changed = lru<number>(REPOSITORIES, RECENT_MS)
+  /** The newest question, by scope. */
+  readonly #asked = lru<IndexQuestion>(REPOSITORIES)
+  readonly #touched = new Pulse()
+
+  constructor(parts: LinkIndexProgressParts) {
+    this.#parts = parts
+    this.#indexedFormats = new Set(parts.formats.flatMap(({ name, indexSets }) => (indexSets ? [name] : [])))
+    parts.state.onChange((change) => {
+      const name = changedPackage(change)
+      if (change.kind === 'repository' && change.record) this.#note(change.record.scope)
+      else if (name !== undefined && !isIndexSet(name)) this.#note(change.scope)
+    })
+    parts.state.onTouched((scope) => {
+      this.#note(scope)
+      this.#touched.beat()
+    })
+  }
+
+  isBehind(record: RepositoryRecord): boolean {
+    const noted = this.#newestIn(record)
+    if (noted === 0 || !this.#parts.link.reachable) return false
+    const asked = this.#asked.get(record.scope)
+    return !asked?.isAnswered || asked.noted < noted
+  }
+
+  listed(record: RepositoryRecord): Promise<boolean> {
+    const before = this.#asked.get(record.scope)
+    if (before && before.noted >= this.#newestIn(record)) return before.answer
+    const answer = this.#ask(record).finally(() => {
+      question.isAnswered = true
+    })
+    const question = { noted: this.#noted, answer, isAnswered: false }
+    this.#asked.set(record.scope, question)
+    return answer
+  }
+
+  #note(scope: string): void {
+    const record = this.#parts.state.scope(scope)
+    if (record && record.type !== 'remote' && this.#indexedFormats.has(record.format))
+      this.#changed.set(scope, ++this.#noted)
+  }
+
+  /** 0: nothing has changed recently. */
+  #newestIn(record: RepositoryRecord): number {
+    return this.#scopesOf(record).reduce((newest, scope) => Math.max(newest, this.#changed.get(scope) ?? 0), 0)
+  }
+
+  #scopesOf(record: RepositoryRecord): string[] {
+    const members = record.type === 'virtual' ? this.#parts.members(record) : []
+    return [record.scope, ...members.map((member) => member.record.scope)]
+  }
+
+  async #ask(record: RepositoryRecord): Promise<boolean> {
+    const { link, reached } = this.#parts
+    if (!(await this.#returned(this.#scopesOf(record)))) return false
+    try {
+      const path = `/fleet/v1/indexes?${new URLSearchParams({ scope: record.scope })}`
+      const { listed, ...position } = answerShape.parse(await link.json('GET', path, undefined, deadline(ANSWER_MS)))
+      return (await reached(position, INDEX_PATIENCE_MS)) && listed
+    } catch (error) {
+      // A primary of the previous release does not know the question. Its next index arrives with the log.
+      return error instanceof RegistryError && error.kind === 'missing'
+    }
+  }
+
+  /** Waits until the primary has the changes that are pending in the scopes now. False: they make no progress, or are too many. */
+  async #returned(scopes: readonly string[]): Promise<boolean> {
+    const { pending, link } = this.#parts
+    const own = pending.entries.filter(({ scope }) => scopes.includes(scope))
+    const last = new Map(own.map(({ lease, number }) => [lease, number]))
+    const count = () => pending.entries.filter(({ lease, number }) => number <= (last.get(lease) ?? 0)).length
+    const endMs = performance.now() + RETURN_MS
+    let [before, stalledMs] = [Number.POSITIVE_INFINITY, 0]
+    for (let left = count(); left > 0; left = count()) {
+      if (left < before) [before, stalledMs] = [left, performance.now() + INDEX_PATIENCE_MS]
+      const timeoutMs = Math.min(endMs, stalledMs) - performance.now()
+      if (timeoutMs <= 0 || !link.reachable) return false
+      await this.#touched.next({ timeoutMs })
+    }
+    return true
+  }
+}

@@ -1,0 +1,21 @@
+/**
+ * Makes sure that an acknowledged change is in the next index that a client reads. Index sets are built after their changes, so that many
+ * uploads share one build. It is therefore the reader who waits, and only while a build is due. The primary knows that from its indexer
+ * (primary/packages/index-sets/indexer.ts), and a node asks the primary (node/link/index-progress.ts).
+ */
+import type { Reply } from '../http/reply.js'
+import type { RepositoryRecord } from '../records.js'
+
+/** How long a reader waits for a build. Bundler gives up after ten seconds. */
+export const INDEX_PATIENCE_MS = 8000
+
+export interface IndexProgress {
+  /** Whether the index sets of the repository may lack a change that this machine knows. */
+  isBehind(record: RepositoryRecord): boolean
+  /** Waits until they have all changes so far. False: the build has failed or takes too long, or the primary did not answer. Never rejects. */
+  listed(record: RepositoryRecord): Promise<boolean>
+}
+
+export function asOutdated(reply: Reply): Reply {
+  return { ...reply, headers: { ...reply.headers, warning: '299 - "This index may lack the latest changes"' } }
+}
