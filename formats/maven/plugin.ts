@@ -11,6 +11,7 @@ import { quoted } from '../text/quoted.js'
 import { childText, parseXml } from '../text/xml.js'
 import { type PluginEntry, pluginVersion, readPlugin } from './entry.js'
 import { type ArtifactPath, packageOfGroup } from './layout.js'
+import { MAVEN_XML } from './pom.js'
 
 export const PLUGIN = 'maven-plugin'
 const DESCRIPTOR = 'META-INF/maven/plugin.xml'
@@ -24,7 +25,7 @@ const ZIP_LIMITS: ZipLimits = {
   ratio: 1000,
   ratioFrom: 64 * 1024 ** 3,
 }
-const XML_LIMITS = { elements: 400_000, depth: 100 }
+const XML_LIMITS = { elements: 400_000, depth: 100, ...MAVEN_XML }
 
 /**
  * Returns undefined when the jar does not describe a plugin. Throws `invalid` when the descriptor is broken or describes another plugin.

@@ -14,7 +14,9 @@ export interface Pom {
 
 /** In bytes. */
 export const POM_LIMIT = 4 * 1024 * 1024
-const LIMITS: XmlLimits = { elements: 100_000, depth: 200, entities: POM_ENTITIES }
+/** Maven reads all its XML in this way. Old POMs have the names of developers in Latin-1 without saying so. */
+export const MAVEN_XML = { entities: POM_ENTITIES, replacesBadBytes: true }
+const LIMITS: XmlLimits = { elements: 100_000, depth: 200, ...MAVEN_XML }
 
 /** The root element of a POM. Throws `invalid`. */
 export function readProject(bytes: Uint8Array): XmlNode {

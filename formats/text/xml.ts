@@ -18,11 +18,13 @@ export interface XmlLimits {
   depth: number
   /** Entities that the format predefines in addition to the five of XML, by name. */
   entities?: ReadonlyMap<string, string>
+  /** Reads bytes that do not fit the encoding as U+FFFD, for formats whose clients do so. */
+  replacesBadBytes?: boolean
 }
 
 /** Returns the root element. Throws `invalid`. Callers must limit the size of `source`. */
 export function parseXml(source: Uint8Array, limits: XmlLimits, what = 'The document'): XmlNode {
-  return new XmlReader(decode(source, what), limits, what).document()
+  return new XmlReader(decode(source, limits, what), limits, what).document()
 }
 
 export function childrenNamed(element: XmlNode | undefined, name: string): XmlNode[] {
@@ -57,7 +59,7 @@ const END = new RegExp(`</(${NAME})\\s*>`, 'y')
 const FORBIDDEN = /[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/
 const XML: ReadonlyMap<string, string> = new Map(Object.entries({ lt: '<', gt: '>', amp: '&', quot: '"', apos: "'" }))
 
-function decode(source: Uint8Array, what: string): string {
+function decode(source: Uint8Array, { replacesBadBytes }: XmlLimits, what: string): string {
   const bytes = Buffer.from(source.buffer, source.byteOffset, source.byteLength)
   const beginning = bytes.toString('latin1', 0, 256)
   const declared = /^(?:\xef\xbb\xbf)?<\?xml\s[^>]*?\bencoding\s*=\s*["']([A-Za-z0-9._-]+)["']/.exec(beginning)?.[1]
@@ -69,7 +71,7 @@ function decode(source: Uint8Array, what: string): string {
   const encoding = marked ?? declared?.toLowerCase() ?? 'utf-8'
   let text: string
   try {
-    text = new TextDecoder(encoding, { fatal: true }).decode(bytes)
+    text = new TextDecoder(encoding, { fatal: !replacesBadBytes }).decode(bytes)
   } catch (cause) {
     if (cause instanceof RangeError) throw broken(what, `is in the encoding ${encoding}; send UTF-8`, cause)
     throw broken(what, `holds bytes that are not ${encoding}`, cause)

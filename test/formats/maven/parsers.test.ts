@@ -171,6 +171,10 @@ describe('parsePom', () => {
     for (const version of ['1.1-SNAPSHOT', '1.1-20261120.042440-1'])
       assert.ok(parsePom(Buffer.from(pom('org.example', 'app', version)), snapshot))
   })
+  it('accepts a name in Latin-1 in a POM that says UTF-8, as Maven does', () => {
+    const old = Buffer.from(pom('org.example', 'app', '1.0', '<name>Bj\xf8rn</name>'), 'latin1')
+    assert.equal(parsePom(old, at).about.description, 'Bj\ufffdrn')
+  })
   it('accepts the entities of XHTML, which Maven predefines, and no others', () => {
     const named = (name: string) => Buffer.from(pom('org.example', 'app', '1.0', `<name>${name}</name>`))
     const names = 'J&uuml;rgen &Oslash;rsted &copy; &frac12; &there4; &AMP;'
