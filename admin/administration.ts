@@ -28,6 +28,9 @@ import type { RepositoryStanding } from './pages/repositories/tabs.js'
 import { api, relay, restClient, restReader } from './rest.js'
 import type { ConsoleSiteSource } from './site.js'
 
+/** A refused form shows what was typed, except for a pasted file that is longer than this. */
+const LONGEST_SHOWN_AGAIN = 1024 * 1024
+
 export interface PageContent {
   title: string
   content: Content
@@ -114,7 +117,8 @@ export async function submitForm(
     const done = await handleFileForm(request, visit.page.maxFormBytes, (form, file) => {
       const rest = restClient(visit.source, request, visitor, form)
       const [name, of] = [form.get('do') ?? '', form.get('of') ?? '']
-      failed = { name, of, problem: '', typed: form }
+      const typed = new URLSearchParams([...form].filter(([, value]) => value.length <= LONGEST_SHOWN_AGAIN))
+      failed = { name, of, problem: '', typed }
       return handleForm(visit, request, { rest, form, file, visitor })
     })
     if ('show' in done) return frame.page({ title: done.title, content: done.show })

@@ -20,9 +20,7 @@ export async function handleFileForm<T>(
   work: (form: URLSearchParams, file: FormFile | undefined) => Promise<T>,
 ): Promise<T> {
   const type = request.headers.get('content-type')
-  // Browsers send line breaks as CR LF, whatever they were in the saved text.
-  if (!/^multipart\//i.test(type ?? ''))
-    return work(new URLSearchParams(`${await readForm(request, maxBytes)}`.replaceAll('%0D%0A', '%0A')), undefined)
+  if (!/^multipart\//i.test(type ?? '')) return work(await readForm(request, maxBytes, true), undefined)
   const form = new URLSearchParams()
   let done: { result: T } | undefined
   for await (const { name, filename, body } of readParts(request.body, boundaryOf(type), LIMITS)) {

@@ -7,6 +7,7 @@ import { bounded } from '../blobs/bounded.js'
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
 import { checked } from '../reading/checked.js'
+import { decodeForm } from '../reading/form-fields.js'
 import { checkJsonBudget } from '../reading/json-budget.js'
 import { pace } from '../reading/pace.js'
 import { collect } from '../runtime/chunks.js'
@@ -39,12 +40,16 @@ export function parseBody<T>(bytes: Buffer, schema: z.ZodType<T>, mostValues?: n
   return validate(parse(bytes, mostValues), schema, 'body')
 }
 
-/** Returns the fields of a form. If a name occurs twice, the first value counts. Throws `invalid` or `too_large`. */
-export async function readForm(request: HttpRequest, maxBytes = MAX_FORM_BYTES): Promise<URLSearchParams> {
+/** Returns the fields of a form. If a name occurs twice, the first value counts. `isText`: line breaks become LF. Throws `invalid` or `too_large`. */
+export async function readForm(
+  request: HttpRequest,
+  maxBytes = MAX_FORM_BYTES,
+  isText = false,
+): Promise<URLSearchParams> {
   const type = request.headers.get('content-type')?.split(';', 1)[0]?.trim().toLowerCase()
   if (type !== 'application/x-www-form-urlencoded')
     throw new RegistryError('invalid', 'The body must be a form', { code: 'content_type' })
-  return new URLSearchParams((await readAll(request, maxBytes)).toString('utf8'))
+  return decodeForm(await readAll(request, maxBytes), isText)
 }
 
 /** `what`: 'body' or 'query', for the error message. */

@@ -9,6 +9,7 @@
 import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
+import { checked } from '../reading/checked.js'
 import type { Digest, HeldFile, Step, TokenRecord } from '../records.js'
 import { jsonIn } from '../runtime/json-in.js'
 import { isSigned, type SignedJson, signed } from '../trust/signed.js'
@@ -109,7 +110,7 @@ export function openEntry(entry: SignedJson, publicKey: string): LeaseEntry {
 }
 
 function parsed<T>(schema: z.ZodType<T>, bytes: Uint8Array): T {
-  const result = schema.safeParse(jsonIn(bytes))
-  if (result.success) return result.data
-  throw new RegistryError('invalid', 'That is nothing that a node takes under a lease', { cause: result.error })
+  const { data, problems } = checked(schema, jsonIn(bytes))
+  if (!problems) return data
+  throw new RegistryError('invalid', 'That is nothing that a node takes under a lease', { cause: problems.join('; ') })
 }

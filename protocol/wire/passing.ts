@@ -9,6 +9,7 @@
  */
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
+import { checked } from '../reading/checked.js'
 import { jsonIn } from '../runtime/json-in.js'
 
 export const WORKING = 10
@@ -54,8 +55,8 @@ export function decodeAnswer(answer: Buffer): PassedReply & { body: Buffer } {
 }
 
 function parsed<T>(shape: z.ZodType<T>, payload: Uint8Array): T {
-  const result = shape.safeParse(jsonIn(payload))
-  if (result.success) return result.data
+  const { data, problems } = checked(shape, jsonIn(payload))
+  if (!problems) return data
   throw new RegistryError('invalid', 'That is no request that was passed on, nor its answer', {
     code: 'malformed_message',
   })

@@ -63,7 +63,7 @@ ${table(['Lock file', 'Ready', 'Checked'], rows, 'No lock file has been checked 
       return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'Asked what is held of this lock file.' }
     },
   },
-  maxFormBytes: 64 * 1024 * 1024,
+  maxFormBytes: 12 * 1024 * 1024,
 }
 
 const result: AdminPage = {

@@ -6,6 +6,7 @@ import { describe, it } from 'node:test'
 import { z } from 'zod'
 import { Budget, isOverBudget } from '../../../protocol/reading/budget.js'
 import { checked } from '../../../protocol/reading/checked.js'
+import { decodeForm } from '../../../protocol/reading/form-fields.js'
 import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
 import { Lane } from '../../../protocol/reading/lane.js'
 import { pace } from '../../../protocol/reading/pace.js'
@@ -109,6 +110,15 @@ describe('budgets', () => {
       /^list\.0: .*\nlist\.1: .*\nlist\.2: .*$/,
     )
     assert.deepEqual(checked(schema, { list: ['a'] }), { data: { list: ['a'] } })
+  })
+
+  it('a form is decoded as URLSearchParams does it, and has a limit on its fields', async () => {
+    const pieces = ['', 'a', '=', '&', '+', '%', '%4', '%41', '%c3%a9', '%ff', '%2B', '%0D%0A', '%26']
+    for (const text of pieces.flatMap((a) => pieces.flatMap((b) => pieces.map((c) => `${a}${b}${c}`))))
+      assert.deepEqual([...(await decodeForm(Buffer.from(text), false))], [...new URLSearchParams(text)], text)
+    const pasted = await decodeForm(Buffer.from(`a=${'%41%0D%0A'.repeat(20_000)}`), true)
+    assert.equal(pasted.get('a'), 'A\n'.repeat(20_000))
+    await assert.rejects(decodeForm(Buffer.from('a&'.repeat(20_001)), false), /more than 20,000 fields/)
   })
 
   it('paced loops resume one in each turn of the event loop', async () => {
