@@ -117,8 +117,7 @@ export async function submitForm(
     const done = await handleFileForm(request, visit.page.maxFormBytes, (form, file) => {
       const rest = restClient(visit.source, request, visitor, form)
       const [name, of] = [form.get('do') ?? '', form.get('of') ?? '']
-      const typed = new URLSearchParams([...form].filter(([, value]) => value.length <= LONGEST_SHOWN_AGAIN))
-      failed = { name, of, problem: '', typed }
+      failed = { name, of, problem: '', typed: form }
       return handleForm(visit, request, { rest, form, file, visitor })
     })
     if ('show' in done) return frame.page({ title: done.title, content: done.show })
@@ -135,7 +134,8 @@ export async function submitForm(
   } catch (error) {
     const { problem, status, headers } = frame.refused(error)
     if (!failed) return frame.page({ title: 'Error', content: problemPage('Error', problem), status, headers })
-    return renderPage(visit, request, visitor, frame, { failed: { ...failed, problem }, status, headers })
+    const typed = new URLSearchParams([...failed.typed].filter(([, value]) => value.length <= LONGEST_SHOWN_AGAIN))
+    return renderPage(visit, request, visitor, frame, { failed: { ...failed, problem, typed }, status, headers })
   }
 }
 
