@@ -122,7 +122,14 @@ class Stream {
 
   async write(chunk: Uint8Array): Promise<void> {
     this.#meter.read(chunk.length)
-    await new Promise<void>((resolve) => this.#gunzip.write(chunk, () => resolve()))
+    // zlib never calls back for a chunk that is damaged. It closes the stream instead.
+    await new Promise<void>((resolve) => {
+      const done = () => {
+        this.#gunzip.off('close', done)
+        resolve()
+      }
+      this.#gunzip.on('close', done).write(chunk, done)
+    })
     this.#check()
   }
 
