@@ -41,11 +41,15 @@ const UNKNOWN = 7
 /** Abbreviations that only count directly before a number. */
 const SHORT: Readonly<Record<string, string>> = { a: 'alpha', b: 'beta', m: 'milestone' }
 
+/** Lists are compared recursively. No version that fits into a file name has more of them. */
+const MAX_DEPTH = 256
+
 /** Each item goes into the newest list. A list that is begun is the last item of the previous one. */
 function parse(version: string): List {
   const lists: [List, ...List[]] = [{ kind: 'list', items: [] }]
   const newest = (): Item[] => (lists.at(-1) ?? lists[0]).items
   const begin = (): void => {
+    if (lists.length === MAX_DEPTH) return
     const begun: List = { kind: 'list', items: [] }
     newest().push(begun)
     lists.push(begun)

@@ -5,6 +5,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import { checkJsonBudget } from '../../protocol/reading/json-budget.js'
 import { describeJsonError } from '../../protocol/runtime/json-error.js'
+import { printable } from '../../protocol/runtime/printable.js'
 
 export type JsonObject = Record<string, unknown>
 
@@ -16,7 +17,7 @@ export function parseJson(source: string | Uint8Array, what = 'The body', mostVa
   try {
     const text = typeof source === 'string' ? source : UTF8.decode(source)
     checkJsonBudget(text, what, mostValues)
-    return MAY_NAME_PROTO.test(text) ? JSON.parse(text, withoutProto) : JSON.parse(text)
+    return printable(JSON.parse(text, MAY_NAME_PROTO.test(text) ? withoutProto : undefined), text)
   } catch (cause) {
     if (cause instanceof RegistryError) throw cause
     const place = typeof source === 'string' ? ` (${describeJsonError(source)})` : ''

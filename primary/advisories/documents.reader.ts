@@ -1,10 +1,12 @@
 /** Reads one file of advisories, which holds an OSV document or an array of them, into rows for a table. */
+
 import { formats, isBuiltIn } from '../../formats/index.js'
 import { rowOf } from '../../protocol/advisories/table.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { Budget, isOverBudget } from '../../protocol/reading/budget.js'
 import { checkJsonBudget } from '../../protocol/reading/json-budget.js'
 import { reader } from '../../protocol/reading/reader.js'
+import { printable } from '../../protocol/runtime/printable.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { readOsv } from './osv.js'
 
@@ -41,7 +43,7 @@ export function rowsOf(bytes: Buffer, file: AdvisoryFile): AdvisoryRows {
   try {
     const text = decodeSavedText(bytes, name)
     checkJsonBudget(text, name)
-    parsed = JSON.parse(text)
+    parsed = printable(JSON.parse(text), text)
   } catch (error) {
     if (isOverBudget(error)) throw error
     return { rows: [], foreign: 0, problems: [`${name} is ${file.name ? 'not' : 'neither a zip archive nor'} JSON`] }

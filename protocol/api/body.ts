@@ -2,6 +2,7 @@
  * Reads and validates request bodies. JSON must be UTF-8, at most 1 MiB by default, arrive within 30 seconds, and contain only fields that
  * the schema knows. Also reads HTML forms.
  */
+
 import type { z } from 'zod'
 import { bounded } from '../blobs/bounded.js'
 import { RegistryError } from '../errors.js'
@@ -11,6 +12,7 @@ import { decodeForm } from '../reading/form-fields.js'
 import { checkJsonBudget } from '../reading/json-budget.js'
 import { pace } from '../reading/pace.js'
 import { collect } from '../runtime/chunks.js'
+import { printable } from '../runtime/printable.js'
 
 const MAX_JSON_BYTES = 1024 * 1024
 const MAX_FORM_BYTES = 64 * 1024
@@ -80,7 +82,7 @@ function parse(bytes: Buffer, mostValues: number | undefined): unknown {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
     checkJsonBudget(text, 'The body', mostValues)
-    return JSON.parse(text)
+    return printable(JSON.parse(text), text)
   } catch (cause) {
     if (cause instanceof RegistryError) throw cause
     throw new RegistryError('invalid', 'The body is not JSON in UTF-8', { cause, code: 'body_invalid' })

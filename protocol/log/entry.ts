@@ -33,7 +33,13 @@ export function encodeChange(change: Change): Uint8Array {
 
 /** Parses the output of `encodeChange`. Fields of later versions are preserved in the bytes and ignored here. */
 export function decodeChange(body: Uint8Array): Change {
-  const value: unknown = JSON.parse(Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('utf8'))
+  let value: unknown
+  try {
+    // What the log has accepted must be read, so no budget applies.
+    value = JSON.parse(Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('utf8'))
+  } catch (cause) {
+    throw new RegistryError('corrupt', 'A log entry is not JSON', { cause })
+  }
   if (
     !isRecord(value) ||
     typeof value.kind !== 'string' ||

@@ -1,4 +1,5 @@
 import { checkJsonBudget } from '../reading/json-budget.js'
+import { printable } from './printable.js'
 
 /** The value in a JSON text, or in its UTF-8 bytes. undefined: it is not JSON, or past its budget. The caller checks the shape of the value. */
 export function jsonIn(source: string | Uint8Array): unknown {
@@ -6,7 +7,7 @@ export function jsonIn(source: string | Uint8Array): unknown {
     const text =
       typeof source === 'string' ? source : Buffer.from(source.buffer, source.byteOffset, source.byteLength).toString()
     checkJsonBudget(text, 'The document')
-    return JSON.parse(text)
+    return printable(JSON.parse(text), text)
   } catch {
     return undefined
   }

@@ -14,6 +14,7 @@
 import { RegistryError } from '../errors.js'
 import { type LogItem, MAX_BODY_BYTES, SALT_BYTES } from '../log/entry.js'
 import { isSuccession } from '../log/keys.js'
+import { jsonIn } from '../runtime/json-in.js'
 
 export type LogFrame =
   | { type: 'checkpoint'; note: string }
@@ -86,7 +87,8 @@ function parse(type: number, payload: Buffer): LogFrame | undefined {
   }
   if (type === 5 || type === 6) return { type: 'beginning', note: payload.toString('utf8') }
   if (type !== 4) return undefined
-  const notice: unknown = JSON.parse(payload.toString('utf8'))
+  const notice: unknown = jsonIn(payload)
+  if (notice === undefined) throw new RegistryError('invalid', 'A notice that is not JSON')
   return {
     type: 'notice',
     notice: typeof notice === 'object' && notice !== null ? (notice as Record<string, unknown>) : {},
