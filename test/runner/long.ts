@@ -16,6 +16,8 @@ const LONG = [
   'formats/archive/zip.',
   'formats/leased.',
   'formats/matrix.',
+  'fuzz/readers.',
+  'fuzz/requests.',
   'held.',
   'history.',
   'import/',

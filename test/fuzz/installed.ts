@@ -1,0 +1,60 @@
+/** The files and programs in images that name installed packages. */
+import assert from 'node:assert/strict'
+import { ecosystemsOf } from '../../formats/ecosystems.js'
+import { formats } from '../../formats/index.js'
+import { controlOf } from '../support/debian-package.js'
+import { auditableProgram, berkeleyOf, goProgram, ndbOf, storedHeader } from '../support/installed-files.js'
+import { metadataOf } from '../support/python-package.js'
+import { zip } from '../support/zip-writer.js'
+import { type FuzzTarget, writeAll } from './target.js'
+
+const KINDS = ecosystemsOf(formats).flatMap(({ installed = [] }) => installed)
+const HEADERS = [storedHeader('leaf', 0), storedHeader('moss', 5000)]
+const JAR = zip([
+  { name: 'META-INF/MANIFEST.MF', content: 'Implementation-Version: 1.0\n', stored: true },
+  { name: 'META-INF/maven/g/a/pom.properties', content: 'groupId=g\nartifactId=a\nversion=1.0\n' },
+])
+const ignore = async () => undefined
+
+function file(path: string, ...samples: FuzzTarget['samples']): FuzzTarget {
+  const kind = KINDS.filter((one) => 'path' in one).find((one) => one.path.test(path)) ?? assert.fail(path)
+  return { name: path, samples, throwsAnything: true, read: (input) => kind.read(input, path, ignore) }
+}
+
+async function scan(input: Buffer): Promise<void> {
+  for (const kind of KINDS) {
+    const scanner = 'scan' in kind && kind.scan(input.subarray(0, 4), input.length)
+    if (scanner) await writeAll({ write: (chunk) => scanner.write(chunk), end: () => scanner.end(ignore) }, input)
+  }
+}
+
+export const INSTALLED: FuzzTarget[] = [
+  file('lib/apk/db/installed', 'P:leaf\nV:1.0-r1\nA:x86_64\nL:MIT\no:moss\n\nP:fern\nV:2-r0\n'),
+  file('var/lib/dpkg/status', controlOf({ package: 'leaf', more: 'Status: install ok installed\nSource: s (1)\n\n' })),
+  file(
+    'usr/share/doc/leaf/copyright',
+    'Format: https://example.test/copyright-format/1.0/\n\nFiles: *\nLicense: MIT or GPL-2+\n',
+  ),
+  file('var/lib/rpm/Packages', berkeleyOf(HEADERS)),
+  file('var/lib/rpm/Packages.db', ndbOf(HEADERS)),
+  file('app/a-1.0.jar', JAR, zip([{ name: 'lib/b-1.0.jar', content: JAR, stored: true }])),
+  file(
+    'node_modules/leaf/package.json',
+    '{"name":"leaf","version":"1.0.0","license":{"type":"MIT"},"author":{"name":"A"}}',
+  ),
+  file('app/a.deps.json', '{"libraries":{"Leaf/1.0.0":{"type":"package"}}}'),
+  file('leaf-1.0.dist-info/METADATA', metadataOf({ name: 'leaf', version: '1.0' })),
+  file(
+    'specifications/leaf-1.0.gemspec',
+    '  s.name = "leaf".freeze\n  s.version = "1.0"\n  s.licenses = ["MIT".freeze]\n',
+  ),
+  {
+    name: 'Go and Rust programs',
+    samples: [
+      goProgram(['dep\texample.test/leaf\tv1.0.0\th1:a']),
+      auditableProgram([{ name: 'leaf', version: '1.0.0', source: 'registry' }]),
+    ],
+    throwsAnything: true,
+    read: scan,
+  },
+]
