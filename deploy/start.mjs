@@ -51,7 +51,7 @@ async function installLocked(...flags) {
 
 /** Ends with 0 only if there is a program afterwards. */
 async function prepare() {
-  if (isLinkingTemporaryClone())
+  if (isGlobalFromGit())
     fail(
       'npm cannot install Cairn globally from a Git URL: it would link to a temporary clone, and then delete that clone.\n' +
         'Run `npm pack` with the same URL, and then `npm install -g` with the file that it makes.',
@@ -83,10 +83,11 @@ function isGlobal() {
 
 /**
  * npm prepares a Git URL by running a second `npm install` in a temporary clone, and marks that run with the variable below. The second
- * npm inherits `--global`, so it installs a link to the clone instead of the clone's dependencies. `--install-links` makes it a copy.
+ * npm inherits `--global`, so it installs a link to the clone instead of the clone's dependencies. With `--install-links`, both
+ * write into one folder at the same time, and fail by chance.
  */
-function isLinkingTemporaryClone() {
-  return '_PACOTE_NO_PREPARE_' in process.env && isGlobal() && process.env.npm_config_install_links !== 'true'
+function isGlobalFromGit() {
+  return '_PACOTE_NO_PREPARE_' in process.env && isGlobal()
 }
 
 /** Compares npm's own list of what it has installed with the lock file. Most optional packages are for other systems. */
