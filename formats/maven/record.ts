@@ -2,6 +2,7 @@
  * Records a received file. The first file of a version publishes the version, and the others, which clients send in parallel, are added to
  * it. Indexes list the version once its POM has arrived. A snapshot file that was sent without a build gets one.
  */
+import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
@@ -29,13 +30,13 @@ export async function recordFile(
     const present = await repository.file(at.path)
     if (present?.digest === stored.digest) return undefined
     if (present && !target.record.redeploy) throw refuseOtherBytes(present)
-    return changeFor(repository, target, at, { path: at.path, ...stored }, pom)
+    return changeFor(call, target, at, { path: at.path, ...stored }, pom)
   })
   return empty(position ? 201 : 200)
 }
 
 async function changeFor(
-  repository: Repository,
+  { repository, request }: RouteCall<unknown>,
   target: PublishTarget,
   at: ArtifactPath,
   file: HeldFile,
@@ -43,7 +44,12 @@ async function changeFor(
 ): Promise<PackageChange> {
   const before = await repository.version(at.package, at.version)
   const packaging = pom?.packaging ?? readEntry(before?.meta ?? '')?.packaging
-  const plugin = await pluginOf(repository, at, packaging, before, file)
+  const plugin = await pluginOf(repository, at, packaging, before, file).catch((error: unknown) => {
+    // Builds that name a plugin in full need no prefix, so an import takes a plugin whose descriptor cannot be read.
+    if (!request.imported || !(error instanceof RegistryError && error.kind === 'invalid')) throw error
+    request.imported.waive(error.message)
+    return undefined
+  })
   const steps = before ? addSteps(before, at, file, pom) : [publishStep(at, file, pom, target.now())]
   if (plugin) steps.push(...(await pluginSteps(repository, at, plugin, target.now())))
   // The lock covers two races. A plugin's jar and POM must not each be recorded without seeing the other. And where a version may be

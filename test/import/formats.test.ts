@@ -81,6 +81,11 @@ const FILES: Record<string, ScriptedFile[]> = {
     { path: 'com/example/lib/1.0/lib-1.0.pom', bytes: pom('1.0') },
     { path: 'com/example/lib/1.1/lib-1.1.pom', bytes: pom('0.9') },
     { path: 'com/example/lib/1.2/lib-1.2.jar', bytes: 'without a POM' },
+    { path: 'com/example/lib/1.3/lib-1.3.jar', bytes: 'a plugin that is no zip archive' },
+    {
+      path: 'com/example/lib/1.3/lib-1.3.pom',
+      bytes: pom('1.3').replace('</project>', '<packaging>maven-plugin</packaging></project>'),
+    },
     { path: 'com/example/lib/2-SNAPSHOT/lib-2-20190304.050607-3.pom', bytes: pom('2-SNAPSHOT') },
     { path: 'com/example/lib/maven-metadata.xml', bytes: '<metadata/>' },
   ],
@@ -189,6 +194,7 @@ describe('importing every format', () => {
         'failed torn/1.0/_/_/conanfile.py',
         'failed torn/1.0/_/_/conanmanifest.txt',
         'marked com/example/lib/1.1/lib-1.1.pom',
+        'marked com/example/lib/1.3/lib-1.3.jar',
         'marked example.com/old/@v/v1.0.0.zip',
         'marked h~t/-/h~t-0.0.1.tgz',
         `marked ${oddWheel.file}`,
@@ -219,7 +225,7 @@ describe('importing every format', () => {
 
   it('lists all Maven versions, also without a POM, and keeps the builds of snapshots', async () => {
     const versions = (await read('maven', 'com/example/lib/maven-metadata.xml')).match(/(?<=<version>)[^<]+/g)
-    assert.deepEqual(versions, ['1.0', '1.1', '1.2', '2-SNAPSHOT'])
+    assert.deepEqual(versions, ['1.0', '1.1', '1.2', '1.3', '2-SNAPSHOT'])
     assert.match(await read('maven', 'com/example/lib/2-SNAPSHOT/maven-metadata.xml'), /2-20190304\.050607-3/)
     assert.equal(await read('maven', 'com/example/lib/1.0/lib-1.0.jar.asc'), 'signature')
     assert.ok(!source.requested.some((path) => /\.sha1$|metadata\.xml$/.test(path)))
