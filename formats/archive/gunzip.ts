@@ -17,8 +17,8 @@ export interface InflateLimits {
 }
 
 const SHORT_BYTES = 64 * 1024
-/** In bytes. Inflating this much in one call takes about 2 ms. */
-const SHORT_INFLATED_BYTES = 1024 * 1024
+/** In bytes. Inflating this much in one call takes about 1 ms, and reading it as tar headers 5 ms. */
+const SHORT_INFLATED_BYTES = 512 * 1024
 
 /**
  * Call `write` for each chunk in order, then `end`. Always call `close` at the end. `sink` receives bytes that are valid only during the

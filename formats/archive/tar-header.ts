@@ -26,7 +26,7 @@ export interface Extension {
 }
 
 export function isZero(block: Uint8Array): boolean {
-  for (const byte of block) if (byte !== 0) return false
+  for (let at = 0; at < block.length; at++) if (block[at] !== 0) return false
   return true
 }
 
@@ -36,7 +36,7 @@ export function parseHeader(block: Buffer): Header {
   const type = String.fromCharCode(block[156] ?? 0)
   const name = text(block, 0, 100)
   const isPosix = block.toString('latin1', 257, 263) === 'ustar\0'
-  const prefix = isPosix ? upToNul(block.subarray(345, 500)) : ''
+  const prefix = isPosix && block[345] !== 0 ? upToNul(block.subarray(345, 500)) : ''
   return {
     name: prefix === '' ? name : `${prefix}/${name}`,
     target: text(block, 157, 100),
@@ -97,10 +97,11 @@ function decimal(value: string): number {
 
 /** Refuses a name that continues after a NUL byte, because some readers would use only its first part. */
 function text(block: Buffer, from: number, length: number): string {
-  const field = block.subarray(from, from + length)
-  const nul = field.indexOf(0)
-  if (nul >= 0 && !isZero(field.subarray(nul))) throw brokenArchive('has an entry whose name holds NUL')
-  return upToNul(field)
+  let end = from
+  while (end < from + length && block[end] !== 0) end++
+  for (let at = end; at < from + length; at++)
+    if (block[at] !== 0) throw brokenArchive('has an entry whose name holds NUL')
+  return end === from ? '' : block.toString('utf8', from, end)
 }
 
 function upToNul(field: Buffer): string {
@@ -123,6 +124,7 @@ function lenientOctal(block: Buffer, from: number, length: number): number {
 /** The sum of all header bytes, with the checksum field itself counted as spaces. */
 export function checksum(block: Buffer): number {
   let sum = 8 * 0x20
-  for (let i = 0; i < BLOCK; i++) if (i < 148 || i >= 156) sum += block[i] ?? 0
+  for (let i = 0; i < 148; i++) sum += block[i] ?? 0
+  for (let i = 156; i < BLOCK; i++) sum += block[i] ?? 0
   return sum
 }

@@ -14,6 +14,7 @@ import {
   parseLongName,
   parsePax,
 } from './tar-header.js'
+import { LinkPaths } from './tar-links.js'
 
 export interface TarLimits {
   entries: number
@@ -27,9 +28,6 @@ export interface TarLimits {
   /** The archive is only looked into and never unpacked: its names and links may lead anywhere, and it may hold devices. */
   isOnlyRead?: boolean
 }
-
-/** The total length of the remembered paths of links, in characters. */
-const LINKS_LENGTH = 16 * 1024 * 1024
 
 export interface TarFile {
   path: string
@@ -68,9 +66,8 @@ export class TarReader {
   #capture: Capture | undefined
   #current: TarFile | undefined
   #extension: Extension = {}
-  /** The paths of the links so far, if they may lead anywhere. In lowercase, since some file systems ignore case. */
-  readonly #links = new Set<string>()
-  #linksLength = 0
+  /** The links so far, if they may lead anywhere. */
+  readonly #links = new LinkPaths()
 
   constructor(visitor: TarVisitor, limits: TarLimits) {
     this.#visitor = visitor
@@ -194,32 +191,17 @@ export class TarReader {
     if (Buffer.byteLength(path) > this.#limits.name) throw brokenArchive('has an entry whose name is too long')
     if (this.#limits.isOnlyRead) return
     if (!isPlainPath(path)) throw brokenArchive(`has an entry that would be unpacked elsewhere: ${quoted(path)}`)
-    if (this.#links.size > 0 && foldersTo(path).some((folder) => this.#links.has(folder)))
+    if (this.#links.isOnWayTo(path))
       throw brokenArchive(`has an entry that would be unpacked through a link: ${quoted(path)}`)
   }
 
   #checkLink(path: string, target: string, isHard: boolean): void {
-    if (this.#limits.links === 'anywhere') this.#rememberLink(path)
+    if (this.#limits.links === 'anywhere') this.#links.add(path)
     if (this.#limits.links === 'anywhere' && !isHard) return
     // The target of a hard link is a path in the archive. The target of a symbolic link is relative to the link's folder.
     if (!(isHard ? isPlainPath(target) : isInside(path, target, this.#limits.links === 'inside' ? 0 : 1)))
       throw brokenArchive(`has a link that leads out of it: ${quoted(path)}`)
   }
-
-  #rememberLink(path: string): void {
-    this.#linksLength += path.length
-    if (this.#linksLength > LINKS_LENGTH) throw brokenArchive('has too many links')
-    this.#links.add(foldersTo(path).at(-1) ?? '')
-  }
-}
-
-/** The paths of all folders on the way to an entry, and its own, in one spelling. */
-function foldersTo(path: string): string[] {
-  const steps = path
-    .toLowerCase()
-    .split('/')
-    .filter((step) => step !== '' && step !== '.')
-  return steps.map((_, i) => steps.slice(0, i + 1).join('/'))
 }
 
 /** Collects the first bytes of an entry. */

@@ -1,5 +1,5 @@
 /** Unpacks lists of packages while they are read. What Node cannot unpack goes through a thread of its own. */
-import { pipeline, Readable } from 'node:stream'
+import { PassThrough, pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import type { Bytes } from '../ports.js'
 import { copiedChunks } from '../runtime/chunks.js'
@@ -37,20 +37,17 @@ async function* unpackInThread(
   packing: Exclude<Form, '' | 'gz'>,
   bytes: Bytes,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let parts: Uint8Array[] = []
-  const taken = () => {
-    const before = parts
-    parts = []
-    return before
-  }
-  const unpacking = new Unpacking(packing, (part) => void parts.push(part))
-  try {
-    for await (const chunk of bytes.read()) {
-      await unpacking.write(chunk)
-      yield* taken()
-    }
+  // A few bytes can unpack to gigabytes, so the thread waits until each part has been read.
+  const parts = new PassThrough()
+  const unpacking = new Unpacking(packing, (part) => new Promise((resolve) => parts.write(part, () => resolve())))
+  const feed = async () => {
+    for await (const chunk of bytes.read()) await unpacking.write(chunk)
     await unpacking.end()
-    yield* taken()
+    parts.end()
+  }
+  feed().catch((error: Error) => parts.destroy(error))
+  try {
+    yield* parts as AsyncIterable<Uint8Array>
   } finally {
     unpacking.close()
   }

@@ -6,9 +6,9 @@ import { ZSTDDecoder } from 'zstddec/stream'
 import type { Packing, UnpackingMessage, UnpackingOrder } from './unpacking.js'
 
 /** Content is sent in parts of this size, since each message costs more than its bytes. */
-const PART_BYTES = 1024 * 1024
+const PART_BYTES = 256 * 1024
 /** Parts that the other thread has not taken. */
-const MAX_SENT = 4
+const MAX_SENT = 8
 /** Frames without content in one chunk. The library also returns nothing, again and again, after an error. */
 const MAX_EMPTY = 1000
 
@@ -16,6 +16,7 @@ const unpackers: Record<Packing, (chunks: AsyncIterable<Uint8Array>) => AsyncIte
   xz: unpackXz,
   zst: unpackZstd,
 }
+const decoderMemory = watchMemory()
 const chunks: (Uint8Array | undefined)[] = []
 let hasChunk = () => {}
 let sent = 0
@@ -49,12 +50,27 @@ try {
 }
 
 async function send(part: Buffer<ArrayBuffer>): Promise<void> {
-  say(part, [part.buffer])
+  say({ bytes: part, memory: decoderMemory() }, [part.buffer])
   sent++
   while (sent > MAX_SENT)
     await new Promise<void>((resolve) => {
       isTaken = resolve
     })
+}
+
+/** Returns a function that tells how many bytes the decoder has reserved. Neither library tells, or takes a limit. */
+function watchMemory(): () => number {
+  type Instantiated = { instance: { exports: { memory: { buffer: ArrayBuffer } } } }
+  const { WebAssembly: wasm } = globalThis as unknown as {
+    WebAssembly: { instantiate(...given: unknown[]): Promise<Instantiated> }
+  }
+  const instantiate = wasm.instantiate.bind(wasm)
+  let made: Instantiated | undefined
+  wasm.instantiate = async (...given) => {
+    made = await instantiate(...given)
+    return made
+  }
+  return () => made?.instance.exports.memory.buffer.byteLength ?? Number.POSITIVE_INFINITY
 }
 
 function say(message: UnpackingMessage, moved: ArrayBuffer[] = []): void {

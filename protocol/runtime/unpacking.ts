@@ -1,28 +1,43 @@
 /**
  * Unpacks xz and zstd data in a thread of its own (unpacking-worker.ts), as Node does with gzip data, so that a large file delays no
- * requests. Some archives need 128 MiB of memory to be unpacked, so that only a few are unpacked at a time.
+ * requests. Only a few threads run at a time. Most archives need 8 MiB of memory to be unpacked and some 128 MiB; of those, two are
+ * unpacked at a time. The content is delivered one part for each turn of the event loop, and no faster than the sink takes it.
  */
+import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { RegistryError } from '../errors.js'
+import { Slots } from './slots.js'
+import { SerialQueue } from './turn.js'
 
 export type Packing = 'xz' | 'zst'
 
+/** `memory`: the bytes that the decoder has reserved. */
+interface UnpackedPart {
+  bytes: Uint8Array
+  memory: number
+}
 /** What the thread says: a part of the content, how many bytes it has read, that the content is complete, or why it cannot go on. */
-export type UnpackingMessage = Uint8Array | number | 'complete' | { failure: string }
+export type UnpackingMessage = UnpackedPart | number | 'complete' | { failure: string }
 /** What the thread is told: a chunk, the end of the data, or that a part was taken. */
 export type UnpackingOrder = Uint8Array | 'end' | 'taken'
 
-const AT_ONCE = 16
 /** The number of bytes that may wait for the thread, so that it need not wait for them. */
 const AHEAD = 1024 * 1024
+/** A decoder that reserves more bytes than this needs one of the `largeDecoders`. */
+const SMALL_DECODER = 24 * 1024 * 1024
 
-let free = AT_ONCE
-const waiting: (() => void)[] = []
+const threads = new Slots(8, Number.POSITIVE_INFINITY)
+const largeDecoders = new Slots(2, Number.POSITIVE_INFINITY)
+
+type UnpackingSink = (bytes: Uint8Array) => void | Promise<void>
 
 /** Call `write` for each chunk in order, then `end`. Always call `close` at the end. */
 export class Unpacking {
   readonly #packing: Packing
-  readonly #sink: (bytes: Uint8Array) => void
+  readonly #sink: UnpackingSink
+  readonly #closed = new AbortController()
+  readonly #held = new Set<Slots>()
+  readonly #messages = new SerialQueue()
   #worker: Worker | undefined
   #failure: unknown
   #isComplete = false
@@ -30,7 +45,8 @@ export class Unpacking {
   /** To be called after each message. */
   #look = () => {}
 
-  constructor(packing: Packing, sink: (bytes: Uint8Array) => void) {
+  /** The bytes that `sink` receives stay valid. */
+  constructor(packing: Packing, sink: UnpackingSink) {
     this.#packing = packing
     this.#sink = sink
   }
@@ -47,11 +63,11 @@ export class Unpacking {
   }
 
   close(): void {
-    if (!this.#worker) return
-    void this.#worker.terminate()
-    this.#worker = undefined
-    free++
-    waiting.shift()?.()
+    this.#closed.abort()
+    this.#fail(this.#closed.signal.reason)
+    void this.#worker?.terminate()
+    for (const slots of this.#held) slots.leave()
+    this.#held.clear()
   }
 
   async #order(order: UnpackingOrder, isEnough: () => boolean): Promise<void> {
@@ -67,25 +83,36 @@ export class Unpacking {
   }
 
   async #start(): Promise<Worker> {
-    while (free === 0) await new Promise<void>((resolve) => waiting.push(resolve))
-    free--
+    await this.#hold(threads)
     const worker = new Worker(new URL('./unpacking-worker.js', import.meta.url), { workerData: this.#packing })
-    worker.on('message', (message: UnpackingMessage) => this.#hear(message, worker))
+    worker.on('message', (message: UnpackingMessage) => {
+      this.#messages.run(() => this.#hear(message, worker)).catch((error: unknown) => this.#fail(error))
+    })
     worker.on('error', (error) => this.#fail(error))
     return worker
   }
 
-  #hear(message: UnpackingMessage, worker: Worker): void {
-    if (message instanceof Uint8Array) {
-      try {
-        this.#sink(message)
-        worker.postMessage('taken' satisfies UnpackingOrder)
-      } catch (error) {
-        this.#fail(error)
-      }
-    } else if (typeof message === 'object') this.#fail(this.#broken(message.failure))
-    else if (typeof message === 'number') this.#unread -= message
-    else this.#isComplete = true
+  async #hold(slots: Slots): Promise<void> {
+    if (this.#held.has(slots)) return
+    await slots.enter(this.#closed.signal)
+    if (this.#closed.signal.aborted) slots.leave()
+    this.#closed.signal.throwIfAborted()
+    this.#held.add(slots)
+  }
+
+  async #hear(message: UnpackingMessage, worker: Worker): Promise<void> {
+    if (this.#failure !== undefined) return
+    if (typeof message === 'number') this.#unread -= message
+    else if (message === 'complete') this.#isComplete = true
+    else if ('failure' in message) throw this.#broken(message.failure)
+    else {
+      // Reserved memory costs nothing until content fills it, and the thread stops while its parts are not taken.
+      if (message.memory > SMALL_DECODER) await this.#hold(largeDecoders)
+      await this.#sink(message.bytes)
+      // Node delivers up to a thousand messages of a thread before it serves anybody else.
+      await setImmediate()
+      worker.postMessage('taken' satisfies UnpackingOrder)
+    }
     this.#look()
   }
 

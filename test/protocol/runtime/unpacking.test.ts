@@ -1,7 +1,11 @@
 /** Unpacking in a thread of its own: any chunks, whole data only, and an end when its reader refuses to go on. */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
+import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { type Packing, Unpacking } from '../../../protocol/runtime/unpacking.js'
+import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { xz, zstd } from '../../support/packing.js'
 
 const CONTENT = Buffer.from(Array.from({ length: 3_000_000 }, (_, i) => (i * i) % 251))
@@ -40,6 +44,44 @@ for (const [packing, pack] of [
       unpacking.close()
     })
   })
+
+describe('the memory that unpacking takes', () => {
+  it('two archives that need a window of 128 MiB are unpacked at a time, and others pass them', async () => {
+    const wide = zstd(Buffer.alloc(600_000))
+    wide[5] = 17 << 3
+    const begun = new Set<Unpacking>()
+    const [two, three] = [withResolvers<void>(), withResolvers<void>()]
+    const all = Array.from({ length: 3 }, () => {
+      const unpacking: Unpacking = new Unpacking('zst', () => {
+        if (begun.add(unpacking).size === 2) two.resolve()
+        if (begun.size === 3) three.resolve()
+      })
+      return unpacking
+    })
+    try {
+      await Promise.all(all.map((unpacking) => unpacking.write(wide)))
+      await two.promise
+      assert.ok((await unpacked('zst', zstd(CONTENT), 300_000)).equals(CONTENT))
+      assert.equal(begun.size, 2)
+      for (const unpacking of [...begun]) unpacking.close()
+      await three.promise
+    } finally {
+      for (const unpacking of all) unpacking.close()
+    }
+  })
+
+  it('a list is unpacked no faster than it is read', async () => {
+    // Each block has four bytes, and unpacks to 128 KiB of zeros: 512 MiB in all.
+    const frame = zstd(Buffer.alloc(128 * 1024))
+    const blocks = Buffer.alloc(4 * 4096, frame.subarray(6, 10))
+    const list = Buffer.concat([frame.subarray(0, 6), blocks, frame.subarray(10)])
+    const before = process.memoryUsage().arrayBuffers
+    for await (const _ of unpackList('Packages.zst', { size: 0, source: 'cache', read: () => singleChunk(list) })) {
+      assert.ok(process.memoryUsage().arrayBuffers - before < 64 * 1024 * 1024)
+      break
+    }
+  })
+})
 
 async function unpacked(packing: Packing, packed: Buffer, chunk: number): Promise<Buffer> {
   const parts: Buffer[] = []
