@@ -68,6 +68,8 @@ export type { HttpRequest } from '../../protocol/http/request.js'
 export { changePackage } from '../../protocol/kinds/change-package.js'
 export type { LockSupport } from '../../protocol/lock-files/lock-file.js'
 export type { Bytes, Principal } from '../../protocol/ports.js'
+export { Budget } from '../../protocol/reading/budget.js'
+export { pace } from '../../protocol/reading/pace.js'
 export type {
   Digest,
   FileRecord,

@@ -2,10 +2,11 @@
  * Unpacks the entries of a zip archive and checks them against its directory: name, size and checksum must match, and nothing may follow
  * the compressed data. All entries are read in one pass, with a few chunks in memory.
  */
+
 import { pipeline, Readable } from 'node:stream'
-import { setImmediate } from 'node:timers/promises'
 import { crc32, createInflateRaw, type InflateRaw, inflateRawSync } from 'node:zlib'
 import type { Bytes } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import { quoted } from '../text/quoted.js'
 import { ByteCursor } from './byte-cursor.js'
@@ -27,7 +28,6 @@ export async function readEntries(
   visitor: ZipVisitor,
   signal?: AbortSignal,
 ): Promise<void> {
-  let unpacked = 0
   await walk(
     bytes,
     entries,
@@ -35,10 +35,6 @@ export async function readEntries(
       visitor.begin(entry)
       await unpackEntry(cursor, entry, visitor)
       visitor.end(entry)
-      unpacked += entry.size + ENTRY_BYTES
-      if (unpacked < TURN_BYTES) return
-      unpacked = 0
-      await setImmediate()
     },
     signal,
   )
@@ -61,6 +57,7 @@ export async function* readPacked(
   let cursor: ByteCursor | undefined
   try {
     for (const entry of entries) {
+      if (pace.isDue) await pace.rest()
       if (!cursor || cursor.position > entry.offset) {
         await cursor?.close()
         cursor = new ByteCursor(bytes.read({ start: entry.offset, end: bytes.size }, signal), entry.offset)
@@ -86,6 +83,7 @@ async function walk(
   const cursor = new ByteCursor(bytes.read({ start: first.offset, end: last.limit }, signal), first.offset)
   try {
     for (const entry of sorted) {
+      if (pace.isDue) await pace.rest()
       await cursor.skipTo(entry.offset)
       await visit(cursor, entry)
     }
@@ -121,10 +119,6 @@ export async function* unpackOne(
   }
 }
 
-/** The number of bytes unpacked before other requests get their turn. */
-const TURN_BYTES = 4 * 1024 * 1024
-/** The cost of an entry besides its content, expressed in bytes. */
-const ENTRY_BYTES = 16 * 1024
 /** Unpacking this much in one call takes about 2 ms. */
 const SHORT = { compressed: 64 * 1024, size: 1024 * 1024 }
 const SIGNATURE = 0x04034b50

@@ -5,9 +5,10 @@
  *
  *     entry … entry | directory header … directory header | [64-bit end record, its locator] | end record, comment
  */
-import { setImmediate } from 'node:timers/promises'
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { quoted } from '../text/quoted.js'
 import { isPlainPath } from './tar.js'
 import { findEnd } from './zip-end.js'
@@ -60,10 +61,11 @@ export async function readDirectory(bytes: Bytes, limits: ZipLimits, signal?: Ab
     const { entry, length } = parseHeader(directory.subarray(at), limits)
     entries.push(entry)
     at += length
-    if (entries.length % TURN === 0) await setImmediate()
+    if (pace.isDue) await pace.rest()
   }
   if (entries.length !== end.entries) throw brokenZip('has less in its directory than it says')
-  if (!limits.repeated) checkNames(entries)
+  if (!limits.repeated) await checkNames(entries)
+  if (pace.isDue) await pace.rest()
   setLimits(entries, end.offset)
   checkTotals(entries, bytes.size, limits)
   return entries
@@ -72,8 +74,6 @@ export async function readDirectory(bytes: Bytes, limits: ZipLimits, signal?: Ab
 /** Flags for entries that are encrypted, patched, strongly encrypted, or in a masked directory. */
 const UNREADABLE = 0x0001 | 0x0020 | 0x0040 | 0x2000
 
-/** The number of entries parsed before other requests get their turn. */
-const TURN = 1000
 const SIGNATURE = 0x02014b50
 const HEADER = 46
 
@@ -135,9 +135,10 @@ function checkMethod(method: number, { size, compressed }: Extra, isFolder: bool
 }
 
 /** A folder may be listed twice, but a file may not: which copy wins would depend on the program that unpacks the archive. */
-function checkNames(entries: ZipEntry[]): void {
+async function checkNames(entries: ZipEntry[]): Promise<void> {
   const files = new Set<string>()
   for (const { name, isFolder } of entries) {
+    if (pace.isDue) await pace.rest()
     if (isFolder) continue
     if (files.has(name)) throw brokenZip(`has two entries of one name: ${quoted(name)}`)
     files.add(name)

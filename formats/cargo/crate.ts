@@ -3,13 +3,14 @@
  * packs any, and they have been used to attack those who unpack a crate. The Cargo.toml must agree with the published metadata. Any
  * violation aborts the transfer, so that nothing is stored.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'
 import { quoted } from '../text/quoted.js'
-import { type CargoManifest, parseManifest } from './manifest.js'
-
-const MANIFEST_BYTES = 4 * 1024 * 1024
+import { MANIFEST_BYTES, readCargoToml } from './crate.reader.js'
+import type { CargoManifest } from './manifest.js'
 
 export class CrateReader {
   readonly #name: string
@@ -26,7 +27,7 @@ export class CrateReader {
   }
 
   /** Yields the same bytes. The stream only ends normally when the crate is complete and valid. Throws `invalid`. */
-  async *watch(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  async *watch(body: AsyncIterable<Uint8Array>, client: ReadingClient): AsyncGenerator<Uint8Array, void, undefined> {
     yield* watchTgz(body, {
       file: (file) => this.#file(file),
       content: (_, bytes) => {
@@ -36,7 +37,7 @@ export class CrateReader {
         throw invalid(`holds a link, ${quoted(path)}`)
       },
     })
-    this.#manifest = this.#conclude()
+    this.#manifest = await this.#conclude(client)
   }
 
   /** Available after `watch` has finished. */
@@ -52,13 +53,13 @@ export class CrateReader {
     // Which of two Cargo.toml files wins, or of two that differ only in case, would depend on the program that unpacks the crate.
     if (++this.#seenManifests > 1) throw invalid('has more than one Cargo.toml')
     if (path !== `${this.#folder}Cargo.toml`) return undefined
-    if (size > MANIFEST_BYTES) throw invalid('has a Cargo.toml that is too large')
+    if (size > MANIFEST_BYTES) throw invalid(`has a Cargo.toml that is too large: more than ${MANIFEST_BYTES} bytes`)
     return size
   }
 
-  #conclude(): CargoManifest {
+  async #conclude(client: ReadingClient): Promise<CargoManifest> {
     if (!this.#bytes) throw invalid(`has no ${this.#folder}Cargo.toml`)
-    const manifest = parseManifest(this.#bytes)
+    const manifest = await readCargoToml(this.#bytes, undefined, client)
     if (manifest.name !== this.#name) throw mismatch('name', manifest.name, this.#name)
     if (manifest.version !== this.#version) throw mismatch('version', manifest.version, this.#version)
     return manifest

@@ -2,15 +2,17 @@
  * PUT /api/v1/crates/new: `cargo publish`. The .crate file is checked while it streams into the store, and the version is committed only
  * after all checks have passed. Publishing the same bytes again succeeds and changes nothing.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { Package, Step, StoredBlob, VersionRecord } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import { parseJson } from '../text/json.js'
 import { CrateReader } from './crate.js'
-import { type CrateDraft, parseDraft } from './draft.js'
+import { DRAFT_BYTES, readDraft } from './crate.reader.js'
+import type { CrateDraft } from './draft.js'
 import { Frames } from './frames.js'
 import { readLine, writeLine } from './line.js'
 import type { CargoManifest } from './manifest.js'
@@ -20,7 +22,6 @@ import { keyOf } from './version.js'
 
 type PublishCall = RouteCall<unknown>
 
-const DOCUMENT_LIMIT = 16 * 1024 * 1024
 const WARNINGS = { invalid_categories: [], invalid_badges: [], other: [] }
 
 export async function publish(call: PublishCall): Promise<Reply> {
@@ -29,7 +30,7 @@ export async function publish(call: PublishCall): Promise<Reply> {
   if (!call.principal.user) call.requireAccess('write', '')
   const frames = new Frames(call.request.body, call.request.length)
   try {
-    const draft = parseDraft(parseJson(await frames.document(DOCUMENT_LIMIT), 'The metadata of the publish'))
+    const draft = await readDraft(await frames.document(DRAFT_BYTES), undefined, clientOf(call.request, call.principal))
     call.requireAccess('write', idOf(draft.name))
     await receiveCrate(call, call.target(), draft, frames)
   } finally {
@@ -51,7 +52,7 @@ async function receiveCrate(
   // Another length means other bytes, so the file need not be read.
   if (present && !target.record.redeploy && sizeOf(present) !== length) throw versionTaken(draft, present)
   const reader = new CrateReader(draft.name, draft.version)
-  const stored = await target.receive(reader.watch(frames.rest(length)), {
+  const stored = await target.receive(reader.watch(frames.rest(length), clientOf(call.request, call.principal)), {
     limit: length,
     length,
     signal: call.request.signal,

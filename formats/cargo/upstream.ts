@@ -2,9 +2,11 @@
  * Reads other cargo registries as upstreams. Each line in a crate's index file becomes a version's record unchanged. The template in the
  * upstream's config.json gives the download URLs, and the index lines give the checksums.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
@@ -46,6 +48,7 @@ export async function parseIndex(
     .filter((line) => line.trim() !== '')
   const entries = new Map<string, Entry>()
   for (const line of lines) {
+    if (pace.isDue) await pace.rest()
     const entry = readEntry(name, line.trim())
     if (entry && !entries.has(entry.version)) entries.set(entry.version, entry)
   }

@@ -33,7 +33,7 @@ export async function complete(call: Writer, revision: Revision, bytes: Buffer, 
     uploadsOf(reference),
     recipeOf(reference),
   ]
-  const sums = parseManifest(bytes)
+  const sums = await parseManifest(bytes)
   mainFile(revision, await sentFiles(repository, revision, sums), sums)
   const stored = await call.target().receive(singleChunk(bytes), { hashes: ['md5', 'sha1'], limit: bytes.length })
   checkDigests(expected, digestsOf(stored))
@@ -71,7 +71,7 @@ async function sentFiles(repository: Repository, revision: Revision, sums: Sums)
   const files = heldFiles(published ?? { files: [] }).map((file) => ({ name: file.path.slice(start), file }))
   const manifest = files.find(({ name }) => name === MANIFEST)
   const bytes = manifest && (await collect((await repository.open(manifest.file)).read(), MANIFEST_LIMIT))
-  if (!bytes || !haveSameFiles(sums, parseManifest(bytes))) return staged
+  if (!bytes || !haveSameFiles(sums, await parseManifest(bytes))) return staged
   const isMissing = ({ name }: StagedFile) => name !== MANIFEST && !staged.some((one) => isSameKind(one.name, name))
   return [...staged, ...files.filter(isMissing)]
 }

@@ -4,7 +4,10 @@
  *     1700000000
  *     conanfile.py: 0123456789abcdef0123456789abcdef
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { isPlainPath } from '../archive/tar.js'
 import { quoted } from '../text/quoted.js'
 
@@ -12,14 +15,19 @@ export const MANIFEST = 'conanmanifest.txt'
 /** In bytes. Enough for 150,000 files. */
 export const MANIFEST_LIMIT = 16 * 1024 * 1024
 
+const MOST_LINES = 250_000
+
 export type Sums = ReadonlyMap<string, string>
 
 /** Throws `invalid`. */
-export function parseManifest(bytes: Uint8Array): Sums {
-  const [time = '', ...lines] = decode(bytes).split(/\r?\n/)
+export async function parseManifest(bytes: Uint8Array): Promise<Sums> {
+  if (pace.isDue) await pace.rest()
+  const [time = '', ...lines] = decode(bytes).split(/\r?\n/, MOST_LINES + 2)
+  if (lines.length > MOST_LINES) throw pastLimit(MANIFEST, MOST_LINES, 'lines')
   if (!/^\d{1,15}$/.test(time)) throw invalid('does not begin with a time')
   const sums = new Map<string, string>()
   for (const line of lines) {
+    if (pace.isDue) await pace.rest()
     if (line === '') continue
     const at = line.lastIndexOf(': ')
     const [path, sum] = [line.slice(0, at), line.slice(at + 2)]

@@ -23,9 +23,9 @@ export async function compareWithPublished(
   const body = digesting.watch(request.body)
   let isSame = kindOf(file) !== undefined
   if (file === MANIFEST) {
-    const sums = parseManifest(await collect(bounded(body, MANIFEST_LIMIT, request.signal)))
+    const sums = await parseManifest(await collect(bounded(body, MANIFEST_LIMIT, request.signal)))
     const bytes = known && (await collect((await repository.open(known)).read(), MANIFEST_LIMIT))
-    isSame = bytes !== undefined && haveSameFiles(sums, parseManifest(bytes))
+    isSame = bytes !== undefined && haveSameFiles(sums, await parseManifest(bytes))
   } else for await (const _ of bounded(body, FILE_LIMIT, request.signal));
   const digests = digesting.digests()
   checkDigests(expected, digests)

@@ -3,11 +3,13 @@
  * within one name is answered from the name's versions: rules apply to them, and they are known while the upstream is away. Only searches
  * across names are passed to upstreams.
  */
+
 import { withoutNestedPrefixes } from '../../protocol/access/path.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { packagesWithin } from '../search/packages.js'
 import { literalStart, matcherFor, widened } from './pattern.js'
 import { folderOf, parseRecipe, type Reference, textOf } from './reference.js'
@@ -36,7 +38,11 @@ export async function searchRecipes(call: RouteCall<unknown>): Promise<Reply> {
     name === undefined ? await versionsOf(call, recipes) : await versionsWithin(call, name, ownerIn(pattern), recipes)
   const others = name === undefined ? await searchUpstreams(call, pattern, recipes) : []
   const matches = matcherFor(pattern, ignoresCase)
-  const found = [...references, ...others].filter((one) => matches(one) && call.may('read', folderOf(one)))
+  const found: Reference[] = []
+  for (const one of [...references, ...others]) {
+    if (pace.isDue) await pace.rest()
+    if (matches(one) && call.may('read', folderOf(one))) found.push(one)
+  }
   return json({ results: found.sort(inOrder).map(textOf) }, 200, { 'cache-control': 'no-store' })
 }
 

@@ -1,5 +1,7 @@
 /** Parses the .changes file of an upload (deb-changes(5)). Only a signature policy checks its signature. */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
 import type { Digest } from '../../protocol/records.js'
 import { unsigned } from '../text/clear-signed.js'
 import { Paragraph } from './paragraph.js'
@@ -13,13 +15,15 @@ export interface ListedFile {
   places: Place[]
 }
 
+const MOST_SUITES = 20
 const FILE = /^[A-Za-z0-9][A-Za-z0-9.+~_:%-]{0,250}$/
 
 /** Returns the files to publish. Throws `invalid`. */
 export function parseChanges(document: Uint8Array): ListedFile[] {
   const changes = Paragraph.parse(unsigned(document), 'The .changes file')
-  const suites = (changes.get('Distribution') ?? '').split(/\s+/).filter((suite) => suite !== '')
+  const suites = (changes.get('Distribution') ?? '').split(/\s+/, MOST_SUITES + 2).filter((suite) => suite !== '')
   if (suites.length === 0) throw invalid('The .changes file has no Distribution')
+  if (suites.length > MOST_SUITES) throw pastLimit('The .changes file', MOST_SUITES, 'distributions')
   // Each line of Files has the section, which begins with the component unless that is main.
   const sections = new Map(linesOf(changes, 'Files').map(([, , section = '', , name = '']) => [name, section]))
   return parseSums(changes, 'The .changes file')
@@ -49,7 +53,7 @@ export function parseSums(paragraph: Paragraph, what: string): Omit<ListedFile, 
 
 function linesOf(paragraph: Paragraph, field: string): string[][] {
   const lines = (paragraph.get(field) ?? '').split('\n').map((line) => line.trim())
-  return lines.filter((line) => line !== '').map((line) => line.split(/\s+/))
+  return lines.filter((line) => line !== '').map((line) => line.split(/\s+/, 5))
 }
 
 function invalid(sentence: string): RegistryError {

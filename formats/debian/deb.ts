@@ -2,7 +2,10 @@
  * Inspects a .deb file while it streams into the store (deb(5)): an ar archive with the members debian-binary, control.tar and data.tar. The
  * control file is read, the data is not unpacked. Any violation aborts the transfer, so that nothing is stored.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { type ArMember, ArReader } from '../archive/ar.js'
 import { Inflater } from '../archive/gunzip.js'
 import { type TarFile, TarReader } from '../archive/tar.js'
@@ -12,6 +15,9 @@ import { type DebControl, parseControl } from './control.js'
 
 /** In bytes. The largest control.tar in Debian has 2 MB, and 11 MB when unpacked: it lists the checksums of 100,000 files. */
 const PACKED_LIMIT = 8 * 1024 * 1024
+/** Everything up to the end of control.tar is kept in memory, including members that are not read. */
+const BEGINNING_LIMIT = PACKED_LIMIT + 1024 * 1024
+const SLICE_BYTES = 256 * 1024
 const UNPACKED_LIMIT = 32 * 1024 * 1024
 const CONTROL_LIMIT = 1024 * 1024
 const TAR_LIMITS = { entries: 10_000, name: 4096 }
@@ -37,12 +43,16 @@ export class DebReader {
 
   /** Reads no more than the control file. Throws `invalid`. */
   async begin(): Promise<DebControl> {
-    while (!this.#packed) {
+    for (let size = 0; !this.#packed; ) {
+      if (size > BEGINNING_LIMIT) throw pastLimit('The package', BEGINNING_LIMIT, 'leading bytes')
       const chunk = await this.#next()
       if (!chunk) throw invalid('has no control.tar')
       this.#read.push(Buffer.from(chunk))
+      size += chunk.length
     }
-    return parseControl(await controlFile(this.#packed))
+    const control = await controlFile(this.#packed)
+    if (pace.isDue) await pace.rest()
+    return parseControl(control)
   }
 
   /** Yields the whole package. Ends normally only when the package is complete. Throws `invalid`. */
@@ -59,6 +69,7 @@ export class DebReader {
   }
 
   async #next(): Promise<Uint8Array | undefined> {
+    if (pace.isDue) await pace.rest()
     const { done, value } = await this.#body.next()
     if (done) this.#archive.end()
     else this.#archive.write(value)
@@ -101,6 +112,7 @@ async function controlFile({ suffix, bytes }: { suffix: string; bytes: Buffer })
     },
     TAR_LIMITS,
   )
+  if (pace.isDue) await pace.rest()
   await unpack(bytes, suffix, (part) => tar.write(part))
   tar.end()
   const [control, ...others] = found
@@ -109,9 +121,15 @@ async function controlFile({ suffix, bytes }: { suffix: string; bytes: Buffer })
 }
 
 async function unpack(bytes: Buffer, suffix: string, sink: (part: Uint8Array) => void): Promise<void> {
-  if (suffix === '') sink(bytes)
-  else if (suffix === '.xz') for await (const part of unpackXz(bytes, UNPACKED_LIMIT)) sink(part)
-  else if (suffix === '.zst') sink(await unpackZstd(bytes, UNPACKED_LIMIT))
+  const inSlices = async (content: Uint8Array) => {
+    for (let at = 0; at < content.length; at += SLICE_BYTES) {
+      if (pace.isDue) await pace.rest()
+      sink(content.subarray(at, at + SLICE_BYTES))
+    }
+  }
+  if (suffix === '') await inSlices(bytes)
+  else if (suffix === '.xz') for await (const part of unpackXz(bytes, UNPACKED_LIMIT)) await inSlices(part)
+  else if (suffix === '.zst') await inSlices(await unpackZstd(bytes, UNPACKED_LIMIT))
   else await gunzip(bytes, sink)
 }
 

@@ -2,14 +2,17 @@
  * Uploads by dput: PUT /incoming/{file} for each file of a package, and at last for its .changes file (deb-changes(5)). Until then the
  * files are unfinished uploads, which belong to their user and are cleaned up after a while.
  */
+
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { StoredBlob } from '../../protocol/records.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { signedText } from '../text/clear-signed.js'
-import { type ListedFile, parseChanges } from './changes.js'
+import type { ListedFile } from './changes.js'
+import { CHANGES_LIMIT, readChanges } from './changes.reader.js'
 import { fileName } from './control.js'
 import { DebReader } from './deb.js'
 import { filePath } from './name.js'
@@ -19,7 +22,6 @@ import { readSource } from './source.js'
 type IncomingCall = RouteCall<{ file: string }>
 
 const FILE_LIMIT = 64 * 1024 ** 3
-const CHANGES_LIMIT = 8 * 1024 * 1024
 
 export async function receive(call: IncomingCall): Promise<Reply> {
   const { params, request } = call
@@ -35,7 +37,7 @@ export async function receive(call: IncomingCall): Promise<Reply> {
 
 /** Checks everything before it publishes anything. */
 async function publishAll(call: IncomingCall, document: Uint8Array): Promise<Reply> {
-  const files = parseChanges(document)
+  const files = await readChanges(document, undefined, clientOf(call.request, call.principal))
   for (const file of files) await checkReceived(call, file)
   const stored = new Map<string, StoredBlob>()
   for (const file of files) stored.set(file.name, await finish(call, file))

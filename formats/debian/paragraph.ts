@@ -2,7 +2,9 @@
  * Parses a paragraph of fields (deb822), such as a control file. Text that two readers could divide into fields differently is refused,
  * because it is later copied into the index of a whole repository.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
 import { quoted } from '../text/quoted.js'
 
 export interface Field {
@@ -16,6 +18,9 @@ const FIELD = /^([!"$-,.-9;-~][!-9;-~]*):[ \t]*(.*)$/s
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for
 const CONTROL = /[\0-\x08\x0b-\x1f\x7f]/
 
+/** A .changes file has four lines for each of its files. */
+const MOST_LINES = 50_000
+
 export class Paragraph {
   readonly fields: readonly Field[]
 
@@ -28,7 +33,9 @@ export class Paragraph {
     const text = decode(bytes).replaceAll('\r\n', '\n').replace(/^\n+/, '').trimEnd()
     if (CONTROL.test(text)) throw invalid(`${what} has control characters`)
     const fields: Field[] = []
-    for (const line of text.split('\n')) {
+    const lines = text.split('\n', MOST_LINES + 1)
+    if (lines.length > MOST_LINES) throw pastLimit(what, MOST_LINES, 'lines')
+    for (const line of lines) {
       if (line.trim() === '') throw invalid(`${what} has more than one paragraph, or an empty line in a field`)
       const last = fields.at(-1)
       if (/^[ \t]/.test(line) && last) last.value += `\n${line.trimEnd()}`

@@ -9,7 +9,7 @@ import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntry } from '../archive/zip-content.js'
 import { copyEntries } from '../archive/zip-copy.js'
 import { pathOf } from './address.js'
-import { parseGoMod } from './go-mod.js'
+import { GO_MOD_BYTES, readGoMod } from './go-mod.reader.js'
 import { DIRECTORY_LIMITS } from './sum.js'
 
 export const bareFiles: BareFileSupport = {
@@ -26,8 +26,6 @@ export const bareFiles: BareFileSupport = {
   },
 }
 
-const GO_MOD_BYTES = 16 * 1024 * 1024
-
 async function publishArchive(file: BareFile, entries: readonly ZipEntry[]): Promise<ClientRequest> {
   const { bytes, signal } = file
   const top = topFolder(entries)
@@ -36,7 +34,10 @@ async function publishArchive(file: BareFile, entries: readonly ZipEntry[]): Pro
   if (!goMod)
     throw invalid('The archive is no module: its paths begin with no MODULE@VERSION/, and there is no go.mod in it')
   if (version === undefined) throw invalid('The archive does not name its version: enter it, such as v1.2.3')
-  const { module } = parseGoMod(await readEntry(bytes, goMod, GO_MOD_BYTES, signal))
+  const { module } = await readGoMod(await readEntry(bytes, goMod, GO_MOD_BYTES, signal), undefined, {
+    client: 'Go modules',
+    signal,
+  })
   const files = entries
     .filter(({ isFolder, isIrregular }) => !isFolder && !isIrregular)
     .map((entry) => ({ name: `${module}@${version}/${entry.name.slice(top.length)}`, entry }))

@@ -5,10 +5,11 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import { waivable } from '../../protocol/format/imported-file.js'
+import { waivableReading } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { Bytes } from '../../protocol/ports.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { HeldFile, Step } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
@@ -17,7 +18,8 @@ import { encodeFacts } from '../text/facts.js'
 import { checkPublishable, type ModuleFile, parseModuleFile, pathOf } from './address.js'
 import { type GoEntry, readEntry, writeEntry } from './entry.js'
 import { factsOfGoMod } from './facts.js'
-import { type GoMod, parseGoMod } from './go-mod.js'
+import type { GoMod } from './go-mod.js'
+import { readGoMod } from './go-mod.reader.js'
 import { type ModuleSource, readSource } from './source.js'
 import { filesSum, goModSum, MODULE_LIMIT } from './sum.js'
 
@@ -83,7 +85,10 @@ async function entryOf(
   bytes: Bytes,
   { files, goMod }: ModuleSource,
 ): Promise<GoEntry> {
-  const parsed = waivable(call.request, () => checkGoMod(call, what, goMod)) ?? { module: what.module, retracted: [] }
+  const parsed = (await waivableReading(call.request, checkGoMod(call, what, goMod))) ?? {
+    module: what.module,
+    retracted: [],
+  }
   return {
     sum: await filesSum(bytes, files, call.request.signal),
     goModSum: goModSum(goMod ?? generatedGoMod(what)),
@@ -133,14 +138,18 @@ async function publish(
 }
 
 /** A fork that other modules use with `replace` keeps the go.mod of the original module. Publishing it requires ?replacement=true. */
-function checkGoMod({ request }: ModuleFileCall, { module, version }: ModuleFile, bytes: Buffer | undefined): GoMod {
+async function checkGoMod(
+  { request }: ModuleFileCall,
+  { module, version }: ModuleFile,
+  bytes: Buffer | undefined,
+): Promise<GoMod> {
   if (!bytes) return { module, retracted: [] }
   if (version.endsWith('+incompatible'))
     throw new RegistryError(
       'invalid',
       'A module with a go.mod cannot be +incompatible: its path ends in its major version',
     )
-  const goMod = parseGoMod(bytes)
+  const goMod = await readGoMod(bytes, undefined, clientOf(request))
   if (goMod.module !== module && new URLSearchParams(request.query).get('replacement') !== 'true')
     throw new RegistryError(
       'invalid',

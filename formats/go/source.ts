@@ -3,15 +3,19 @@
  * (golang.org/x/mod/zip), so that both compute the same checksum. Folders, links, vendored packages and nested modules are left out. The
  * module can be in a folder of the archive, as in its repository.
  */
-import { setImmediate } from 'node:timers/promises'
+
 import { RegistryError } from '../../protocol/errors.js'
+import { isRefusedInput } from '../../protocol/format/imported-file.js'
 import type { Bytes } from '../../protocol/ports.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { checkTotals, readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntry } from '../archive/zip-content.js'
 import type { ZipCopy } from '../archive/zip-copy.js'
 import { quoted } from '../text/quoted.js'
 import { Collisions } from './collisions.js'
-import { type GoMod, parseGoMod } from './go-mod.js'
+import type { GoMod } from './go-mod.js'
+import { readGoMod } from './go-mod.reader.js'
 import { faultOfFile, foldersOf } from './path.js'
 import { CONTENT_LIMITS, DIRECTORY_LIMITS } from './sum.js'
 
@@ -36,10 +40,10 @@ export async function readSource(
   const entries = await readDirectory(bytes, { ...DIRECTORY_LIMITS, irregular: true }, signal)
   const all = filesBelow(prefix, entries)
   const top = await goModIn(bytes, all, '', signal)
-  const folder = top && declares(top, module) ? '' : await folderOf(bytes, all, module, signal)
+  const folder = (await tryGoMod(top))?.module === module ? '' : await folderOf(bytes, all, module, signal)
   const own = inFolder(all, folder)
   const goMod = folder === '' ? top : await goModIn(bytes, own, '', signal)
-  const kept = await choose(own, goMod)
+  const kept = await choose(own, await tryGoMod(goMod))
   checkTotals(
     kept.map(({ entry }) => entry),
     bytes.size,
@@ -60,9 +64,9 @@ interface SourceFile {
 }
 
 const DOCUMENT_LIMIT = 16 * 1024 * 1024
+/** Each folder on the way to a file is looked up by its whole path. */
+const MOST_LEVELS = 100
 const LICENSE = 'LICENSE'
-/** The number of files checked before other requests get their turn. */
-const TURN = 1000
 
 function filesBelow(prefix: string, entries: readonly ZipEntry[]): SourceFile[] {
   return entries.flatMap((entry) => {
@@ -96,22 +100,19 @@ async function folderOf(
   const found: string[] = []
   for (const folder of foldersOf(module)) {
     const goMod = await goModIn(bytes, files, folder, signal)
-    if (goMod && declares(goMod, module)) found.push(folder)
+    if ((await tryGoMod(goMod))?.module === module) found.push(folder)
   }
   if (found.length > 1) throw invalid(`has ${module} in more than one folder: ${found.join(', ')}`)
   return found[0] ?? ''
 }
 
 /** A go.mod of another module may be invalid. */
-function declares(goMod: Buffer, module: string): boolean {
-  return tryGoMod(goMod)?.module === module
-}
-
-function tryGoMod(goMod: Buffer | undefined): GoMod | undefined {
+async function tryGoMod(goMod: Buffer | undefined): Promise<GoMod | undefined> {
   try {
-    return goMod && parseGoMod(goMod)
-  } catch {
-    return undefined
+    return goMod && (await readGoMod(goMod, undefined, { client: 'Go modules' }))
+  } catch (error) {
+    if (isRefusedInput(error)) return undefined
+    throw error
   }
 }
 
@@ -128,16 +129,17 @@ function inFolder(files: readonly SourceFile[], folder: string): SourceFile[] {
 }
 
 /** The order of these rules matters: files that are left out may have any name. */
-async function choose(files: readonly SourceFile[], goMod: Buffer | undefined): Promise<SourceFile[]> {
-  const isVendored = vendoring(tryGoMod(goMod)?.language)
+async function choose(files: readonly SourceFile[], goMod: GoMod | undefined): Promise<SourceFile[]> {
+  const isVendored = vendoring(goMod?.language)
   const nested = new Set(
     files.flatMap(({ path, entry }) => (/\/go\.mod$/i.test(path) && !entry.isIrregular ? parentOf(path) : [])),
   )
   const collisions = new Collisions()
   const kept: SourceFile[] = []
-  for (const [i, file] of files.entries()) {
-    if (i % TURN === TURN - 1) await setImmediate()
+  for (const file of files) {
+    if (pace.isDue) await pace.rest()
     const { path, entry } = file
+    if (path.split('/').length > MOST_LEVELS) throw pastLimit('A path in the archive', MOST_LEVELS, 'levels')
     if (isVendored(path) || isWithin(path, nested) || path === '.hg_archival.txt') continue
     const fault = faultOfFile(path)
     if (fault !== undefined) throw invalid(`has a file whose path ${fault}: ${quoted(path)}`)

@@ -3,9 +3,12 @@
  * path and stored unchanged, so that times and contents are those of the upstream. The same applies to paths below sumdb/, where a proxy
  * gives access to checksum databases (golang.org/design/25530-sumdb): the go command verifies their contents, whatever the source.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion, PackageListing } from '../../protocol/kinds/listing.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { isObject, parseJson } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { parseModuleFile } from './address.js'
@@ -15,6 +18,7 @@ import { parseVersion, pseudoTime } from './version.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 const MAX_VERSION = 256
+const MOST_LINES = 100_000
 /** Tiles and records never change, but `supported` and `latest` can. */
 const DATABASE =
   /^(sumdb\/[^@]+?)\/(?:(supported|latest)|lookup\/.+|tile\/\d+\/(?:data|\d+)\/(?:x\d{3}\/)*\d{3}(?:\.p\/\d+)?)$/s
@@ -40,9 +44,15 @@ export async function parseList(
   asking: Pick<DocumentSource, 'read'>,
 ): Promise<PackageListing> {
   const text = Buffer.from(document).toString('latin1')
-  const lines = text.split('\n').map((line) => line.trim().split(/\s+/, 2))
-  const offers = lines.flatMap(([version = '', time]) => offer(version, isoTime(time)))
-  if (offers.length === 0 && lines.some(([version]) => version !== ''))
+  const lines = text.split('\n', MOST_LINES + 1)
+  if (lines.length > MOST_LINES) throw pastLimit("The upstream's list of versions", MOST_LINES, 'lines')
+  const offers: OfferedVersion[] = []
+  for (const line of lines) {
+    if (pace.isDue) await pace.rest()
+    const [version = '', time] = line.trim().split(/\s+/, 2)
+    offers.push(...offer(version, isoTime(time)))
+  }
+  if (offers.length === 0 && text.trim() !== '')
     throw new RegistryError('upstream', `The upstream's answer is no list of versions of ${name}`)
   const versions = offers.length > 0 ? offers : await latest(name, asking)
   return {

@@ -2,11 +2,14 @@
  * Inspects a chart's archive while it streams: finds its Chart.yaml as Helm does, in the only folder of the archive. Any violation aborts the
  * transfer, so that nothing is stored.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
+import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { type TgzLimits, watchTgz } from '../archive/gunzip.js'
-import type { TarFile } from '../archive/tar.js'
-import { type ChartMetadata, parseChartYaml } from './metadata.js'
+import type { TarFile, TarVisitor } from '../archive/tar.js'
+import { readChartYaml } from './chart.reader.js'
+import type { ChartMetadata } from './metadata.js'
 
 /** Helm itself refuses charts that unpack to more. */
 const LIMITS: TgzLimits = {
@@ -14,6 +17,7 @@ const LIMITS: TgzLimits = {
   tar: { entries: 50_000, name: 4096 },
 }
 const DOCUMENT_BYTES = 512 * 1024
+const STORED_CHARTS: ReadingClient = { client: 'stored charts' }
 const [CHART, REQUIREMENTS] = ['Chart.yaml', 'requirements.yaml']
 
 export interface ReadChart {
@@ -26,24 +30,34 @@ export class ChartReader {
   readonly #documents = new Map<string, { bytes: Buffer; modified: number }>()
   readonly #seen = new Set<string>()
   readonly #onName: (name: string) => void
+  readonly #client: ReadingClient
   #chart: ReadChart | undefined
 
   /** `onName` is called once the chart's name is known, usually with the first bytes. It may throw, which ends the transfer. */
-  constructor(onName: (name: string) => void = () => undefined) {
+  constructor(onName: (name: string) => void = () => undefined, client: ReadingClient = STORED_CHARTS) {
+    this.#client = client
     this.#onName = onName
   }
 
   /** Yields the same bytes. The stream only ends normally when the chart is complete and valid. Throws `invalid`. */
   async *watch(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
-    yield* watchTgz(
-      body,
-      { file: (file) => this.#wanted(file), content: (file, bytes) => this.#content(file, bytes) },
-      LIMITS,
-    )
+    const visitor: TarVisitor = {
+      file: (file) => this.#wanted(file),
+      content: ({ path, modified }, bytes) => void this.#documents.set(nameIn(path), { bytes, modified }),
+    }
+    let metadata: ChartMetadata | undefined
+    for await (const chunk of watchTgz(body, visitor, LIMITS)) {
+      metadata ??= await this.#named()
+      yield chunk
+    }
+    metadata ??= await this.#named()
     const document = this.#documents.get(CHART)
-    if (!document) throw invalid(`has no ${CHART} in its folder`)
+    if (!document || !metadata) throw invalid(`has no ${CHART} in its folder`)
+    const more = this.#documents.get(REQUIREMENTS)?.bytes
     this.#chart = {
-      metadata: parseChartYaml(document.bytes, this.#documents.get(REQUIREMENTS)?.bytes),
+      metadata: more
+        ? await readChartYaml(Buffer.concat([document.bytes, more]), document.bytes.length, this.#client)
+        : metadata,
       packedAt: new Date(document.modified * 1000).toISOString().replace('.000Z', 'Z'),
     }
   }
@@ -61,14 +75,16 @@ export class ChartReader {
     // Which of two files wins, or of two that differ only in case, would depend on the program that unpacks the chart.
     if (this.#seen.has(lower)) throw invalid(`has more than one ${name}`)
     this.#seen.add(lower)
-    if (size > DOCUMENT_BYTES) throw invalid(`has a ${name} that is too large`)
+    if (size > DOCUMENT_BYTES) throw invalid(`has a ${name} that is too large: more than ${DOCUMENT_BYTES} bytes`)
     return name === CHART || name === REQUIREMENTS ? size : undefined
   }
 
-  #content({ path, modified }: TarFile, bytes: Buffer): void {
-    const name = nameIn(path)
-    this.#documents.set(name, { bytes, modified })
-    if (name === CHART) this.#onName(parseChartYaml(bytes).name)
+  /** Reads Chart.yaml and tells the name. Returns undefined if the file has not arrived yet. */
+  async #named(): Promise<ChartMetadata | undefined> {
+    const bytes = this.#documents.get(CHART)?.bytes
+    const metadata = bytes && (await readChartYaml(bytes, bytes.length, this.#client))
+    if (metadata) this.#onName(metadata.name)
+    return metadata
   }
 }
 

@@ -1,6 +1,8 @@
 /** Lists another chart repository, such as ChartMuseum, by its index.yaml. The index does not name provenance files, so each is asked for. */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { eachOf, requireDocument, withFileTimes } from '../text/inventory.js'
 import { stringIn } from '../text/json.js'
@@ -25,9 +27,10 @@ export const inventory: Inventory = {
   },
 }
 
-function* archivesIn(index: Uint8Array, base: URL): Generator<InventoryFile, void, undefined> {
+async function* archivesIn(index: Uint8Array, base: URL): AsyncGenerator<InventoryFile, void, undefined> {
   for (const [name, part] of chartsIn(index))
     for (const entry of versionsIn(part)) {
+      if (pace.isDue) await pace.rest()
       if (!isYamlObject(entry) || entry.removed === 'true') continue
       const path = archivePath({ name, version: stringIn(entry.version) })
       const location = linkFrom(base, Array.isArray(entry.urls) ? entry.urls[0] : undefined)?.href

@@ -3,9 +3,6 @@
  * A signature policy and clients verify the signature; here the file only has to be about the chart that it is stored with.
  */
 import { RegistryError } from '../../protocol/errors.js'
-import type { HeldFile } from '../../protocol/records.js'
-import type { Repository } from '../../protocol/repository.js'
-import { collect } from '../../protocol/runtime/chunks.js'
 import { signedText } from '../text/clear-signed.js'
 import { isYamlObject, parseYaml } from '../text/yaml.js'
 import { type ChartMetadata, metadataOf } from './metadata.js'
@@ -39,10 +36,6 @@ export function parseSignedText(signed: Uint8Array): Provenance {
     return digest === undefined ? [] : [[name, digest]]
   })
   return { chart: metadataOf(chart), files: new Map(named) }
-}
-
-export async function readProvenance(repository: Pick<Repository, 'open'>, file: HeldFile): Promise<Provenance> {
-  return parseProvenance(await collect((await repository.open(file)).read(), PROVENANCE_LIMIT))
 }
 
 /** Throws `invalid` unless the file is about this archive, because Helm would refuse the chart later. */

@@ -2,8 +2,10 @@
  * PUT /v2/{name}/manifests/{reference}: `helm push`. The chart's name and version are read from its archive, so that a manifest cannot
  * claim others. Manifests about charts, such as signatures, are stored as in any OCI repository.
  */
+
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { FileRecord } from '../../protocol/records.js'
 import { failure } from '../oci/failure.js'
 import type { Descriptor } from '../oci/manifest.js'
@@ -19,7 +21,8 @@ import { subjectOf } from '../oci/relations.js'
 import { beginUpload } from '../oci/uploads.js'
 import { type ReadChart, readChart } from './archive.js'
 import { ARCHIVE, CONFIG, OLD_ARCHIVE, PROVENANCE } from './artifact.js'
-import { checkProvenance, readProvenance } from './provenance.js'
+import { readProvenanceText } from './chart.reader.js'
+import { checkProvenance } from './provenance.js'
 import { publishChart } from './store.js'
 import { isVersion, tagOf } from './version.js'
 
@@ -50,7 +53,14 @@ export async function putManifest(call: ManifestCall): Promise<Reply> {
       `Chart.yaml has the version ${metadata.version}, not ${other}; a version like 1.10 needs quotes there`,
     )
   const provenance = layers.provenance && (await blob(call, name, layers.provenance))
-  if (provenance) checkProvenance(await readProvenance(call.repository, provenance), metadata, archive)
+  if (provenance) {
+    const signed = (await call.repository.open(provenance)).read()
+    checkProvenance(
+      await readProvenanceText(signed, undefined, clientOf(call.request, call.principal)),
+      metadata,
+      archive,
+    )
+  }
   const tags = [...new Set([tag, ...pushed.tags])]
   await publishChart(call, { metadata, archive, provenance, manifest: { ...pushed, tags } })
   return acceptedReply(call, pushed)

@@ -3,9 +3,11 @@
  * blobs and the manifest that `helm push` would. The name of a chart is inside its archive, so the handlers check access once they have read
  * it.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { StoredBlob } from '../../protocol/records.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { digestOf } from '../oci/digest.js'
@@ -14,8 +16,9 @@ import { recordBlob } from '../oci/record-blob.js'
 import { readForm } from '../text/form.js'
 import { ChartReader, type ReadChart, readChart } from './archive.js'
 import { configOf, manifestOf } from './artifact.js'
+import { readProvenanceText } from './chart.reader.js'
 import { archivePath, PROVENANCE_SUFFIX, provenancePath } from './name.js'
-import { checkProvenance, PROVENANCE_LIMIT, parseProvenance } from './provenance.js'
+import { checkProvenance, PROVENANCE_LIMIT, type Provenance } from './provenance.js'
 import { publishChart, refuseOtherBytes } from './store.js'
 import { tagOf } from './version.js'
 
@@ -52,7 +55,7 @@ export async function putFile(call: RouteCall<{ file: string }>): Promise<Reply>
   const { file } = call.params
   if (file.endsWith(PROVENANCE_SUFFIX)) {
     const bytes = await readProvenanceFile(call.request.body)
-    checkName(file, `${fileName(parseProvenance(bytes).chart)}${PROVENANCE_SUFFIX}`)
+    checkName(file, `${fileName((await provenanceIn(call, bytes)).chart)}${PROVENANCE_SUFFIX}`)
     await addProvenance(call, bytes)
     return saved()
   }
@@ -94,7 +97,7 @@ async function readUpload(call: RouteCall<unknown>): Promise<{ archive?: Archive
 
 async function receiveArchive(call: RouteCall<unknown>, part?: AsyncIterable<Uint8Array>): Promise<Archive> {
   const { body, length, signal } = call.request
-  const reader = new ChartReader((name) => call.requireAccess('write', name))
+  const reader = new ChartReader((name) => call.requireAccess('write', name), clientOf(call.request, call.principal))
   // Whether a repository accepts charts is told to those who may publish this one.
   if (!call.repository.target) for await (const _ of reader.watch(part ?? body));
   const options = { limit: ARCHIVE_LIMIT, signal, ...(part || length === undefined ? {} : { length }) }
@@ -106,8 +109,12 @@ function readProvenanceFile(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return collect(body, PROVENANCE_LIMIT)
 }
 
+function provenanceIn({ request, principal }: RouteCall<unknown>, bytes: Buffer): Promise<Provenance> {
+  return readProvenanceText(bytes, undefined, clientOf(request, principal))
+}
+
 async function addProvenance(call: RouteCall<unknown>, bytes: Buffer): Promise<void> {
-  const { chart } = parseProvenance(bytes)
+  const { chart } = await provenanceIn(call, bytes)
   call.requireAccess('write', chart.name)
   call.target()
   const { repository } = call
@@ -121,7 +128,7 @@ async function addProvenance(call: RouteCall<unknown>, bytes: Buffer): Promise<v
 async function store(call: RouteCall<unknown>, archive: Archive, signed: Buffer | undefined): Promise<void> {
   const { metadata, stored } = archive
   const { repository, request } = call
-  if (signed) checkProvenance(parseProvenance(signed), metadata, stored)
+  if (signed) checkProvenance(await provenanceIn(call, signed), metadata, stored)
   const before = await repository.file(archivePath(metadata))
   refuseOtherBytes(repository, metadata, before, stored)
   const isHere = before?.digest === stored.digest

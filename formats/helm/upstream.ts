@@ -1,8 +1,9 @@
 /** Reads classic chart repositories as upstreams. All charts are in index.yaml, with URLs that may lead to other hosts. */
-import { setImmediate } from 'node:timers/promises'
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { isObject, parseJson } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { isYamlObject, parseYaml, type YamlValue } from '../text/yaml.js'
@@ -11,8 +12,6 @@ import { INDEX } from './index-set.js'
 import { type ChartMetadata, metadataOf } from './metadata.js'
 import { archivePath, PROVENANCE_SUFFIX, provenancePath } from './name.js'
 
-/** Versions that are parsed between two turns of the event loop. */
-const TURN = 20
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 
 interface OfferedChart {
@@ -35,9 +34,8 @@ export const upstream: UpstreamProtocol = {
 
 async function parseCharts(name: string, part: Uint8Array, source: DocumentSource): Promise<UpstreamListing> {
   const charts = new Map<string, OfferedChart>()
-  let count = 0
   for (const version of versionsIn(part)) {
-    if (++count % TURN === 0) await setImmediate()
+    if (pace.isDue) await pace.rest()
     const chart = offered(name, version, source.base)
     if (chart && !charts.has(chart.metadata.version)) charts.set(chart.metadata.version, chart)
   }
@@ -122,7 +120,7 @@ export function* chartsIn(index: Uint8Array): Generator<readonly [name: string, 
   }
 }
 
-/** The versions in the part of a chart. Skips those that cannot be read, as Helm does. */
+/** The versions in the part of a chart. One that cannot be read is null: Helm skips those, and the caller may pause. */
 export function* versionsIn(part: Uint8Array): Generator<YamlValue> {
   const text = Buffer.from(part).toString('utf8')
   if (text.startsWith('[')) {
@@ -137,6 +135,7 @@ export function* versionsIn(part: Uint8Array): Generator<YamlValue> {
       yield parseYaml(' '.repeat(dash.length) + item, 'A version in the index')
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
+      yield null
     }
   }
 }

@@ -2,20 +2,19 @@
  * Finds the prefix that selects a plugin on the command line ("mvn hello:greet") in the descriptor in its jar. The prefix is recorded with
  * the plugin's group, where Maven looks it up.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { HeldFile, Step } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
 import { quoted } from '../text/quoted.js'
-import { childText, parseXml } from '../text/xml.js'
 import { type PluginEntry, pluginVersion, readPlugin } from './entry.js'
 import { type ArtifactPath, packageOfGroup } from './layout.js'
-import { MAVEN_XML } from './pom.js'
+import { DESCRIPTOR_LIMIT, readPluginXml } from './pom.reader.js'
 
 export const PLUGIN = 'maven-plugin'
 const DESCRIPTOR = 'META-INF/maven/plugin.xml'
-const DESCRIPTOR_LIMIT = 8 * 1024 * 1024
 /** Only one entry is unpacked, so the limits are loose: the stated sizes of the others do not matter. */
 const ZIP_LIMITS: ZipLimits = {
   directory: 16 * 1024 * 1024,
@@ -25,7 +24,6 @@ const ZIP_LIMITS: ZipLimits = {
   ratio: 1000,
   ratioFrom: 64 * 1024 ** 3,
 }
-const XML_LIMITS = { elements: 400_000, depth: 100, ...MAVEN_XML }
 
 /**
  * Returns undefined when the jar does not describe a plugin. Throws `invalid` when the descriptor is broken or describes another plugin.
@@ -40,18 +38,20 @@ export async function readDescriptor(
   await checkHeaders(bytes, entries)
   const found = entries.find(({ name }) => name === DESCRIPTOR)
   if (!found) return undefined
-  const plugin = parseXml(await readEntry(bytes, found, DESCRIPTOR_LIMIT), XML_LIMITS, `The jar's ${DESCRIPTOR}`)
+  const plugin = await readPluginXml(await readEntry(bytes, found, DESCRIPTOR_LIMIT), undefined, {
+    client: repository.key,
+  })
   for (const [field, expected] of [
     ['groupId', group],
     ['artifactId', artifact],
   ] as const) {
-    const said = childText(plugin, field)
+    const said = plugin[field]
     if (said !== undefined && said !== expected)
       throw invalid(`The jar's ${DESCRIPTOR} names the ${field} ${said.slice(0, 200)}, and its path ${expected}`)
   }
-  const prefix = childText(plugin, 'goalPrefix') ?? usualPrefix(artifact)
+  const prefix = plugin.goalPrefix ?? usualPrefix(artifact)
   if (!/^[\w.-]{1,100}$/.test(prefix)) throw invalid(`${quoted(prefix)} is no plugin prefix`)
-  return { prefix, artifactId: artifact, name: (childText(plugin, 'name') ?? artifact).slice(0, 500) }
+  return { prefix, artifactId: artifact, name: (plugin.name ?? artifact).slice(0, 500) }
 }
 
 /** The steps that list the plugin in its group. Empty when it is already listed. */

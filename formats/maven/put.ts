@@ -3,11 +3,13 @@
  * compared and not stored. Metadata is not stored either, because it is generated from the records here; its arrival only says that a
  * deploy has ended.
  */
+
 import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
-import { waivable } from '../../protocol/format/imported-file.js'
+import { waivable, waivableReading } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { FileRecord, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import {
@@ -24,7 +26,8 @@ import { putChecksum } from './checksum.js'
 import { showFinishedVersions } from './finished.js'
 import { type ArtifactPath, checksumOf, metadataFolder, parseArtifact } from './layout.js'
 import { checkVersionPolicy } from './policy.js'
-import { POM_LIMIT, type Pom, parsePom } from './pom.js'
+import { POM_LIMIT, type Pom } from './pom.js'
+import { readPom } from './pom.reader.js'
 import { recordFile } from './record.js'
 
 type FileCall = RouteCall<{ path: string }>
@@ -78,7 +81,7 @@ async function compareWithStored({ request }: FileCall, present: FileRecord, exp
 }
 
 async function receive(
-  { request }: FileCall,
+  { request, principal }: FileCall,
   target: PublishTarget,
   at: ArtifactPath,
   expected: Digests,
@@ -88,7 +91,7 @@ async function receive(
     throw new RegistryError('invalid', 'Send the file without a Content-Encoding: it is stored as it arrives')
   const poms: Pom[] = []
   const isPom = at.rest === '.pom'
-  const stored = await target.receive(isPom ? parseWhileStreaming(request, at, poms) : body, {
+  const stored = await target.receive(isPom ? parseWhileStreaming({ request, principal }, at, poms) : body, {
     hashes: HASHES,
     limit: isPom ? POM_LIMIT : FILE_LIMIT,
     signal,
@@ -100,7 +103,7 @@ async function receive(
 
 /** Yields the same bytes. The stream only ends normally when they are a valid POM, so that no invalid POM is stored. */
 async function* parseWhileStreaming(
-  request: FileCall['request'],
+  { request, principal }: Pick<FileCall, 'request' | 'principal'>,
   at: ArtifactPath,
   poms: Pom[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -109,5 +112,6 @@ async function* parseWhileStreaming(
     chunks.push(Buffer.from(chunk))
     yield chunk
   }
-  poms.push(waivable(request, () => parsePom(Buffer.concat(chunks), at)) ?? { packaging: '', about: {} })
+  const reading = readPom(Buffer.concat(chunks), at, clientOf(request, principal))
+  poms.push((await waivableReading(request, reading)) ?? { packaging: '', about: {} })
 }

@@ -1,23 +1,20 @@
 /** The advisories that the registry knows, in the two forms in which npm's clients read them. */
+
 import type { AuditFinding, RepositoryAudit } from '../../protocol/advisories/audit.js'
 import { rangeText } from '../../protocol/advisories/json.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { Budget } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { hash32 } from '../../protocol/runtime/hash32.js'
 import { advisoryUrl, clientSeverity, isAmong } from '../text/audit.js'
-import { isObject, type JsonObject, own } from '../text/json.js'
+import { isObject, type JsonObject } from '../text/json.js'
+import type { AuditedPackage } from './audit.reader.js'
 
 export const NPM_SEVERITIES = ['info', 'low', 'moderate', 'high', 'critical']
 
-/** A package in the tree that a client sends. */
-interface TreeNode {
-  name: string
-  value: JsonObject
-  /** The node in whose `dependencies` it stands, and the first one that requires it. */
-  holder: TreeNode | undefined
-  user?: TreeNode | undefined
-}
-
 const LONGEST_PATH = 50
+/** A report is written in one piece. */
+const REPORT = { findings: 50_000, 'characters in paths': 5_000_000 }
 
 /** The entries of one package in a bulk report. `told`: those of the upstreams, which are not repeated. */
 export async function bulkEntries(
@@ -27,51 +24,56 @@ export async function bulkEntries(
   told: readonly unknown[],
 ): Promise<JsonObject[]> {
   const entries = new Map<string, JsonObject>()
-  for (const version of new Set(versions))
-    for (const finding of await audit.findings(name, version))
-      if (!isAmong(finding.advisory, told)) entries.set(finding.advisory.id, entryOf(name, finding, request))
+  const seen = new Set<string>()
+  for (const version of new Set(versions)) {
+    if (pace.isDue) await pace.rest()
+    for (const finding of await audit.findings(name, version)) {
+      const { advisory } = finding
+      if (!seen.has(advisory.id) && !isAmong(advisory, told)) entries.set(advisory.id, entryOf(name, finding, request))
+      seen.add(advisory.id)
+    }
+  }
   return [...entries.values()]
 }
 
 /** The report about a whole tree. `told`: the advisories of the upstreams, which are not repeated. */
 export async function treeReport(
   { audit, request }: { audit: RepositoryAudit; request: HttpRequest },
-  tree: JsonObject,
+  packages: readonly AuditedPackage[],
   told: readonly unknown[],
 ): Promise<JsonObject> {
-  const nodes = nodesOf(tree)
+  const budget = new Budget('The report of the audit', REPORT)
+  const toldAbout = new Map<unknown, unknown[]>()
+  for (const one of told.filter(isObject))
+    toldAbout.set(one.module_name, [...(toldAbout.get(one.module_name) ?? []), one])
   const advisories = new Map<number, ReturnType<typeof treeEntry>>()
   const actions: JsonObject[] = []
   const counts = Object.fromEntries(NPM_SEVERITIES.map((severity) => [severity, 0]))
-  for (const node of nodes) {
-    const { name, value } = node
-    const { version, dev } = value
-    if (typeof version !== 'string') continue
+  for (const audited of packages) {
+    if (pace.isDue) await pace.rest()
+    const { name, version, isDev, isOptional } = audited
+    if (version === undefined) continue
     for (const finding of await audit.findings(name, version)) {
-      if (
-        isAmong(
-          finding.advisory,
-          told.filter((one) => isObject(one) && one.module_name === name),
-        )
-      )
-        continue
+      if (isAmong(finding.advisory, toldAbout.get(name) ?? [])) continue
       const made = treeEntry(name, finding, request)
       const entry = advisories.get(made.id) ?? made
       advisories.set(entry.id, entry)
-      const path = pathOf(node)
+      const path = pathOf(audited, packages)
+      budget.spend('findings')
+      budget.spend('characters in paths', path.length + version.length)
       entry.findings.push({ version, paths: [path] })
       counts[entry.severity] = (counts[entry.severity] ?? 0) + 1
-      const resolves = [{ id: entry.id, path, dev: dev === true, optional: value.optional === true, bundled: false }]
+      const resolves = [{ id: entry.id, path, dev: isDev, optional: isOptional, bundled: false }]
       actions.push({ action: 'review', module: name, resolves })
     }
   }
-  const devDependencies = nodes.filter(({ value }) => value.dev === true).length
+  const devDependencies = packages.filter(({ isDev }) => isDev).length
   const metadata = {
     vulnerabilities: counts,
-    dependencies: nodes.length - devDependencies,
+    dependencies: packages.length - devDependencies,
     devDependencies,
-    optionalDependencies: nodes.filter(({ value }) => value.optional === true).length,
-    totalDependencies: nodes.length,
+    optionalDependencies: packages.filter(({ isOptional }) => isOptional).length,
+    totalDependencies: packages.length,
   }
   return { actions, advisories: Object.fromEntries(advisories), muted: [], metadata }
 }
@@ -111,43 +113,9 @@ function treeEntry(name: string, finding: AuditFinding, request: HttpRequest) {
   }
 }
 
-/** All packages of a tree. Clients hoist packages, so the way to one follows `requires` as Node would resolve them. */
-function nodesOf(tree: JsonObject): TreeNode[] {
-  const root: TreeNode = { name: '', value: tree, holder: undefined }
-  const byValue = new Map<unknown, TreeNode>([[tree, root]])
-  for (const holder of byValue.values())
-    for (const [name, value] of Object.entries(dependenciesOf(holder)))
-      if (isObject(value)) byValue.set(value, { name, value, holder })
-  const reached = new Set([root])
-  for (const user of reached)
-    for (const name of Object.keys(isObject(user.value.requires) ? user.value.requires : {})) {
-      const node = byValue.get(resolve(user, name))
-      if (!node || reached.has(node)) continue
-      node.user = user
-      reached.add(node)
-    }
-  return [...byValue.values()].slice(1)
-}
-
-function resolve(from: TreeNode, name: string): unknown {
-  for (let node: TreeNode | undefined = from; node; node = node.holder) {
-    const found = own(dependenciesOf(node), name)
-    if (found !== undefined) return found
-  }
-  return undefined
-}
-
-function dependenciesOf({ value }: TreeNode): JsonObject {
-  return isObject(value.dependencies) ? value.dependencies : {}
-}
-
-function pathOf(last: TreeNode): string {
+function pathOf(last: AuditedPackage, packages: readonly AuditedPackage[]): string {
   const names: string[] = []
-  for (
-    let node: TreeNode | undefined = last;
-    node?.holder && names.length < LONGEST_PATH;
-    node = node.user ?? node.holder
-  )
-    names.unshift(node.name)
+  for (let one: AuditedPackage | undefined = last; one && names.length < LONGEST_PATH; one = packages[one.via])
+    names.unshift(one.name)
   return names.join('>')
 }

@@ -2,11 +2,13 @@
  * PUT /{pkg}: `npm publish`, and all other changes that clients make by sending a packument back. The tarball streams into the store while
  * the document around it is still arriving. The version is committed only after all checks have passed.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { HeldFile, Package, Position, Step } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
@@ -31,7 +33,7 @@ import { attestationsPath, type Provenance, parseBundle } from './provenance.js'
 import { checkPublish, type PublishedVersion, type ReceivedTarball } from './publish-body.js'
 import { entryFor, hasInstallScript } from './published-entry.js'
 import { isPublished, PUBLISHED_TAGS } from './republish.js'
-import { type Inspected, Inspection } from './tarball.js'
+import { type Inspected, Inspection, MANIFEST_VALUES } from './tarball.js'
 
 type PackageCall = RouteCall<{ package: string }>
 
@@ -55,7 +57,8 @@ export async function putPackage(call: PackageCall): Promise<Reply> {
       tarballs.push(await receive(call, target, file, data))
     },
   })
-  const document = parseJson(text)
+  if (pace.isDue) await pace.rest()
+  const document = parseJson(text, 'The body', MANIFEST_VALUES)
   if (!isObject(document)) throw new RegistryError('invalid', 'The body is not an object')
   const [tarball] = tarballs
   return tarball ? publish(call, target, document, tarball) : edit(call, document, { mayRemove: false })
@@ -115,6 +118,7 @@ async function publish(
 ): Promise<Reply> {
   const { package: name } = call.params
   if (await isPublished(call, target, document, tarball)) return acceptedReply(name, tarball.known?.last ?? 0)
+  if (pace.isDue) await pace.rest()
   const published = checkPublish(document, name, tarball, call.request.imported ? [] : ['latest'])
   refusePrivacy(call, document, published.entry)
   const entry = waivable(call.request, () => entryFor(published.entry, tarball.inspected)) ?? published.entry

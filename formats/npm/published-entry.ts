@@ -3,9 +3,11 @@
  * npm reads the manifest before a prepack script changes the file. Installers read some fields from one and some from the other, and people
  * who review a package see only one. So all fields that installers use come from the tarball, in the notation that npm gives them.
  */
+
 import { posix } from 'node:path'
 import semver from 'semver'
 import { RegistryError } from '../../protocol/errors.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { unscoped } from './name.js'
 import type { Inspected } from './tarball.js'
@@ -66,6 +68,14 @@ function quoteValue(value: unknown): string {
 
 type Texts = Map<string, string>
 
+/** Every packument repeats these lists for each version. */
+const MOST_LISTED = 10_000
+
+function few<T>(list: T[]): T[] {
+  if (list.length > MOST_LISTED) throw pastLimit('The package.json', MOST_LISTED, 'dependencies, scripts or commands')
+  return list
+}
+
 function dependenciesOf({ dependencies }: JsonObject): Texts {
   return ranges(dependencies)
 }
@@ -96,7 +106,7 @@ function scriptsOf({ scripts }: JsonObject): Texts {
 /** The paths of the commands, by name. */
 export function commandsOf({ bin, name }: JsonObject): Texts {
   const found: Texts = new Map()
-  for (const [command, path] of written(bin, name)) {
+  for (const [command, path] of few(written(bin, name))) {
     const [known, target] = [posix.basename(plain(command)), typeof path === 'string' ? plain(path) : '']
     if (known !== '' && target !== '') found.set(known, target)
   }
@@ -115,10 +125,10 @@ function plain(path: string): string {
 
 /** Also accepts the notations of old packages: a list or a string of "name@range". */
 function ranges(value: unknown): Texts {
-  const list = typeof value === 'string' ? value.trim().split(/[\s,]+/) : value
+  const list = typeof value === 'string' ? value.trim().split(/[\s,]+/, MOST_LISTED + 1) : value
   if (!Array.isArray(list)) return texts(list)
   return new Map(
-    list
+    few(list)
       .filter((one) => typeof one === 'string' && one !== '')
       .map((one: string): [string, string] => {
         const [name = '', ...range] = one.trim().split(/(:?[@\s><=])/)
@@ -128,7 +138,7 @@ function ranges(value: unknown): Texts {
 }
 
 function texts(value: unknown): Texts {
-  const entries = isObject(value) ? Object.entries(value) : []
+  const entries = isObject(value) ? few(Object.keys(value)).map((name) => [name, value[name]] as const) : []
   return new Map(
     entries.flatMap(([name, one]): [string, string][] => (typeof one === 'string' ? [[name, one.trim()]] : [])),
   )

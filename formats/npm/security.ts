@@ -12,35 +12,37 @@ import { gzip } from 'node:zlib'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { pace } from '../../protocol/reading/pace.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import { ofUpstreams } from '../text/audit.js'
-import { readJson } from '../text/body.js'
+import { readBody } from '../text/body.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
-import { quoted } from '../text/quoted.js'
 import { parseAnswer } from '../text/upstream-answer.js'
+import { AUDIT_BYTES, readAuditedTree, readAuditedVersions, readPublicTree } from './audit.reader.js'
 import { bulkEntries, NPM_SEVERITIES, treeReport } from './audit-report.js'
 
-const BODY_LIMIT = 8 * 1024 * 1024
-/** Several times the number in the largest projects. */
-const MAX_NAMES = 50_000
 const NO_STORE = { 'cache-control': 'no-store' }
 const BULK = '-/npm/v1/security/advisories/bulk'
 
-const compress = promisify<Buffer, Buffer>(gzip)
+const compress = promisify<Uint8Array, Buffer>(gzip)
 
 export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
-  const versions = await readObject(call)
-  const answers = await requestReports(call, BULK, Object.keys(versions), (told) =>
-    Object.fromEntries(told.map((name) => [name, versions[name]])),
-  )
+  const { request, principal } = call
+  const sent = await readAuditedVersions(await readBody(request, AUDIT_BYTES), undefined, clientOf(request, principal))
+  const versions = new Map(sent)
+  const answers = await requestReports(call, BULK, [...versions.keys()], async (told) => {
+    await pace.rest()
+    return Buffer.from(`{${told.map((name) => `${JSON.stringify(name)}:${JSON.stringify(versions.get(name))}`)}}`)
+  })
   const merged = new Map<string, unknown[]>()
   for (const answer of answers)
     for (const [name, advisories] of Object.entries(answer))
       if (Array.isArray(advisories)) merged.set(name, [...(merged.get(name) ?? []), ...advisories])
   const audit = call.audit()
   if (audit)
-    for (const [name, listed] of Object.entries(versions)) {
+    for (const [name, listed] of versions) {
       const told = merged.get(name) ?? []
-      const known = await bulkEntries({ audit, request: call.request }, name, versionsIn(name, listed), told)
+      const known = await bulkEntries({ audit, request }, name, listed, told)
       if (known.length > 0) merged.set(name, [...told, ...known])
     }
   return json(Object.fromEntries(merged), 200, NO_STORE)
@@ -48,15 +50,16 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
 
 /** The older API, which receives the whole dependency tree: npm 6, pnpm up to version 10. */
 export async function auditTree(call: RouteCall<unknown>): Promise<Reply> {
-  const tree = await readObject(call)
-  const names = new Set<string>()
-  collectNames(tree, names)
+  const client = clientOf(call.request, call.principal)
+  const tree = await readBody(call.request, AUDIT_BYTES)
+  const { names, packages } = await readAuditedTree(tree, undefined, client)
   const path = call.request.path.endsWith('/quick') ? '-/npm/v1/security/audits/quick' : '-/npm/v1/security/audits'
-  const answers = await requestReports(call, path, [...names], (told) => withoutPrivateNames(tree, new Set(told)))
+  const answers = await requestReports(call, path, names, (told) => readPublicTree(tree, told, client))
   const audit = call.audit()
   const told = answers.flatMap(({ advisories }) => (isObject(advisories) ? Object.values(advisories) : []))
-  const known = audit ? [await treeReport({ audit, request: call.request }, tree, told)] : []
+  const known = audit ? [await treeReport({ audit, request: call.request }, packages, told)] : []
   const [first = {}, ...others] = [...answers, ...known]
+  if (pace.isDue) await pace.rest()
   return json(others.reduce(mergeReports, first), 200, NO_STORE)
 }
 
@@ -71,16 +74,15 @@ async function requestReports(
   call: RouteCall<unknown>,
   path: string,
   names: string[],
-  body: (told: readonly string[]) => JsonObject,
+  body: (told: readonly string[]) => Promise<Uint8Array>,
 ): Promise<JsonObject[]> {
-  if (names.length > MAX_NAMES) throw new RegistryError('too_large', `An audit is of at most ${MAX_NAMES} packages`)
   const audit = call.audit()
   const asking = call.consult(names, async (ask, told) => {
     const report = parseAnswer(
       await ask({
         path,
         headers: { 'content-type': 'application/json', 'content-encoding': 'gzip', accept: 'application/json' },
-        body: await compress(Buffer.from(JSON.stringify(body(told)))),
+        body: await compress(await body(told)),
       }),
     )
     if (report !== undefined && !isObject(report))
@@ -97,46 +99,6 @@ async function requestReports(
       : `The upstream of ${call.repository.key} offers no audits: nothing was audited`,
     { code: 'audit_unavailable' },
   )
-}
-
-async function readObject({ request }: RouteCall<unknown>): Promise<JsonObject> {
-  const sent = await readJson(request, BODY_LIMIT)
-  if (!isObject(sent)) throw new RegistryError('invalid', 'The body is not an object')
-  return sent
-}
-
-function versionsIn(name: string, listed: unknown): string[] {
-  if (Array.isArray(listed) && listed.every((version) => typeof version === 'string')) return listed
-  throw new RegistryError('invalid', `The versions of ${quoted(name)} are not a list of texts`)
-}
-
-function collectNames({ name, requires, dependencies }: JsonObject, names: Set<string>): void {
-  if (typeof name === 'string') names.add(name)
-  for (const required of isObject(requires) ? Object.keys(requires) : []) names.add(required)
-  for (const [dependency, node] of isObject(dependencies) ? Object.entries(dependencies) : []) {
-    names.add(dependency)
-    if (isObject(node)) collectNames(node, names)
-  }
-}
-
-/** Removes all other names from the tree, at any depth. The dependencies of a private package move up to its place. */
-function withoutPrivateNames(tree: JsonObject, told: ReadonlySet<string>): JsonObject {
-  const { name, version, requires, dependencies, ...rest } = tree
-  const kept: JsonObject = {}
-  const add = (nodes: unknown): void => {
-    for (const [dependency, node] of isObject(nodes) ? Object.entries(nodes) : []) {
-      if (told.has(dependency)) kept[dependency] ??= isObject(node) ? withoutPrivateNames(node, told) : node
-      else if (isObject(node)) add(node.dependencies)
-    }
-  }
-  add(dependencies)
-  const required = isObject(requires) ? Object.entries(requires).filter(([one]) => told.has(one)) : undefined
-  return {
-    ...rest,
-    ...(name === undefined || (typeof name === 'string' && told.has(name)) ? { name, version } : { version }),
-    ...(required ? { requires: Object.fromEntries(required) } : requires === undefined ? {} : { requires }),
-    ...(dependencies === undefined ? {} : { dependencies: kept }),
-  }
 }
 
 function mergeReports(one: JsonObject, other: JsonObject): JsonObject {

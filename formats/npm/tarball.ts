@@ -2,7 +2,9 @@
  * Inspects an npm tarball while it streams into the store. A broken, dangerous or ambiguous archive aborts the transfer, so that nothing is
  * stored.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
@@ -18,6 +20,8 @@ export interface Inspected {
 }
 
 const MANIFEST_BYTES = 4 * 1024 * 1024
+/** Packages of icons have tens of thousands of `exports`. */
+export const MANIFEST_VALUES = 300_000
 const README_BYTES = 64 * 1024
 const README = /^readme(?:\.[a-z]{1,10})?$/i
 
@@ -44,6 +48,7 @@ export class Inspection {
       content: (file, bytes) => this.#content(file, bytes),
       link: (path) => this.#link(path),
     })
+    if (pace.isDue) await pace.rest()
     this.#result = this.#conclude()
   }
 
@@ -57,7 +62,7 @@ export class Inspection {
     if (!this.#manifest) throw invalid('The tarball has no package.json in its top folder')
     // npm's own parser accepts a byte order mark.
     const bytes = this.#manifest.subarray(this.#manifest.indexOf('\ufeff') === 0 ? 3 : 0)
-    const manifest = parseJson(bytes, "The tarball's package.json")
+    const manifest = parseJson(bytes, "The tarball's package.json", MANIFEST_VALUES)
     if (!isObject(manifest)) throw invalid("The tarball's package.json is not an object")
     return {
       manifest,

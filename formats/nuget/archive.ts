@@ -1,7 +1,9 @@
 /** Inspects a stored package (.nupkg, .snupkg): a zip archive with exactly one .nuspec in its top folder. */
+
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry, unpackOne } from '../archive/zip-content.js'
 import { quoted } from '../text/quoted.js'
@@ -33,6 +35,7 @@ export async function readArchive(bytes: Bytes, signal?: AbortSignal): Promise<P
   const [entry, ...others] = entries.filter(({ name }) => /^[^/]+\.nuspec$/i.test(name))
   if (!entry || others.length > 0) throw invalid(`has ${entry ? 'more than one' : 'no'} .nuspec in its top folder`)
   const document = await readEntry(bytes, entry, NUSPEC_LIMIT, signal)
+  if (pace.isDue) await pace.rest()
   return { entries, nuspec: parseNuspec(document), document }
 }
 
@@ -49,6 +52,7 @@ export function findPart(entries: readonly ZipEntry[], path: string): ZipEntry |
 async function distinctFiles(bytes: Bytes, entries: readonly ZipEntry[], signal?: AbortSignal): Promise<ZipEntry[]> {
   const files = new Map<string, ZipEntry>()
   for (const entry of entries) {
+    if (pace.isDue) await pace.rest()
     if (entry.isFolder) continue
     const { name } = entry
     const other = files.get(partName(name))

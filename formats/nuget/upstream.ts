@@ -2,9 +2,11 @@
  * Reads other NuGet registries of version 3 as upstreams. Their service index says where everything is. The registration of a package
  * becomes its listing; packages are fetched from where the client itself would fetch them.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { UpstreamFile } from '../../protocol/records.js'
 import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
@@ -56,6 +58,7 @@ export async function parseRegistration(
   const versions = new Map<string, OfferedVersion>()
   const urls = new Map<string, string>()
   for await (const leaf of leavesIn(document, source)) {
+    if (pace.isDue) await pace.rest()
     const offer = offerOf(id, leaf)
     if (!offer || versions.has(offer.version)) continue
     const packed = packagePath(id, offer.version)

@@ -2,10 +2,12 @@
  * VulnerabilityInfo: what a restore warns about. It has the vulnerabilities of the upstreams behind the repository, and the advisories that
  * the registry knows. Where neither knows any, the reply is an error, since clients would take an empty list for good news.
  */
+
 import type { VersionSpan } from '../../protocol/advisories/advisory.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
@@ -79,6 +81,7 @@ async function addKnown(call: RouteCall<unknown>, all: Map<string, unknown[]>): 
   const audit = call.audit()
   if (!audit) return
   for (const id of await audit.names()) {
+    if (pace.isDue) await pace.rest()
     const told = all.get(id) ?? []
     const known = (await audit.about(id)).flatMap(({ advisory, entries }) => {
       const url = advisoryUrl(advisory, call.request)

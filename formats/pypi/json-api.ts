@@ -5,10 +5,11 @@
 
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { VersionRecord } from '../../protocol/records.js'
-import { collect } from '../../protocol/runtime/chunks.js'
+import { readCoreMetadata } from './core-metadata.reader.js'
 import { type ListedDistribution, listDistributions, readEntry } from './entry.js'
-import { type CoreMetadata, first, METADATA_LIMIT, parseMetadata } from './metadata.js'
+import { type CoreMetadata, first, METADATA_LIMIT } from './metadata.js'
 import { encodePath, metadataPath, normalName } from './name.js'
 import { readOfferedName } from './offered-name.js'
 import { vulnerabilitiesOf } from './osv.js'
@@ -72,14 +73,18 @@ async function releases({ repository }: RouteCall<unknown>, name: string): Promi
 }
 
 /** Prefers the metadata of a wheel. Returns undefined when no metadata is stored. */
-async function metadataOf({ repository, request }: RouteCall<unknown>, version: VersionRecord) {
+async function metadataOf({ repository, request, principal }: RouteCall<unknown>, version: VersionRecord) {
   const files = listDistributions(version)
   const file = files.find(({ metadata }) => metadata !== undefined) ?? files[0]
   const path = file && metadataPath(file.path)
   if (!version.files.some((one) => one.path === path)) return undefined
   const held = path === undefined ? undefined : await repository.file(path)
   if (!held || held.size > METADATA_LIMIT) return undefined
-  return parseMetadata(await collect((await repository.open(held)).read(undefined, request.signal), held.size))
+  return readCoreMetadata(
+    (await repository.open(held)).read(undefined, request.signal),
+    undefined,
+    clientOf(request, principal),
+  )
 }
 
 function jsonFile(file: ListedDistribution, base: string) {

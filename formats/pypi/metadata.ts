@@ -1,7 +1,9 @@
 /**
  * Parses core metadata: METADATA in a wheel, PKG-INFO in a source archive. The format is that of mail headers followed by a description.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
 import { quoted } from '../text/quoted.js'
 import type { PythonDistribution } from './filename.js'
 import { normalName } from './name.js'
@@ -14,6 +16,8 @@ export interface CoreMetadata {
 }
 
 export const METADATA_LIMIT = 4 * 1024 * 1024
+/** Projects with hundreds of extras have a few thousand. */
+const MOST_FIELDS = 30_000
 
 /** Throws `invalid`. */
 export function parseMetadata(bytes: Uint8Array): CoreMetadata {
@@ -22,7 +26,9 @@ export function parseMetadata(bytes: Uint8Array): CoreMetadata {
   const head = blank < 0 ? text : text.slice(0, blank)
   const fields = new Map<string, string[]>()
   // A line that begins with a space or a tab continues the previous value.
-  for (const line of head.trimEnd().split(/\n(?![ \t])/)) {
+  const lines = head.trimEnd().split(/\n(?![ \t])/, MOST_FIELDS + 1)
+  if (lines.length > MOST_FIELDS) throw pastLimit('The core metadata', MOST_FIELDS, 'fields')
+  for (const line of lines) {
     const colon = line.indexOf(':')
     if (colon < 1 || !/^[\x21-\x7e]+$/.test(line.slice(0, colon))) throw invalid('has a line that is no field')
     const name = line.slice(0, colon).toLowerCase()

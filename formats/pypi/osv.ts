@@ -6,12 +6,14 @@
  *     POST /v1/querybatch   {queries: [query, …]}                            → {results: [{vulns: [{id, modified}, …]}, …]}
  *     GET  /v1/vulns/{id}                                                    → document
  */
+
 import type { Advisory, VersionSpan } from '../../protocol/advisories/advisory.js'
 import type { RepositoryAudit } from '../../protocol/advisories/audit.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { advisoryUrl } from '../text/audit.js'
 import { readJson } from '../text/body.js'
 import { isObject, type JsonObject } from '../text/json.js'
@@ -72,6 +74,7 @@ function auditOf(call: RouteCall<unknown>): RepositoryAudit {
 
 /** A query without a version asks about all of them. */
 async function answer(audit: RepositoryAudit, query: unknown): Promise<Advisory[]> {
+  if (pace.isDue) await pace.rest()
   const { name, version } = parseQuery(query)
   const found = await (version === undefined ? audit.about(name) : audit.findings(name, version))
   return found.map(({ advisory, entries }) => ({ ...advisory, affected: entries }))

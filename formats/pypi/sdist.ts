@@ -16,8 +16,10 @@ export class SourceInspection {
 
   /** Yields the same bytes. The stream only ends normally when the archive is complete and valid. Throws `invalid`. */
   watch(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    // A second PKG-INFO is enough for the refusal, so further ones are not kept.
     const visitor = {
-      file: ({ path, size }: TarFile) => (isPackageInfo(path) ? checkedSize(size) : undefined),
+      file: ({ path, size }: TarFile) =>
+        isPackageInfo(path) && this.#found.length < 2 ? checkedSize(size) : undefined,
       content: (_: TarFile, bytes: Buffer) => void this.#found.push(bytes),
     }
     return watchTgz(body, visitor, LIMITS)
@@ -38,7 +40,8 @@ export function isPackageInfo(path: string): boolean {
 }
 
 function checkedSize(size: number): number {
-  if (size > METADATA_LIMIT) throw invalid('The PKG-INFO of the source archive is too large')
+  if (size > METADATA_LIMIT)
+    throw invalid(`The PKG-INFO of the source archive is too large: more than ${METADATA_LIMIT} bytes`)
   return size
 }
 

@@ -4,20 +4,22 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import { waivable } from '../../protocol/format/imported-file.js'
+import { waivable, waivableReading } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { FormPart } from '../../protocol/http/multipart.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { HeldFile, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { hashed, singleChunk } from '../../protocol/runtime/chunks.js'
 import { type FormFields, readForm, single } from '../text/form.js'
 import { quoted } from '../text/quoted.js'
 import { parseAttestations } from './attestations.js'
+import { readCoreMetadata } from './core-metadata.reader.js'
 import { checkDigests, watchBlake2 } from './digests.js'
 import { factsOfMetadata } from './facts.js'
 import { type PythonDistribution, parseFilename } from './filename.js'
-import { checkMetadata, METADATA_LIMIT, parseMetadata, requiresPython } from './metadata.js'
+import { checkMetadata, METADATA_LIMIT, requiresPython } from './metadata.js'
 import { metadataPath, normalName, provenancePath } from './name.js'
 import { fileExists, publish } from './publish.js'
 import { SourceInspection } from './sdist.js'
@@ -40,7 +42,8 @@ export async function upload(call: RouteCall<unknown>): Promise<Reply> {
   if (!file) throw invalid('The form has no file in its field "content"')
   checkForm(fields, file.distribution)
   const blake2 = checkDigests(fields, file.stored, file.blake2)
-  const metadata = waivable(call.request, () => parseMetadata(file.metadata)) ?? { fields: new Map(), description: '' }
+  const reading = readCoreMetadata(file.metadata, undefined, clientOf(call.request, call.principal))
+  const metadata = (await waivableReading(call.request, reading)) ?? { fields: new Map(), description: '' }
   waivable(call.request, () => checkMetadata(metadata, file.distribution))
   const needs = waivable(call.request, () => requiresPython(metadata))
   const isNew = await publish(call, target, {

@@ -1,4 +1,5 @@
 /** What a package provides and needs, as its header says. */
+import { Budget } from '../../protocol/reading/budget.js'
 import { type FileList, isCommonlyRequired, PATH_KINDS, pathsOf } from './files.js'
 import { invalidRpm, type RpmHeader } from './header.js'
 
@@ -57,9 +58,12 @@ const COMPARISON_BITS = 0b1110
 const PRE_BITS = (1 << 6) | (1 << 9) | (1 << 10)
 
 export function readDependencies(header: RpmHeader, files: FileList): Dependencies {
+  // A kernel provides about 30,000 symbols.
+  const budget = new Budget('The package', { dependencies: 100_000 })
   const found: Dependencies = {}
   for (const kind of DEPENDENCY_KINDS) {
     const read = readKind(header, kind)
+    budget.spend('dependencies', read.length)
     const kept = kind === 'requires' ? openRequirements(read, found.provides ?? [], files) : read
     if (kept.length > 0) found[kind] = kept
   }

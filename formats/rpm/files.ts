@@ -1,5 +1,6 @@
 /** The paths that a package installs, grouped by folder, since most of a long list are the folders' names. */
 
+import { pastLimit } from '../../protocol/reading/budget.js'
 import { quoted } from '../text/quoted.js'
 import { invalidRpm, type RpmHeader } from './header.js'
 
@@ -15,11 +16,13 @@ const [TYPE_BITS, FOLDER_TYPE] = [0o170000, 0o040000]
 const GHOST = 1 << 6
 /** Characters of all paths together. A short header can describe many long paths. */
 const MAX_CHARACTERS = 64 * 1024 * 1024
+const MOST_FILES = 500_000
 
 export function readFiles(header: RpmHeader): FileList {
   const [names, folders] = [header.texts(Tag.Names), header.texts(Tag.Folders)]
   const [indexes, modes] = [header.numbers(Tag.FolderIndexes), header.numbers(Tag.Modes)]
   const flags = header.numbers(Tag.Flags)
+  if (names.length > MOST_FILES) throw pastLimit('The package', MOST_FILES, 'files')
   if (indexes.length !== names.length) throw invalidRpm(`has ${names.length} files in ${indexes.length} folders`)
   const groups = { file: new Map(), dir: new Map(), ghost: new Map() } satisfies Record<string, Map<string, string[]>>
   let characters = 0

@@ -2,12 +2,14 @@
  * Uploads of packages: PUT under a path that the client chooses, and POST or PUT to `upload`, where the package's own name and version
  * decide. Its header is read while it streams into the store. Uploading the same bytes again succeeds and changes nothing.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { FormPart } from '../../protocol/http/multipart.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { FileRecord, HeldFile, Step } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { bodyDigests, checkDigests, digestsOf, fileDigests, hashesFor, mergeDigests } from '../generic/digests.js'
@@ -71,7 +73,7 @@ async function receive(
   const expected = mergeDigests(fileDigests(headers), length === undefined ? {} : bodyDigests(headers))
   const reader = new RpmReader(body)
   try {
-    const about = await reader.begin()
+    const about = await reader.begin(clientOf(call.request, call.principal))
     const path = choosePath(about)
     const options = { hashes: hashesFor(expected), limit: FILE_LIMIT, signal }
     const stored = await call

@@ -3,34 +3,28 @@
  * unpacked, but its bytes must be those that the headers promise, as rpm demands before it installs a package. Any violation aborts the
  * transfer, so that nothing is stored.
  */
+
 import { createHash, type Hash } from 'node:crypto'
-import { headerSize, INTRO_BYTES, invalidRpm, RpmHeader } from './header.js'
-import { describePackage, type RpmPackage } from './package.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
+import type { ReadingClient } from '../../protocol/reading/reader.js'
+import { collect } from '../../protocol/runtime/chunks.js'
+import { headerSize, INTRO_BYTES, invalidRpm } from './header.js'
+import { HEADERS_BYTES, type Promised, readHeaders } from './headers.reader.js'
+import type { RpmPackage } from './package.js'
 
 export const LEAD_BYTES = 96
 export const LEAD = Buffer.from('edabeedb', 'hex')
 /** The signature header is padded to a multiple of this. */
 export const ALIGNMENT = 8
 
-const SignatureTag = { LongSize: 270, Sha256: 273, Size: 1000 } as const
-const Tag = { PayloadDigest: 5092, PayloadDigestAlgorithm: 5093 } as const
-const SHA256 = 8
-
-interface Promised {
-  /** Bytes of the main header and the payload together; undefined if the package does not say. */
-  size: number | undefined
-  /** SHA-256 of the payload, in hexadecimal. */
-  payload: string | undefined
-  headerBytes: number
-}
-
 /** Call `begin` first and then `content`, and always `close` at the end. */
 export class RpmReader {
   readonly #body: AsyncIterator<Uint8Array>
   #ended = false
-  /** Bytes that were read for the headers. */
-  #read: Buffer = Buffer.alloc(0)
-  /** How many of them are headers that have been parsed. */
+  /** The chunks that were read for the headers, and their total size. They are never joined, which would double them. */
+  #read: Buffer[] = []
+  #size = 0
+  /** The offset of the payload. */
   #parsed = 0
   #promised: Promised = { size: undefined, payload: undefined, headerBytes: 0 }
 
@@ -39,31 +33,27 @@ export class RpmReader {
   }
 
   /** Reads no more than the headers. Throws `invalid`. */
-  async begin(): Promise<RpmPackage> {
-    const lead = await this.#take(LEAD_BYTES)
+  async begin(client: ReadingClient = { client: 'RPM packages' }): Promise<RpmPackage> {
+    const lead = await this.#take(0, LEAD_BYTES)
     if (!lead.subarray(0, LEAD.length).equals(LEAD)) throw invalidRpm('is no RPM package')
-    const signature = await this.#header(ALIGNMENT)
-    const start = this.#parsed
-    const main = await this.#header(1)
-    const end = this.#parsed
-    const digest = signature.header.text(SignatureTag.Sha256)
-    if (digest !== '' && digest !== main.digest) throw invalidRpm('has a header with another digest than it says')
-    this.#promised = {
-      size: signature.header.number(SignatureTag.LongSize) ?? signature.header.number(SignatureTag.Size),
-      payload: payloadDigest(main.header),
-      headerBytes: end - start,
-    }
-    return describePackage(main.header, signature.header, { start, end })
+    const main = await this.#endOfHeader(LEAD_BYTES, ALIGNMENT)
+    this.#parsed = await this.#endOfHeader(main, 1)
+    await this.#fill(this.#parsed)
+    const { about, promised } = await readHeaders(
+      this.#between(0, this.#parsed),
+      { signature: LEAD_BYTES, main },
+      client,
+    )
+    this.#promised = promised
+    return about
   }
 
   /** Yields the whole package. Ends normally only when the package is complete. Throws `invalid`. */
   async *content(): AsyncGenerator<Uint8Array, void, undefined> {
     const hash = createHash('sha256')
-    const rest = this.#read.subarray(this.#parsed)
-    hash.update(rest)
-    let size = rest.length
-    yield this.#read
-    this.#read = Buffer.alloc(0)
+    for await (const part of this.#between(this.#parsed, this.#size)) hash.update(part)
+    let size = this.#size - this.#parsed
+    yield* this.#read.splice(0)
     for (let chunk = await this.#next(); chunk; chunk = await this.#next()) {
       hash.update(chunk)
       size += chunk.length
@@ -85,30 +75,33 @@ export class RpmReader {
       throw invalidRpm('has a payload with another digest than its header says')
   }
 
-  async #header(alignment: number): Promise<{ header: RpmHeader; digest: string }> {
-    const intro = await this.#take(INTRO_BYTES)
-    const size = headerSize(intro)
-    const padded = await this.#take(Math.ceil(size.all / alignment) * alignment)
-    const digest = createHash('sha256').update(intro).update(padded).digest('hex')
-    return { header: new RpmHeader(padded.subarray(0, size.all), size), digest }
+  async #endOfHeader(start: number, alignment: number): Promise<number> {
+    const { all } = headerSize(await this.#take(start, start + INTRO_BYTES))
+    return start + INTRO_BYTES + Math.ceil(all / alignment) * alignment
   }
 
-  async #take(length: number): Promise<Buffer> {
-    const end = this.#parsed + length
-    if (this.#read.length < end) {
-      const read = [this.#read]
-      for (let missing = end - this.#read.length; missing > 0; ) {
-        const chunk = await this.#next()
-        if (!chunk) throw invalidRpm('ends within its header')
-        // The next chunk may overwrite this one.
-        read.push(Buffer.from(chunk))
-        missing -= chunk.length
-      }
-      this.#read = Buffer.concat(read)
+  async #take(start: number, end: number): Promise<Buffer> {
+    await this.#fill(end)
+    return collect(this.#between(start, end))
+  }
+
+  async #fill(end: number): Promise<void> {
+    if (end > HEADERS_BYTES) throw pastLimit('The package', HEADERS_BYTES, 'header bytes')
+    while (this.#size < end) {
+      const chunk = await this.#next()
+      if (!chunk) throw invalidRpm('ends within its header')
+      // The next chunk may overwrite this one.
+      this.#read.push(Buffer.from(chunk))
+      this.#size += chunk.length
     }
-    const taken = this.#read.subarray(this.#parsed, end)
-    this.#parsed = end
-    return taken
+  }
+
+  async *#between(start: number, end: number): AsyncGenerator<Buffer, void, undefined> {
+    let at = 0
+    for (const chunk of this.#read) {
+      if (at < end && at + chunk.length > start) yield chunk.subarray(Math.max(0, start - at), end - at)
+      at += chunk.length
+    }
   }
 
   async #next(): Promise<Uint8Array | undefined> {
@@ -116,9 +109,4 @@ export class RpmReader {
     this.#ended = next.done === true
     return next.done ? undefined : next.value
   }
-}
-
-export function payloadDigest(header: RpmHeader): string | undefined {
-  const isSha256 = (header.number(Tag.PayloadDigestAlgorithm) ?? SHA256) === SHA256
-  return isSha256 ? header.text(Tag.PayloadDigest) || undefined : undefined
 }

@@ -2,6 +2,7 @@
  * The OpenPGP signatures inside a package. One over the main header counts only if that header has the digest of the payload. Older
  * packages have one over both.
  */
+
 import { createHash } from 'node:crypto'
 import {
   type OpenPgpSignature,
@@ -12,7 +13,8 @@ import {
 import type { HeldFile } from '../../protocol/records.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { headerSize, INTRO_BYTES, invalidRpm, RpmHeader } from './header.js'
-import { ALIGNMENT, LEAD, LEAD_BYTES, payloadDigest } from './reader.js'
+import { payloadDigest } from './headers.reader.js'
+import { ALIGNMENT, LEAD, LEAD_BYTES } from './reader.js'
 
 /** Tags of the signature header: for RSA and for other keys, and the list of rpm 6. */
 const OVER_HEADER = [268, 267]

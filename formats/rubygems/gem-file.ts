@@ -2,13 +2,15 @@
  * Inspects a .gem file while it streams into the store: a tar archive with the specification, the files, and checksums of both. Whatever
  * RubyGems could not unpack, or could understand differently, aborts the transfer, so that nothing is stored.
  */
+
 import { createHash, type Hash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
+import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { type InflateLimits, Inflater } from '../archive/gunzip.js'
 import { type TarFile, TarReader } from '../archive/tar.js'
 import { quoted } from '../text/quoted.js'
-import { type GemSpec, readSpec } from './gemspec.js'
-import { parseSpecYaml } from './yaml.js'
+import type { GemSpec } from './gemspec.js'
+import { readSpecYaml, SPEC_BYTES } from './gemspec.reader.js'
 
 const [SPEC, FILES, CHECKSUMS] = ['metadata.gz', 'data.tar.gz', 'checksums.yaml.gz']
 const MEMBERS = new Set([SPEC, FILES, CHECKSUMS].flatMap((name) => [name, `${name}.sig`]))
@@ -16,18 +18,20 @@ const OUTSIDE = { entries: MEMBERS.size, name: 100 }
 const INSIDE = { entries: 200_000, name: 4096, links: 'inside' as const }
 /** Nobody publishes more than 8 GiB, or large files that compress a hundredfold. */
 const CONTENT: InflateLimits = { bytes: 8 * 1024 ** 3, ratio: 100, ratioFrom: 16 * 1024 * 1024 }
-/** The names of 100,000 files. */
-const DOCUMENT: InflateLimits = { bytes: 8 * 1024 * 1024, ratio: 1000, ratioFrom: 1024 * 1024 }
+const DOCUMENT: InflateLimits = { bytes: SPEC_BYTES, ratio: 1000, ratioFrom: 1024 * 1024 }
+const CHECKSUMS_LIMITS: InflateLimits = { ...DOCUMENT, bytes: 64 * 1024 }
 const MAX_PACKED = 2 * 1024 * 1024
 
 export class GemReader {
   readonly #documents = new Map<string, Buffer>()
   readonly #hashes = new Map<string, Record<'SHA256' | 'SHA512', Hash>>()
   readonly #begun: (spec: GemSpec) => void
+  readonly #client: ReadingClient
   #spec: GemSpec | undefined
 
   /** `begun`: called with the specification, which comes first in gems that `gem build` made. What it throws aborts the transfer. */
-  constructor(begun: (spec: GemSpec) => void) {
+  constructor(begun: (spec: GemSpec) => void, client: ReadingClient) {
+    this.#client = client
     this.#begun = begun
   }
 
@@ -77,21 +81,21 @@ export class GemReader {
     if (this.#hashes.has(path)) throw invalid(`has more than one ${path}`)
     this.#hashes.set(path, { SHA256: createHash('sha256'), SHA512: createHash('sha512') })
     if (path !== SPEC && path !== CHECKSUMS) return undefined
-    if (size > MAX_PACKED) throw invalid(`has a ${path} that is too large`)
+    if (size > MAX_PACKED) throw invalid(`has a ${path} that is too large: more than ${MAX_PACKED} bytes`)
     return size
   }
 
   async #readSpec(): Promise<void> {
     const packed = this.#spec ? undefined : this.#documents.get(SPEC)
     if (!packed) return
-    this.#spec = readSpec(parseSpecYaml(await inflated(packed)))
+    this.#spec = await readSpecYaml(await inflated(packed), undefined, this.#client)
     this.#begun(this.#spec)
   }
 
   async #conclude(): Promise<void> {
     if (!this.#spec || !this.#hashes.has(FILES)) throw invalid(`has no ${this.#spec ? FILES : SPEC}`)
     const checksums = this.#documents.get(CHECKSUMS)
-    if (checksums) this.#compare((await inflated(checksums)).toString())
+    if (checksums) this.#compare((await inflated(checksums, CHECKSUMS_LIMITS)).toString())
   }
 
   /** RubyGems refuses to install a gem whose checksums are wrong. */
@@ -104,9 +108,9 @@ export class GemReader {
   }
 }
 
-async function inflated(packed: Buffer): Promise<Buffer> {
+async function inflated(packed: Buffer, limits = DOCUMENT): Promise<Buffer> {
   const parts: Buffer[] = []
-  const inflater = new Inflater((bytes) => void parts.push(Buffer.from(bytes)), DOCUMENT)
+  const inflater = new Inflater((bytes) => void parts.push(Buffer.from(bytes)), limits)
   try {
     await inflater.write(packed)
     await inflater.end()

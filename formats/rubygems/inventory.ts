@@ -4,9 +4,9 @@ import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/for
 import { collect } from '../../protocol/runtime/chunks.js'
 import { encodePath } from '../generic/record.js'
 import { eachOf, listText, withFileTimes } from '../text/inventory.js'
+import { parseInfo, urlOf } from './gem-info.reader.js'
 import { gemPath } from './name.js'
 import { readSpecs } from './read-specs.js'
-import { parseInfo, urlOf } from './upstream.js'
 
 const [SPECS, PRERELEASES] = ['specs.4.8.gz', 'prerelease_specs.4.8.gz']
 const LIST_BYTES = 256 * 1024 * 1024

@@ -2,10 +2,12 @@
  * POST /api/v1/gems: `gem push`. The gem is checked while it streams into the store. Access is checked as soon as its specification, which
  * names it, has arrived. Pushing the same bytes again succeeds and changes nothing.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { Package, Step, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { said } from './answer.js'
@@ -25,10 +27,13 @@ export async function publish(call: RouteCall<unknown>): Promise<Reply> {
   if (!principal.user) call.requireAccess('write', '')
   if (request.headers.get('content-type')?.startsWith('multipart/'))
     throw new RegistryError('invalid', 'Attestations are not supported here: push the gem without them')
-  const reader = new GemReader(({ name }) => {
-    call.requireAccess('write', name)
-    call.target()
-  })
+  const reader = new GemReader(
+    ({ name }) => {
+      call.requireAccess('write', name)
+      call.target()
+    },
+    clientOf(call.request, call.principal),
+  )
   const gem = reader.watch(request.body)
   // Without a target, the gem is read until its name tells whether the client may know that.
   if (!call.repository.target) for await (const _ of gem);

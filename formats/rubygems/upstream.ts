@@ -1,23 +1,13 @@
-/**
- * Reads other gem servers as upstreams. The page of a gem in the compact index becomes a listing, whose lines are served unchanged. Lists of
- * all gems are passed on as they are.
- */
-import { RegistryError } from '../../protocol/errors.js'
-import type { UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { OfferedVersion } from '../../protocol/kinds/listing.js'
-import { isoTime } from '../text/time.js'
-import type { GemEntry } from './entry.js'
+import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { readGemInfo, urlOf } from './gem-info.reader.js'
 import { isList, LISTS } from './lists.js'
-import { gemInFile, gemPath, isName, parseVersionKey, specPath, versionKey } from './name.js'
-
-const LINE = /^(\d[0-9A-Za-z._-]{0,199}) [^|]*\|(.*)$/
-const BEGINNING = '1970-01-01T00:00:00.000Z'
+import { gemInFile, isName, versionKey } from './name.js'
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“gem sources” prints it',
   listing: {
     ask: (name) => (isName(name) ? { path: `info/${name}` } : undefined),
-    parse: parseInfo,
+    parse: (name, document) => readGemInfo(document, name, { client: 'upstreams' }),
     packageOf: (path) => {
       if (isList(path)) return LISTS
       const [name = '', file = '', more] = path.split('/')
@@ -32,39 +22,4 @@ export const upstream: UpstreamProtocol = {
     },
   },
   mutable: isList,
-}
-
-/** Skips lines that cannot be read, as Bundler does with unknown fields. Throws `upstream`. */
-export function parseInfo(name: string, document: Uint8Array): UpstreamListing {
-  const lines = new TextDecoder().decode(document).split('\n')
-  const begin = lines.indexOf('---')
-  if (begin < 0) throw new RegistryError('upstream', `The upstream's answer is not the page of the gem ${name}`)
-  const urls = new Map<string, string>()
-  const versions = new Map<string, OfferedVersion>()
-  for (const line of lines.slice(begin + 1)) {
-    const [, key = '', about = ''] = LINE.exec(line) ?? []
-    if (key === '' || versions.has(key)) continue
-    const gem = { name, ...parseVersionKey(key) }
-    const sha256 = /(?:^|,)checksum:([0-9a-f]{64})(?:,|$)/.exec(about)?.[1]
-    const created = /(?:^|,)created_at:([^,]+)/.exec(about)?.[1]
-    for (const path of [gemPath(gem), specPath(gem)]) urls.set(path, urlOf(path))
-    versions.set(key, {
-      version: key,
-      publishedAt: isoTime(created) ?? '',
-      files: [
-        { path: gemPath(gem), offered: true, ...(sha256 === undefined ? {} : { promised: { sha256 } }) },
-        { path: specPath(gem), offered: true },
-      ],
-      meta: JSON.stringify({ line } satisfies GemEntry),
-    })
-  }
-  const offered = [...versions.values()]
-  const times = offered.map(({ publishedAt }) => publishedAt).filter((time) => time !== '')
-  return { created: times.sort()[0] ?? BEGINNING, modified: '', meta: '', tags: {}, versions: offered, urls }
-}
-
-/** Where a file lies at every gem server. */
-export function urlOf(path: string): string {
-  const file = path.slice(path.indexOf('/') + 1)
-  return file.endsWith('.gem') ? `gems/${file}` : `quick/Marshal.4.8/${file}`
 }

@@ -20,7 +20,7 @@ const MAX_ALIASES = 10_000
 /** Throws `invalid`. */
 export function parseSpecYaml(bytes: Uint8Array): unknown {
   const text = withoutFiles(decode(bytes))
-  if (text.length > MAX_TEXT) throw broken('is too large')
+  if (text.length > MAX_TEXT) throw broken(`is too large: it has more than ${MAX_TEXT} characters`)
   try {
     return composeYaml(text, { schema: 'failsafe', customTags: TAGS }, broken).toJS({
       maxAliasCount: MAX_ALIASES,

@@ -3,7 +3,9 @@
  * the body is still arriving, and everything else is collected, with "" in their place. Only the structure is checked here. Callers parse
  * the result, which fails if it is not valid JSON.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pace } from '../../protocol/reading/pace.js'
 
 export interface Streamed {
   /** The key in the outermost object and the one in the innermost, for example `_attachments` and `data`. */
@@ -189,7 +191,9 @@ class Scan {
       // A quote after a backslash may be part of the escape, so the escape is read first.
       if (backslash < 0 && quote >= 0) this.#endOfString()
       if (plain.length > 0) yield plain
-      if (backslash >= 0) yield await this.#escape()
+      if (backslash < 0) continue
+      if (pace.isDue) await pace.rest()
+      yield await this.#escape()
     }
   }
 

@@ -8,6 +8,9 @@ const MAX_DEPTH = 100
 /** Parsing this many takes about 0.3 s. The specification of a gem with 400 dependencies has 50,000. */
 const MAX_LEXEMES = 80_000
 
+/** For `reader`: YAML of this size takes 50 ms at worst. */
+export const YAML_IN_PLACE_BYTES = 12 * 1024
+
 /** `broken`: makes the error from the end of a sentence that begins with the document. A key can be given twice; the last one counts. */
 export function composeYaml(
   text: string,
@@ -27,7 +30,7 @@ function* tokensOf(text: string, broken: (how: string) => Error): Generator<CST.
   const parser = new Parser()
   let count = 0
   for (const lexeme of new Lexer().lex(text)) {
-    if (++count > MAX_LEXEMES) throw broken('is too large')
+    if (++count > MAX_LEXEMES) throw broken(`is too large: it has more than ${MAX_LEXEMES} words and signs`)
     if (parser.stack.length > MAX_DEPTH) throw broken('is nested too deeply')
     yield* parser.next(lexeme)
   }

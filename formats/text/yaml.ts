@@ -20,7 +20,7 @@ export function parseYaml(source: string | Uint8Array, what: string): YamlValue 
     new RegistryError('invalid', `${what} ${how}`, { cause, code: 'invalid_yaml' })
   try {
     const text = typeof source === 'string' ? source : UTF8.decode(source)
-    if (text.length > MAX_TEXT) throw broken('is too large')
+    if (text.length > MAX_TEXT) throw broken(`is too large: it has more than ${MAX_TEXT} characters`)
     return valueIn(composeYaml(text, { schema: 'failsafe' }, broken).contents, broken)
   } catch (error) {
     if (error instanceof RegistryError) throw error

@@ -2,12 +2,13 @@
  * The packages that indexes of upstreams list, such as those of a Debian suite. Searches find them before anybody has requested them. Only
  * lists that are on this machine are read, and again when the upstream has replaced one. Then only what changed is written.
  */
-import { setImmediate } from 'node:timers/promises'
+
 import { RegistryError } from '../errors.js'
 import { isIndexSet, type OfferSupport } from '../format/index-set.js'
 import type { Format } from '../format.js'
 import type { OfferedVersion } from '../kinds/listing.js'
 import type { Bytes, Metadata } from '../ports.js'
+import { pace } from '../reading/pace.js'
 import type { HeldFile, RepositoryRecord, VersionRecord } from '../records.js'
 import { describePackage } from './entry.js'
 import { SortedLines } from './lines.js'
@@ -83,6 +84,7 @@ export class OfferedPackages {
     const text = unpackList(list.path, await this.#parts.open(record, list))
     for await (const entries of entriesIn(text, support.entries)) {
       for (const entry of entries) {
+        if (pace.isDue) await pace.rest()
         const { name, ...version } = support.read(entry) ?? { name: '' }
         if (name === '' || !('version' in version)) continue
         const known = found.get(name)
@@ -91,7 +93,6 @@ export class OfferedPackages {
         found.set(key, JSON.stringify(withVersion(known === undefined ? [] : versionsIn(known), version)))
       }
       signal.throwIfAborted()
-      await setImmediate()
     }
   }
 

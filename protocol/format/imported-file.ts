@@ -70,6 +70,24 @@ export function waivable<T>({ imported }: Pick<HttpRequest, 'imported'>, check: 
   }
 }
 
+/** `waivable` for the result of a reader. A reader that could not run just now has found no fault, so that error is never waived. */
+export function waivableReading<T>(
+  request: Pick<HttpRequest, 'imported'>,
+  reading: Promise<T>,
+): Promise<T | undefined> {
+  return reading.catch((error: unknown) => {
+    if (!isRefusedInput(error)) throw error
+    return waivable(request, () => {
+      throw error
+    })
+  })
+}
+
+/** Whether a reader found fault with its input, as opposed to having been unable to read it just now. */
+export function isRefusedInput(error: unknown): boolean {
+  return error instanceof RegistryError && (error.kind === 'invalid' || error.kind === 'too_large')
+}
+
 /** A request whose body is a short text. */
 export function sendText(method: ClientRequest['method'], path: string, text = ''): ClientRequest {
   const body = Buffer.from(text)

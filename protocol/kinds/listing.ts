@@ -7,6 +7,7 @@
  *     …
  */
 
+import { pace } from '../reading/pace.js'
 import type { Package, UpstreamFile, VersionRecord } from '../records.js'
 
 /**
@@ -79,26 +80,37 @@ export function packageOf(
 
 export class Listing implements ReadableListing {
   readonly tags: Record<string, string>
-  readonly versions: ReadonlyMap<string, VersionRecord>
+  readonly #versions = new Map<string, VersionRecord>()
+  readonly versions: ReadonlyMap<string, VersionRecord> = this.#versions
   readonly #name: string
   readonly #head: Omit<PackageListing, 'versions'>
   readonly #owners = new Map<string, { version: string; file: UpstreamFile }>()
 
   constructor(name: string, text: string) {
     const end = text.indexOf('\n')
-    const versions = new Map<string, VersionRecord>()
-    for (let at = end + 1; at < text.length; ) {
-      const next = text.indexOf('\n', at)
-      const tab = text.indexOf('\t', at)
-      const offer = readOffer(text.slice(at, tab))
-      versions.set(offer.version, { package: name, ...offer, meta: text.slice(tab + 1, next), first: versions.size })
-      for (const file of offer.files) this.#owners.set(file.path, { version: offer.version, file })
-      at = next + 1
-    }
     this.#name = name
     this.#head = JSON.parse(text.slice(0, end)) as Omit<PackageListing, 'versions'>
-    this.versions = versions
     this.tags = this.#head.tags
+    for (let at = end + 1; at < text.length; ) at = this.#add(text, at)
+  }
+
+  /** Like the constructor, but lets other requests pass. */
+  static async read(name: string, text: string): Promise<Listing> {
+    const start = text.indexOf('\n') + 1
+    const listing = new Listing(name, text.slice(0, start))
+    for (let at = start; at < text.length; at = listing.#add(text, at)) if (pace.isDue) await pace.rest()
+    return listing
+  }
+
+  /** Adds the version in the line at this offset, and returns the offset of the next line. */
+  #add(text: string, at: number): number {
+    const next = text.indexOf('\n', at)
+    const tab = text.indexOf('\t', at)
+    const offer = readOffer(text.slice(at, tab))
+    const version = { package: this.#name, ...offer, meta: text.slice(tab + 1, next), first: this.size }
+    this.#versions.set(offer.version, version)
+    for (const file of offer.files) this.#owners.set(file.path, { version: offer.version, file })
+    return next + 1
   }
 
   get size(): number {

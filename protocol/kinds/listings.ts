@@ -43,7 +43,7 @@ export class ListingCache {
       this.#known.set(key, index, { size: index.bytes })
       return index
     }
-    const listing = new Listing(name, (await collect(bytes.read(), size)).toString('utf8'))
+    const listing = await Listing.read(name, (await collect(bytes.read(), size)).toString('utf8'))
     this.#known.set(key, listing, { size: Math.max(1, size) })
     return listing
   }

@@ -2,7 +2,9 @@
  * Requests that are small to send and costly to read, and honest ones of ten times the usual size. test/bad-inputs/budgets.test.ts checks
  * their answers; the bench `budgets` sends eight of each at once, and measures what others notice.
  */
+
 import { createHash } from 'node:crypto'
+import { COSTLY_PACKAGES, prepareCostlyPackages } from './costly-packages.js'
 import { publishDocument } from './npm-package.js'
 
 export interface CostlyRequest {
@@ -28,6 +30,7 @@ export async function prepareCostlyRequests(call: SetUpCall): Promise<void> {
   for (const format of ['npm', 'pypi'])
     await call('POST', `${API}/repositories`, { key: `costly-${format}`, format, is_public: true })
   await call('PUT', '/repository/costly-npm/left', publishDocument({ name: 'left', version: '1.0.0' }))
+  await prepareCostlyPackages(call)
 }
 
 export const many = <T>(length: number, make: (at: number) => T): T[] => Array.from({ length }, (_, at) => make(at))
@@ -219,6 +222,7 @@ export const COSTLY_REQUESTS: readonly CostlyRequest[] = [
     status: 400,
     says: /The plan is wrong at /,
   },
+  ...COSTLY_PACKAGES,
 ]
 
 /** Returns the status and the beginning of the answer. */

@@ -7,9 +7,11 @@
  *
  * `$filter`, `$skip`, `$top` and `$inlinecount` apply to all lists. Searches are in the order of their relevance, whatever `$orderby` says.
  */
+
 import { MAX_MATCHES } from '../../../protocol/format/client-search.js'
 import type { RouteCall } from '../../../protocol/format/route.js'
 import { type Reply, text } from '../../../protocol/http/reply.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import { countOf } from '../../search/client-search.js'
 import { AT } from '../address.js'
 import { type ClientView, kindOf, sees } from '../entry.js'
@@ -48,7 +50,7 @@ export async function findPackages(call: RouteCall<unknown>): Promise<Reply> {
     call,
     'FindPackagesById',
     asked,
-    inOrder(versions.filter(asked.filter.matches), asked.query.get('$orderby')),
+    inOrder(await matching(versions, asked.filter), asked.query.get('$orderby')),
   )
 }
 
@@ -86,10 +88,20 @@ async function search(
   const versions: FeedVersion[] = []
   for (let at = 0; versions.length < most && at < MAX_MATCHES; at += asked.take) {
     const { total, found } = await searchPackages(call, { ...asked, skip: at })
-    for (const one of found) versions.push(...foundVersions(call, one, asked).filter(filter.matches))
+    for (const one of found) versions.push(...(await matching(foundVersions(call, one, asked), filter)))
     if (found.length === 0 || at + asked.take >= total) break
   }
   return versions
+}
+
+/** A filter may have hundreds of comparisons, and a package thousands of versions. */
+async function matching(versions: readonly FeedVersion[], filter: Filter): Promise<FeedVersion[]> {
+  const found: FeedVersion[] = []
+  for (const version of versions) {
+    if (pace.isDue) await pace.rest()
+    if (filter.matches(version)) found.push(version)
+  }
+  return found
 }
 
 function parseRequest({ request }: RouteCall<unknown>): FeedRequest {

@@ -10,6 +10,7 @@ import type {
   UpstreamSet,
 } from '../../../protocol/format/index-set.js'
 import type { Blobs } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { StoredBlob } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
@@ -183,6 +184,7 @@ export class MergedLists {
       for await (const entries of entriesIn(unpackList(path, await set.open(path)), merging.entries)) {
         const visible: Buffer[] = []
         for (const entry of entries) {
+          if (pace.isDue) await pace.rest()
           const name = nameOf(entry)
           own.add(name)
           const isMerged = merges(name)

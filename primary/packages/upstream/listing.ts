@@ -8,6 +8,7 @@ import { encodeAbout, encodeListing, encodeOffer, type OfferedVersion } from '..
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata, OriginCheck } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { UpstreamReply } from './client.js'
@@ -47,12 +48,14 @@ export interface ListingCheck {
 }
 
 type ParsedListing = Omit<UpstreamListing, 'versions'> & {
-  versions: Iterable<OfferedVersion> | AsyncIterable<OfferedVersion>
+  versions: readonly OfferedVersion[] | AsyncIterable<OfferedVersion>
 }
 type TimeOf = (offer: OfferedVersion) => Promise<string>
 
 const WHOLE_BYTES = 16 * 1024 * 1024
 const PACKED_BYTES = 256 * 1024 * 1024
+/** A listing with more versions is written in pieces. */
+const AT_ONCE = 2000
 /** Lines are joined into chunks of about this length. */
 const CHUNK = 256 * 1024
 
@@ -126,7 +129,7 @@ export async function storeListing(
   { blobs, listings }: ListingParts,
 ): Promise<StoredBlob> {
   const about = { created, modified, meta, tags }
-  if (Symbol.asyncIterator in versions)
+  if (Symbol.asyncIterator in versions || versions.length > AT_ONCE)
     return blobs.write(lines(encodeAbout(about), versions, timeOf), { limit: PACKED_BYTES })
   const timed: OfferedVersion[] = []
   for (const offer of versions)
@@ -140,11 +143,12 @@ export async function storeListing(
 
 async function* lines(
   head: string,
-  versions: AsyncIterable<OfferedVersion>,
+  versions: ParsedListing['versions'],
   timeOf: TimeOf,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let chunk = head
   for await (const offer of versions) {
+    if (pace.isDue) await pace.rest()
     chunk += encodeOffer(offer.publishedAt === '' ? { ...offer, publishedAt: await timeOf(offer) } : offer)
     if (chunk.length < CHUNK) continue
     yield Buffer.from(chunk)

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { entriesAt } from '../../../formats/npm/entry.js'
-import { parsePackument, upstream } from '../../../formats/npm/upstream.js'
+import { parsePackument } from '../../../formats/npm/packument.reader.js'
+import { upstream } from '../../../formats/npm/upstream.js'
 import { encodeListing, Listing } from '../../../protocol/kinds/listing.js'
 
 const BASE = new URL('http://upstream.test/')

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { type ListedDistribution, listDistributions } from '../../../formats/pypi/entry.js'
-import { parseProject, upstream } from '../../../formats/pypi/upstream.js'
+import { parseProject } from '../../../formats/pypi/project-page.reader.js'
+import { upstream } from '../../../formats/pypi/upstream.js'
 import { encodeListing, Listing } from '../../../protocol/kinds/listing.js'
 
 const URL_OF_PAGE = 'https://index.test/simple/left-pad/'

@@ -60,6 +60,7 @@ describe('the memory that unpacking takes', () => {
     })
     try {
       await Promise.all(all.map((unpacking) => unpacking.write(wide)))
+      for (const unpacking of all) unpacking.end().catch(() => undefined)
       await two.promise
       assert.ok((await unpacked('zst', zstd(CONTENT), 300_000)).equals(CONTENT))
       assert.equal(begun.size, 2)

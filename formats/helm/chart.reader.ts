@@ -1,0 +1,23 @@
+/** Reads the YAML documents of a chart behind the door (protocol/reading). */
+import { reader } from '../../protocol/reading/reader.js'
+import { YAML_IN_PLACE_BYTES } from '../text/yaml-document.js'
+import { parseChartYaml } from './metadata.js'
+import { PROVENANCE_LIMIT, parseProvenance } from './provenance.js'
+
+/** The input is Chart.yaml, which has `length` bytes, followed by requirements.yaml if there is one. */
+export const readChartYaml = reader({
+  module: new URL('./chart.reader.js', import.meta.url),
+  what: 'Chart.yaml',
+  mostBytes: 1024 * 1024,
+  inPlaceBytes: YAML_IN_PLACE_BYTES,
+  read: (bytes: Buffer, length: number) =>
+    parseChartYaml(bytes.subarray(0, length), length < bytes.length ? bytes.subarray(length) : undefined),
+})
+
+export const readProvenanceText = reader({
+  module: new URL('./chart.reader.js', import.meta.url),
+  what: 'The provenance file',
+  mostBytes: PROVENANCE_LIMIT,
+  inPlaceBytes: YAML_IN_PLACE_BYTES,
+  read: (bytes: Buffer, _: undefined) => parseProvenance(bytes),
+})
