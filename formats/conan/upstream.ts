@@ -17,6 +17,8 @@ const BEGINNING = '1970-01-01T00:00:00.000Z'
 const NEWEST = 3
 /** The time of a version's first revision does not change. */
 const FIRST_REVISION_SECONDS = 86_400
+/** The document is parsed in place. */
+const MOST_VALUES = 300_000
 const REVISION = /^[\w+.-]{1,100}$/
 
 export const upstream: UpstreamProtocol = {
@@ -88,7 +90,7 @@ function listingOf(versions: OfferedVersion[]): UpstreamListing {
 }
 
 function objectIn(document: Uint8Array): JsonObject {
-  const value = parseJson(document, "The upstream's answer")
+  const value = parseJson(document, "The upstream's answer", MOST_VALUES)
   if (!isObject(value)) throw new RegistryError('upstream', "The upstream's answer is no object")
   return value
 }

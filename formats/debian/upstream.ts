@@ -6,6 +6,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { MergedPart, NamedList, SignedDocument, UpstreamIndexSupport } from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
 import type { Digest, HashName } from '../../protocol/records.js'
 import { readBeginning } from '../archive/beginning.js'
 import { signedText } from '../text/clear-signed.js'
@@ -25,6 +26,8 @@ const IN_SUITE =
   /^(dists\/.+?\/)(?:(?:In)?Release$|Release\.gpg$|Contents-|by-hash\/|[^/]+\/(?:by-hash\/|Contents-|(?:binary|installer)-|(?:cnf|debian-installer|dep11|i18n|source)\/))/
 const FLAT = /^(.*\/)?(?:(?:In)?Release|Release\.gpg|(?:Packages|Sources|Contents)[^/]*|by-hash\/[^/]+\/[^/]+)$/
 const KEY = /\.(?:asc|gpg|key)$/
+/** A Release file is read in place. Those of large distributions have some hundred kilobytes. */
+const RELEASE_BYTES = 4 * 1024 * 1024
 const BY_HASH = /(?:^|\/)by-hash\//
 const SHA256_PATH = /(?:^|\/)by-hash\/SHA256\/([0-9a-f]{64})$/
 const LIST = /^(.*\/)?(Packages|Sources)(\.(?:gz|xz|zst|bz2|lzma|diff\/Index))?$/
@@ -140,6 +143,7 @@ function fieldOf(stanza: Uint8Array, field: RegExp): string {
 
 /** Reads the lists that a Release file names, signed or not. Throws `invalid`. */
 export function parseRelease(path: string, document: Uint8Array): ReadonlyMap<string, NamedList> {
+  if (document.length > RELEASE_BYTES) throw pastLimit(path, RELEASE_BYTES, 'bytes')
   // The signed part of a document lacks the last line break.
   const text = `${Buffer.from(document).toString('latin1')}\n`
   const sumsIn = (field: string) => new RegExp(`(?:^|\\n)${field}:[^\\n]*\\n((?: [^\\n]*\\n)*)`, 'i').exec(text)?.[1]

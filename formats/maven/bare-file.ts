@@ -5,14 +5,16 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import { type BareFile, type BareFileSupport, type ClientRequest, sendWhole } from '../../protocol/format/bare-file.js'
+import { isRefusedInput } from '../../protocol/format/imported-file.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { readEntry, unpackOne } from '../archive/zip-content.js'
 import { encodePath } from '../generic/record.js'
 import { quoted } from '../text/quoted.js'
-import { child, childText, escapeXml } from '../text/xml.js'
+import { escapeXml } from '../text/xml.js'
 import { artifactAt, checksumOf, isSnapshot, METADATA, parseArtifact, splitRest } from './layout.js'
-import { POM_LIMIT, readProject } from './pom.js'
+import { POM_LIMIT } from './pom.js'
+import { readCoordinates } from './pom.reader.js'
 import { newestPath } from './snapshot.js'
 
 export const bareFiles: BareFileSupport = {
@@ -110,11 +112,8 @@ async function pomCoordinates({ bytes, signal }: BareFile): Promise<Coordinates>
   return coordinatesIn(await collect(bytes.read(undefined, signal), POM_LIMIT))
 }
 
-function coordinatesIn(pom: Uint8Array): Coordinates {
-  const project = readProject(pom)
-  const parent = child(project, 'parent')
-  const inherited = (field: string) => childText(project, field) ?? childText(parent, field)
-  const [group, artifact, version] = [inherited('groupId'), childText(project, 'artifactId'), inherited('version')]
+async function coordinatesIn(pom: Uint8Array): Promise<Coordinates> {
+  const { group, artifact, version } = await readCoordinates(pom, undefined, { client: 'uploaded files' })
   if (group === undefined || artifact === undefined || version === undefined)
     throw invalid('The POM does not name its groupId, artifactId and version')
   if (`${group}${artifact}${version}`.includes('${')) throw invalid('The POM has placeholders in its coordinates')
@@ -132,9 +131,9 @@ async function packedPom(
   if (!pom) return undefined
   const packed = await readEntry(bytes, pom, POM_LIMIT, signal)
   try {
-    return { at: coordinatesIn(packed), bytes: packed }
+    return { at: await coordinatesIn(packed), bytes: packed }
   } catch (error) {
-    if (error instanceof RegistryError) return undefined
+    if (isRefusedInput(error)) return undefined
     throw error
   }
 }

@@ -26,13 +26,9 @@ export async function showFinishedVersions(
     if (known)
       for await (const version of repository.versions(name))
         if (readEntry(version.meta)?.packaging === undefined) hidden.push(version)
-    const named =
-      hidden.length === 0
-        ? undefined
-        : await readNamedVersions(document, undefined, clientOf(call.request, call.principal)).then(
-            (list) => new Set(list),
-          )
-    const steps = hidden.filter(({ version }) => named?.has(version)).flatMap(showSteps)
+    if (hidden.length === 0) return undefined
+    const named = new Set(await readNamedVersions(document, undefined, clientOf(call.request, call.principal)))
+    const steps = hidden.filter(({ version }) => named.has(version)).flatMap(showSteps)
     return steps.length === 0 ? undefined : { steps }
   })
 }

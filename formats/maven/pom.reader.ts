@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { reader } from '../../protocol/reading/reader.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import type { ArtifactPath } from './layout.js'
-import { MAVEN_XML, POM_LIMIT, parsePom } from './pom.js'
+import { MAVEN_XML, POM_LIMIT, parsePom, readProject } from './pom.js'
 
 export const DESCRIPTOR_LIMIT = 8 * 1024 * 1024
 const DESCRIPTOR = "The jar's META-INF/maven/plugin.xml"
@@ -16,6 +16,18 @@ export const readPom = reader({
   mostBytes: POM_LIMIT,
   inPlaceBytes: IN_PLACE_BYTES,
   read: (bytes: Buffer, at: ArtifactPath) => parsePom(bytes, at),
+})
+
+export const readCoordinates = reader({
+  module: new URL('./pom.reader.js', import.meta.url),
+  what: 'The uploaded POM',
+  mostBytes: POM_LIMIT,
+  inPlaceBytes: IN_PLACE_BYTES,
+  read(bytes: Buffer, _: undefined) {
+    const project = readProject(bytes)
+    const inherited = (field: string) => childText(project, field) ?? childText(child(project, 'parent'), field)
+    return { group: inherited('groupId'), artifact: childText(project, 'artifactId'), version: inherited('version') }
+  },
 })
 
 export const readPluginXml = reader({

@@ -21,6 +21,8 @@ export interface Provenance {
 }
 
 const MAX_BUNDLE = 4 * 1024 * 1024
+/** These documents are parsed in place, and have some hundred values. */
+const MOST_VALUES = 50_000
 
 const PAYLOAD_TYPE = 'application/vnd.in-toto+json'
 
@@ -84,7 +86,7 @@ async function attestationsElsewhere(call: RouteCall<unknown>, name: string, ver
 }
 
 function envelopeOf(bundle: string): { payload: string; payloadType?: unknown; signatures?: unknown } {
-  const parsed = parseJson(bundle, 'The Sigstore bundle')
+  const parsed = parseJson(bundle, 'The Sigstore bundle', MOST_VALUES)
   const envelope = isObject(parsed) ? parsed.dsseEnvelope : undefined
   if (!isObject(envelope) || typeof envelope.payload !== 'string') throw invalid('holds no DSSE envelope')
   return { ...envelope, payload: envelope.payload }
@@ -93,7 +95,11 @@ function envelopeOf(bundle: string): { payload: string; payloadType?: unknown; s
 /** The in-toto statement in the DSSE envelope. */
 function statementOf(bundle: string): { subject?: unknown; predicateType?: unknown } {
   const envelope = envelopeOf(bundle)
-  const statement = parseJson(Buffer.from(envelope.payload, 'base64'), 'The statement of the Sigstore bundle')
+  const statement = parseJson(
+    Buffer.from(envelope.payload, 'base64'),
+    'The statement of the Sigstore bundle',
+    MOST_VALUES,
+  )
   return isObject(statement) ? statement : {}
 }
 

@@ -14,11 +14,13 @@ import { filePath, normalName, provenancePath } from './name.js'
 import { normalVersion } from './version.js'
 
 const MOST = 10
+/** These documents are parsed in place, and have some hundred values. */
+const MOST_VALUES = 50_000
 export const PAYLOAD_TYPE = 'application/vnd.in-toto+json'
 
 /** Builds the provenance document from the JSON text in the form. Throws `invalid`. */
 export function parseAttestations(text: string, file: string, stored: StoredBlob, uploader: string): Buffer {
-  const attestations = parseJson(text, 'The field "attestations"')
+  const attestations = parseJson(text, 'The field "attestations"', MOST_VALUES)
   if (!Array.isArray(attestations) || attestations.length === 0 || attestations.length > MOST)
     throw invalid(`must be a list of one to ${MOST}`)
   for (const attestation of attestations) checkAttestation(attestation, file, stored)
@@ -45,7 +47,7 @@ export function checkAttestation(attestation: unknown, file: string, { digest }:
   if (typeof envelope.statement !== 'string' || typeof envelope.signature !== 'string')
     throw invalid('must hold a statement and a signature')
   const payload = Buffer.from(envelope.statement, 'base64')
-  const statement = parseJson(payload, 'The statement of an attestation')
+  const statement = parseJson(payload, 'The statement of an attestation', MOST_VALUES)
   const subjects = isObject(statement) && Array.isArray(statement.subject) ? statement.subject : []
   const [subject] = subjects
   const isAbout =
