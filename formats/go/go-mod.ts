@@ -2,7 +2,9 @@
  * Parses the parts of a go.mod that the registry needs: the module path, the Go version, and the retracted versions. It is as lenient as
  * the go command is with the files of other modules: unknown lines and invalid retractions are ignored.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
 import { parseVersion } from './version.js'
 
 export interface GoMod {
@@ -40,6 +42,7 @@ export function parseGoMod(bytes: Uint8Array): GoMod {
 }
 
 const MAX_RETRACTIONS = 1000
+const MOST_LINES = 100_000
 const LANGUAGE = /^v?([1-9]\d*\.(?:0|[1-9]\d*))(?!\d)/
 const TOKEN = /[ \t\r]+|\/\/.*|"(?:[^"\\]|\\.)*"|`[^`]*`|[()[\]{},]|(?!["`])(?:(?!\/\/)[^\s()[\]{},])+/gy
 
@@ -49,7 +52,9 @@ const TOKEN = /[ \t\r]+|\/\/.*|"(?:[^"\\]|\\.)*"|`[^`]*`|[()[\]{},]|(?!["`])(?:(
  */
 function* statements(text: string): Iterable<string[]> {
   let block: string | undefined
-  for (const line of text.split('\n')) {
+  const lines = text.split('\n', MOST_LINES + 1)
+  if (lines.length > MOST_LINES) throw pastLimit("The module's go.mod", MOST_LINES, 'lines')
+  for (const line of lines) {
     const words = tokens(line)
     if (words.length === 0) continue
     if (block === undefined) {

@@ -111,11 +111,11 @@ export const COSTLY_PACKAGES: CostlyRequest[] = [
     says: /100 levels/,
   },
   {
-    what: 'a go.mod of a million lines without a module',
+    what: 'a go.mod of a million lines',
     ...to('PUT', 'go', 'example.com/m/@v/v1.0.0.zip'),
     body: () => goModule({}, 'a b\n'.repeat(1_000_000)),
-    status: 400,
-    says: /exactly one module line/,
+    status: 413,
+    says: /100,000 lines/,
   },
   {
     what: 'a Debian package with 16 MiB before its control file',
