@@ -258,7 +258,7 @@ async function compose(
     handle: (request) => registry.handle(request),
   })
   const indexed = new Set(formats.filter((one) => one.indexSets || one.upstream?.indexSets).map(({ name }) => name))
-  const advisories = await openAdvisories(settings.data, { state, blobs, nowMs: () => replica.nowMs, log, life })
+  const advisories = await openAdvisories(settings.data, { state, blobs, cache, nowMs: () => replica.nowMs, log, life })
   observeAdvisories(metrics, state, advisories.lists)
   const registry: Registry = new Registry({
     advisories,

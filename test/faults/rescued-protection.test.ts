@@ -137,6 +137,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     await fleet.stopNode(0)
     await fleet.stopPrimary()
     await loseList('files')
+    await rm(join(fleet.dir, 'node-1/cache'), { recursive: true })
     await fleet.startPrimary()
     const ready = async () => (await fetch(`${fleet.primaryUrl}/ready`)).text()
     assert.match(await ready(), /advisories of files cannot be read/)
