@@ -146,6 +146,8 @@ export type RepositoryType = 'local' | 'remote' | 'virtual'
 /** A repository's configuration. `scope` identifies its history: a repository that is deleted and created again gets a new scope. */
 export interface RepositoryRecord {
   scope: string
+  /** Its scopes before it was deleted and restored, the oldest first (restored-repository.ts). */
+  formerScopes?: string[]
   key: string
   name: string
   format: string

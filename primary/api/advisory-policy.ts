@@ -77,7 +77,7 @@ export function advisoryPolicyEndpoints({ metadata, ledger }: AdvisoryPolicyPart
         turn.run(async () => {
           const before = current()
           for (const key of Object.keys(body.releases ?? {}))
-            if (!Object.hasOwn(before.releases, key)) requireHolding(metadata, key)
+            if (!Object.hasOwn(before.releases, key)) holdingScope(metadata, key)
           const { block_from = before.blockFrom, own_names = before.ownNames, releases = before.releases } = body
           const record: AdvisoryPolicyRecord = { id: 'policy', blockFrom: block_from, ownNames: own_names, releases }
           for (const [field, value] of Object.entries(body))
@@ -157,7 +157,7 @@ function exceptionOf(
     throw new RegistryError('invalid', `There is no user ${owner} to own the exception`)
   if (leftMs <= 0 || leftMs > LONGEST_DAYS * DAY_MS)
     throw new RegistryError('invalid', 'An exception must end in the future, and within a year')
-  if (repository !== undefined) requireHolding(metadata, repository)
+  const scope = repository === undefined ? undefined : holdingScope(metadata, repository)
   if (metadata.accessAll('advisoryException').length >= MOST_EXCEPTIONS)
     throw new RegistryError(
       'conflict',
@@ -167,7 +167,7 @@ function exceptionOf(
     id: randomBytes(6).toString('hex'),
     advisories: [...new Set(found.flatMap(({ id, aliases }) => [id, ...aliases]))],
     ...(glob === undefined ? {} : { package: glob }),
-    ...(repository === undefined ? {} : { repository }),
+    ...(repository === undefined || scope === undefined ? {} : { repository, scope }),
     owner,
     reason,
     until,
@@ -176,9 +176,10 @@ function exceptionOf(
   }
 }
 
-function requireHolding(metadata: Pick<Metadata, 'repository'>, key: string): void {
+/** Throws `invalid` unless the repository holds versions itself. */
+function holdingScope(metadata: Pick<Metadata, 'repository'>, key: string): string {
   const record = metadata.repository(key)
-  if (record?.key === key && record.type !== 'virtual') return
+  if (record?.key === key && record.type !== 'virtual') return record.scope
   throw new RegistryError('invalid', `${key} is no local or remote repository; name the one that holds the versions`)
 }
 

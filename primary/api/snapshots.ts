@@ -10,6 +10,7 @@ import { repositoryUrl } from '../../protocol/api/shapes.js'
 import { type HttpRequest, siteUrl } from '../../protocol/http/request.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records.js'
+import { hasHadScope } from '../../protocol/restored-repository.js'
 import { snapshotTime } from '../../protocol/snapshots/snapshot.js'
 import type { TakeSnapshot } from '../packages/snapshots/take.js'
 
@@ -59,7 +60,10 @@ export function snapshotEndpoints(parts: {
         const placeOf = ({ createdAt, key }: RepositoryRecord) => `${createdAt} ${key}`
         const own = metadata
           .repositories()
-          .filter(({ snapshot }) => snapshot?.source.scope === repository.scope && snapshot.partOf === undefined)
+          .filter(
+            ({ snapshot }) =>
+              snapshot && hasHadScope(repository, snapshot.source.scope) && snapshot.partOf === undefined,
+          )
           .filter((record) => gate.sees(principal, record))
           .sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
         const { items, next } = pageFrom(own, placeOf, query)

@@ -8,7 +8,7 @@ import type { Change, RepositoryRecord, UserRecord } from '../../protocol/record
 
 export interface OriginParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'accessAll' | 'repository' | 'file' | 'recordedBy'>
+  metadata: Pick<Metadata, 'accessAll' | 'repository' | 'scope' | 'file' | 'recordedBy'>
 }
 
 /** Whoever promotes or imports a file has not published it. Nor has a later account of the publisher's name. */
@@ -44,8 +44,14 @@ export function laterRepositories({ metadata }: OriginParts, { key, format }: Re
     .filter((record) => record.format === format && record.key !== key)
 }
 
+/** In a restored repository, the change that counts is the one that brought the same bytes before the restore. */
 async function changeOf({ pool, metadata }: OriginParts, scope: string, path: string): Promise<Change | undefined> {
-  const number = await metadata.recordedBy(scope, path)
+  let first = scope
+  for (const former of metadata.scope(scope)?.formerScopes?.toReversed() ?? []) {
+    const [then, now] = await Promise.all([metadata.file(former, path), metadata.file(scope, path)])
+    if (then && then.digest === now?.digest && then.publishedAt === now.publishedAt) first = former
+  }
+  const number = await metadata.recordedBy(first, path)
   const { rows } = await pool.query<{ body: Buffer | null }>('select body from log where number = $1', [number])
   return rows[0]?.body ? decodeChange(rows[0].body) : undefined
 }

@@ -16,7 +16,7 @@ export function assemble({ storage, gate, repositories: opened, lists, readImage
   const { pool, rows, ledger, state: metadata } = storage
   const { repositories, registry, admission, indexer, signatures } = opened
   const stages = new Stages({ metadata, ledger, repositories, now })
-  const history = new ReleaseHistory(pool)
+  const history = new ReleaseHistory(pool, metadata)
   const context = new ReleaseContext({ metadata, gate, stages, history, formats, registry, now })
   const validations = new ParallelQueue(VALIDATIONS)
   const conditions = new Conditions({

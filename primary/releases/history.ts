@@ -8,12 +8,16 @@ import { existedAt } from '../../protocol/access/ownership.js'
 import { releaseName } from '../../protocol/api/shapes/releases.js'
 import { decodeChange } from '../../protocol/log/entry.js'
 import type { RowKey, Table, Tables } from '../../protocol/metadata/rows.js'
-import type { Principal } from '../../protocol/ports.js'
+import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { Change } from '../../protocol/records.js'
 import type { ReleasedVersion, ReleaseEntry, StageRecord } from '../../protocol/releases/records.js'
+import { repositoryAfter } from '../../protocol/restored-repository.js'
 import { lru } from '../../protocol/runtime/lru.js'
 
+/** Its `scopes` are those that the repositories have now, also after a restore. */
 export interface LoggedEntry extends ReleaseEntry {
+  /** The scopes as they were logged, under which the past rows are. Default: `scopes`. */
+  loggedScopes?: ReleaseEntry['scopes']
   /** Its place in the log. */
   number: number
 }
@@ -37,11 +41,13 @@ const CONTENTS_REMEMBERED = 200
 
 export class ReleaseHistory {
   readonly #db: Pick<pg.Pool, 'query'>
+  readonly #metadata: Pick<Metadata, 'scope' | 'repositories'>
   /** Contents never change. By the name of the release. */
   readonly #contents = lru<ReleasedVersion[]>(CONTENTS_REMEMBERED)
 
-  constructor(db: Pick<pg.Pool, 'query'>) {
+  constructor(db: Pick<pg.Pool, 'query'>, metadata: Pick<Metadata, 'scope' | 'repositories'>) {
     this.#db = db
+    this.#metadata = metadata
   }
 
   async release(name: string): Promise<Release | undefined> {
@@ -78,8 +84,9 @@ export class ReleaseHistory {
     return groupEnd
   }
 
-  /** Reads rows as they were after the change with this number, and returns a function that looks them up. */
-  async rowsAt(keys: readonly RowKey[], number: number): Promise<PastRows> {
+  /** Reads rows of an entry's repositories as they were after the change with this number, and returns a function that looks them up. */
+  async rowsAt(entry: LoggedEntry, keys: readonly RowKey[], number: number): Promise<PastRows> {
+    const logged = keys.map(({ table, scope, name, sub }) => ({ table, scope: loggedScope(entry, scope), name, sub }))
     // The conditions on `since` and `until` stand outside, or the planner may choose the indexes of these columns and read far too much.
     const { rows } = await this.#db.query<{ at: string; value: string }>(
       `select at, value from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(k, s, n, b, at)
@@ -90,7 +97,7 @@ export class ReleaseHistory {
           where (kind, scope, name, sub) >= (t.k, t.s, t.n, t.b) and (kind, scope, name, sub, since) <= (t.k, t.s, t.n, t.b, $5)
             and until is not null order by kind desc, scope desc, name desc, sub desc, since desc limit 1)
        ) as found where since <= $5 and (until is null or until > $5)`,
-      [...(['table', 'scope', 'name', 'sub'] as const).map((part) => keys.map((key) => key[part])), number],
+      [...(['table', 'scope', 'name', 'sub'] as const).map((part) => logged.map((key) => key[part])), number],
     )
     const found = new Map(rows.map(({ at, value }) => [keys[Number(at) - 1]?.text, JSON.parse(value)]))
     return ({ text }) => found.get(text)
@@ -114,11 +121,31 @@ export class ReleaseHistory {
 
   async #entries(condition: string, values: unknown[]): Promise<LoggedEntry[]> {
     const { rows } = await this.#db.query<{ since: string; value: string }>(`${ENTRIES} ${condition}`, values)
-    return rows.map(({ since, value }) => ({ ...(JSON.parse(value) as ReleaseEntry), number: Number(since) }))
+    return rows.map(({ since, value }) => {
+      const entry = JSON.parse(value) as ReleaseEntry
+      const current = Object.entries(entry.scopes).map(([format, scope]) => [
+        format,
+        repositoryAfter(this.#metadata, scope)?.scope ?? scope,
+      ])
+      return { ...entry, scopes: Object.fromEntries(current), loggedScopes: entry.scopes, number: Number(since) }
+    })
   }
 }
 
 export type PastRows = <T extends Table>(key: RowKey<T>) => Tables[T] | undefined
+
+/** The scope that a repository of the entry has now, given the one in the log. */
+export function currentScope({ scopes, loggedScopes = scopes }: LoggedEntry, scope: string): string {
+  return scopes[formatOf(loggedScopes, scope)] ?? scope
+}
+
+function loggedScope({ scopes, loggedScopes = scopes }: LoggedEntry, scope: string): string {
+  return loggedScopes[formatOf(scopes, scope)] ?? scope
+}
+
+function formatOf(scopes: ReleaseEntry['scopes'], scope: string): string {
+  return Object.keys(scopes).find((format) => scopes[format] === scope) ?? ''
+}
 
 /** `entries`: oldest first. */
 function staysOf(entries: readonly LoggedEntry[]): StageStay[] {

@@ -49,7 +49,7 @@ async function entriesAfter(history: ReleaseHistory, { versions }: Release, entr
   const keyOf = (format: string, one: VersionKey) =>
     rowKey('version', entry.scopes[format] ?? '', one.package, one.version)
   const keys = versions.flatMap((version) => recordsOf(version).map((one) => keyOf(version.format, one)))
-  const past = await history.rowsAt(keys, await history.endOf(entry))
+  const past = await history.rowsAt(entry, keys, await history.endOf(entry))
   return (format, version) => past(keyOf(format, version))?.meta
 }
 

@@ -104,7 +104,7 @@ export async function planAll(
 ): Promise<PromotionPlan[]> {
   const notesKey = (format: string, name: string) => rowKey('package', created.scopes[format] ?? '', name)
   const keys = released.flatMap((version) => recordsOf(version).map((one) => notesKey(version.format, one.package)))
-  const past = await history.rowsAt([...new Map(keys.map((key) => [key.text, key])).values()], created.number)
+  const past = await history.rowsAt(created, [...new Map(keys.map((key) => [key.text, key])).values()], created.number)
   const targets = new Set(versions.flatMap(({ target }) => target ?? []))
   return Promise.all(
     [...targets].map((target) => {

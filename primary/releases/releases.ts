@@ -165,11 +165,16 @@ export class Releases {
   ): Promise<RollbackResult> {
     return this.#turn.run(async () => {
       const stage = this.context.stage(stageName, principal)
-      const { release, promotion, plans } = await prepareRollback(this.context, stage, request.release, principal)
+      const { release, promotion, plans, remarks } = await prepareRollback(
+        this.context,
+        stage,
+        request.release,
+        principal,
+      )
       const entry = { ...this.context.entry('rolled_back', release, stage, principal), scopes: promotion.scopes }
       const group = this.#group(entry, plans)
       await (request.isDryRun ? group.try() : group.commit())
-      return { release, changes: plans, remarks: plans.flatMap(({ remarks }) => remarks) }
+      return { release, changes: plans, remarks }
     })
   }
 

@@ -9,11 +9,11 @@ import { heldFiles } from '../../protocol/retention.js'
 import { labelOf } from '../../protocol/rules/reason.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
 import { includesFile, shownAs } from '../packages/admission/versions.js'
-import type { LoggedEntry, PastRows, ReleaseHistory } from './history.js'
+import { currentScope, type LoggedEntry, type PastRows, type ReleaseHistory } from './history.js'
 import { notesSteps, type RepositoryChange } from './package-change.js'
 import { keyText, type StageRepository } from './stage-repository.js'
 
-/** What a promotion did. */
+/** What a promotion did. Rows are named by the scopes that their repositories have now. */
 export interface PastPromotion {
   /** The versions, tags and notes that it changed. */
   rows: readonly RowKey[]
@@ -47,10 +47,12 @@ interface PackageState {
 
 export async function readPromotion(history: ReleaseHistory, entry: LoggedEntry): Promise<PastPromotion> {
   const changes = await history.changesOf(entry)
-  const touched = changes.flatMap((change) => rowOf(change) ?? []).filter(({ name }) => !isIndexSet(name))
+  const touched = changes
+    .flatMap((change) => rowOf(change, currentScope(entry, change.scope)) ?? [])
+    .filter(({ name }) => !isIndexSet(name))
   const rows = [...new Map(touched.map((key) => [key.text, key])).values()]
-  const before = await history.rowsAt(rows, entry.number)
-  return { rows, before, after: await history.rowsAt(rows, entry.number + changes.length - 1) }
+  const before = await history.rowsAt(entry, rows, entry.number)
+  return { rows, before, after: await history.rowsAt(entry, rows, entry.number + changes.length - 1) }
 }
 
 export function planRollback(input: RollbackInput): Promise<RollbackPlan> {
@@ -58,8 +60,7 @@ export function planRollback(input: RollbackInput): Promise<RollbackPlan> {
 }
 
 /** The row that a change of a promotion is about. */
-function rowOf(change: Change): RowKey | undefined {
-  const { scope } = change
+function rowOf(change: Change, scope: string): RowKey | undefined {
   if (change.kind === 'publish') return rowKey('version', scope, change.manifest.package, change.manifest.version)
   if (change.kind === 'tag') return rowKey('tag', scope, change.package, change.tag)
   if (change.kind !== 'add' && change.kind !== 'amend') return undefined
@@ -137,7 +138,11 @@ class Rollback {
   }
 
   #undoVersion(state: PackageState, before: VersionRecord | undefined, after: VersionRecord | undefined): void {
-    const present = state.versions.find(({ version, first }) => version === after?.version && first === after.first)
+    // A version that was restored from a backup has a new place in the log, and keeps its time.
+    const present = state.versions.find(
+      ({ version, first, publishedAt }) =>
+        version === after?.version && (first === after.first || publishedAt === after.publishedAt),
+    )
     if (!present || !after) return
     const { package: name, version } = present
     if (this.#staying.has(keyText(present))) this.#remark(present, 'another release has it, too')

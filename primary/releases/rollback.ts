@@ -12,6 +12,8 @@ export interface PreparedRollback {
   release: Release
   promotion: LoggedEntry
   plans: RollbackPlan[]
+  /** What does not return to its earlier state and why, as sentences. */
+  remarks: string[]
 }
 
 /** `name`: of the release; default: the one that was promoted to the stage last. */
@@ -36,6 +38,7 @@ export async function prepareRollback(
   const targets = context.openScopes(promotion)
   for (const { record } of targets)
     rights.require(principal, 'delete', record, pathsOf(release.versions, record.format))
+  const gone = removedRepositories(context, stage, promotion)
   const undone = withLeftovers(promotion, stays)
   const oldest = undone.at(-1) ?? promotion
   const others = present.filter((entry) => entry !== promotion && entry.number > oldest.number)
@@ -50,7 +53,26 @@ export async function prepareRollback(
     }),
   )
   for (const { target, removedPaths } of plans) rights.require(principal, 'delete', target.record, removedPaths)
-  return { release, promotion, plans }
+  return { release, promotion, plans, remarks: [...gone, ...plans.flatMap(({ remarks }) => remarks)] }
+}
+
+/** Sentences about the deleted repositories of a promotion. Throws `conflict` while the stage still counts on one, which may be restored. */
+function removedRepositories(
+  { metadata, stages }: ReleaseContext,
+  stage: StageRecord,
+  { release, scopes }: LoggedEntry,
+): string[] {
+  const formats = Object.entries(scopes).flatMap(([format, scope]) => (metadata.scope(scope) ? [] : format))
+  if (formats.length > 0 && stages.repositoriesOf(stage).length < stage.repositories.length)
+    throw new RegistryError(
+      'conflict',
+      `Only a part of ${release} can be taken back, because the ${formats.join(' and the ')} repository of ${stage.id} was removed: restore it, or name the repositories of the stage anew`,
+      { code: 'repository_removed' },
+    )
+  return formats.map(
+    (format) =>
+      `Nothing is taken back in the ${format} repository that ${release} was promoted to, because it was removed`,
+  )
 }
 
 /**

@@ -6,6 +6,7 @@ import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type RepositoryRecord, type Step } from '../../protocol/records.js'
 import type { StageConditions, StageRecord } from '../../protocol/releases/records.js'
+import { hasHadScope } from '../../protocol/restored-repository.js'
 import { matches } from '../../protocol/runtime/glob.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import type { Repositories } from '../packages/repositories/repositories.js'
@@ -56,13 +57,15 @@ export class Stages {
 
   /** The stage that a repository belongs to. */
   of(key: string): StageRecord | undefined {
-    return this.#parts.metadata.accessAll('stage').find(({ repositories }) => repositories.includes(key))
+    return this.#parts.metadata
+      .accessAll('stage')
+      .find((stage) => this.repositoriesOf(stage).some((one) => one.key === key))
   }
 
-  /** Without those that were removed, or were created again so that they do not fit. */
-  repositoriesOf({ repositories }: StageRecord): RepositoryRecord[] {
+  /** Without those that were deleted and not restored. A new repository with the same key joins only when it is named again. */
+  repositoriesOf({ repositories, scopes }: StageRecord): RepositoryRecord[] {
     const records = repositories.flatMap((key) => this.#parts.metadata.repository(key) ?? [])
-    const local = records.filter(({ type }) => type === 'local')
+    const local = records.filter((one) => one.type === 'local' && hasHadScope(one, scopes?.[one.key] ?? one.scope))
     return local.filter((record) => local.find(({ format }) => format === record.format) === record)
   }
 
@@ -102,8 +105,13 @@ export class Stages {
           own.push(await this.#repositoryLike(model, keyIn(id, model.key, previous.id), id, by))
     if (own.length === 0)
       throw new RegistryError('invalid', 'Name the repositories of the stage, or a stage that it follows')
-    const repositories = own.map(({ key }) => key)
-    const record = { id, ...(after === undefined ? {} : { after }), repositories, conditions, createdAt }
+    // A change of the conditions leaves the place of a deleted repository free for its restore.
+    const repositories = isRearranged ? own.map(({ key }) => key) : before.repositories
+    const scopes = {
+      ...(!isRearranged && before.scopes),
+      ...Object.fromEntries(own.map(({ key, scope }) => [key, scope])),
+    }
+    const record = { id, ...(after === undefined ? {} : { after }), repositories, scopes, conditions, createdAt }
     await this.#commit([{ kind: 'access', subject: 'stage', id, record }], by)
     return record
   }

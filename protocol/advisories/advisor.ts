@@ -1,9 +1,11 @@
 /**
  * What advisories mean for the versions in one local or remote repository, under the registry's policy and exceptions. As a source of reasons
- * it refuses malware, and versions with an advisory of the severity that an administrator chose.
+ * it refuses malware, and versions with an advisory of the severity that an administrator chose. What is set for a repository holds in
+ * its snapshots, too.
  */
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records.js'
+import { hasHadScope } from '../restored-repository.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from '../rules/reason.js'
 import { matches } from '../runtime/glob.js'
 import { sha256 } from '../runtime/sha256.js'
@@ -24,7 +26,7 @@ import { type AdvisoryExceptionRecord, type AdvisoryPolicyRecord, DEFAULT_POLICY
 
 export interface AdvisorParts {
   lists: AdvisoryLists
-  metadata: Pick<Metadata, 'access' | 'accessAll' | 'configured'>
+  metadata: Pick<Metadata, 'access' | 'accessAll' | 'configured' | 'repository'>
   nowMs: () => number
   /** Default: that of the registry. */
   policy?: AdvisoryPolicyRecord
@@ -151,7 +153,20 @@ export class Advisor implements ReasonSource {
   /** The releases that an administrator has named count more than those that the version names. */
   #placed(subject: AdvisorySubject): AdvisorySubject {
     const { releases } = this.#state.policy
-    return Object.hasOwn(releases, this.#record.key) ? { ...subject, releases: releases[this.#record.key] } : subject
+    const { key, snapshot } = this.#record
+    const named = Object.hasOwn(releases, key) ? key : (snapshot?.source.key ?? key)
+    return Object.hasOwn(releases, named) ? { ...subject, releases: releases[named] } : subject
+  }
+
+  /** Whether the exception is for all repositories, for this one, or for the source of this snapshot. */
+  #isHere({ repository, scope }: AdvisoryExceptionRecord): boolean {
+    if (repository === undefined) return true
+    const { key, snapshot } = this.#record
+    if (repository === key) return scope === undefined || hasHadScope(this.#record, scope)
+    if (repository !== snapshot?.source.key) return false
+    if (snapshot.source.isDeleted) return scope === snapshot.source.scope
+    const source = this.#parts.metadata.repository(repository)
+    return scope === undefined || (source !== undefined && hasHadScope(source, scope))
   }
 
   get #state(): AdvisorState {
@@ -160,10 +175,9 @@ export class Advisor implements ReasonSource {
     const isCurrent = known?.configured === metadata.configured && known.revision === lists.revision
     if (isCurrent && (known.exceptions.length === 0 || nowMs() < known.untilMs)) return known
     const policy = this.#parts.policy ?? metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
-    const { key } = this.#record
     const exceptions = metadata
       .accessAll('advisoryException')
-      .filter(({ repository = key, until }) => repository === key && Date.parse(until) > nowMs())
+      .filter((exception) => this.#isHere(exception) && Date.parse(exception.until) > nowMs())
     const basis = [lists.digests(this.format.name), policy, exceptions.map(({ id }) => id).sort()]
     this.#known = {
       configured: metadata.configured,

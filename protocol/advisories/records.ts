@@ -71,6 +71,8 @@ export interface AdvisoryExceptionRecord {
   package?: string
   /** The key of a local or remote repository. */
   repository?: string
+  /** Its scope at that time, since another repository may get the key. Exceptions from older releases lack it. */
+  scope?: string
   /** Name of the user who answers for it. */
   owner: string
   reason: string

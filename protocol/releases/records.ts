@@ -20,6 +20,8 @@ export interface StageRecord {
   after?: string
   /** Keys. */
   repositories: string[]
+  /** Their scopes when they joined, by key, since another repository may get a key. Stages from older releases lack them. */
+  scopes?: Record<string, string>
   conditions: StageConditions
   createdAt: string
 }

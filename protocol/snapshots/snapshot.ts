@@ -9,7 +9,7 @@ import { RegistryError } from '../errors.js'
 import type { RepositoryRecord, RepositoryRules, SafeguardsRecord, StoredBlob } from '../records.js'
 
 export interface RepositorySnapshot {
-  /** The repository that it was taken of. */
+  /** The repository that it was taken of, with the scope that it had then. */
   source: { key: string; scope: string; isDeleted?: true }
   /** Key of the snapshot of a virtual repository that this one was taken for, and is deleted with. */
   partOf?: string

@@ -20,6 +20,7 @@ import type { Repositories } from '../../packages/repositories/repositories.js'
 import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
 import { urlOf } from '../database.js'
 import { type RepositoryQuestion, withBackedUpRepository } from './records.js'
+import { adoptReferences } from './references.js'
 
 export interface RepositoryRestoreParts {
   pool: Pick<pg.Pool, 'query' | 'options'>
@@ -78,6 +79,7 @@ export async function restoreRepository(
       const { project: _, ...unowned } = before
       const former = (await formerRepository(parts.pool, before)) ?? { record: { ...unowned, public: false }, grants }
       const record = existing ?? (await parts.repositories.recreate(former, as ?? key, by))
+      await adoptReferences(parts.pool, record)
       if (hasReviews(before) && !hasReviews(record))
         await parts.repositories.update(record.key, ({ rules }) => ({ rules: withReviews(rules) }), by)
       const report = {

@@ -1,6 +1,7 @@
 /**
- * The OpenPGP keys of repositories with signed indexes. A repository gets its key when that is first needed. Keys are encrypted in the
- * database like the credentials for upstreams, and the operator's recovery key brings them back after a loss (recovery/parcels.ts).
+ * The OpenPGP keys of repositories with signed indexes. A repository gets its key when that is first needed, and keeps it through a restore.
+ * Keys are encrypted in the database like the credentials for upstreams, and the operator's recovery key brings them back after a loss
+ * (backups/rescue/parcels.ts).
  *
  *     sealed = {privateKey, createdAt, userId, former: [{privateKey, createdAt, userId, until}, …]}
  */
@@ -8,6 +9,7 @@ import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { SigningKeyType } from '../../../protocol/format/index-set.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
+import { firstScope } from '../../../protocol/restored-repository.js'
 import { seal, unseal } from '../../database/sealing.js'
 import { Keyring } from '../openpgp/keyring.js'
 import { SigningKey, type StoredSigningKey } from '../openpgp/signing-key.js'
@@ -45,7 +47,7 @@ export class PostgresSigningKeys implements SigningKeys {
   }
 
   async of(record: RepositoryRecord, createdAt: string, type: SigningKeyType): Promise<Keyring> {
-    const { scope, key } = record
+    const [scope, key] = [firstScope(record), record.key]
     const known = this.#known.get(scope)
     if (known && this.#nowMs() < known.untilMs) return known.keyring
     let found = await this.#read(scope)
@@ -72,7 +74,7 @@ export class PostgresSigningKeys implements SigningKeys {
    * fingerprint of the new key.
    */
   async rotate(record: RepositoryRecord, overlapMs: number, type: SigningKeyType): Promise<string> {
-    const { scope, key } = record
+    const [scope, key] = [firstScope(record), record.key]
     const now = new Date(this.#nowMs())
     await this.of(record, record.createdAt, type)
     const before = await this.#read(scope)
@@ -88,7 +90,7 @@ export class PostgresSigningKeys implements SigningKeys {
     return new SigningKey(fresh).fingerprint
   }
 
-  /** Deletes keys whose time is over. Returns the scopes that they signed. */
+  /** Deletes keys whose time is over. Returns the first scopes of the repositories that they signed. */
   async deleteEnded(): Promise<string[]> {
     const { rows } = await this.#pool.query<{ scope: string; sealed: Buffer }>('select scope, sealed from signing_key')
     const ended: string[] = []

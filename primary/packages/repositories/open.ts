@@ -13,6 +13,7 @@ import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Accounts } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
+import { repositoryAfter } from '../../../protocol/restored-repository.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { Registry } from '../../../protocol/serving/registry.js'
@@ -150,7 +151,8 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
   indexer.start()
   life.onClose(() => indexer.close())
   const endKeys = async () => {
-    for (const scope of await signingKeys.deleteEnded()) await indexer.signAgain(scope)
+    for (const scope of await signingKeys.deleteEnded())
+      await indexer.signAgain(repositoryAfter(state, scope)?.scope ?? scope)
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
   const takeSnapshot: TakeSnapshot = async (...asked) => {

@@ -10,6 +10,7 @@ import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type FormatSettings, type RepositoryRecord, type Step } from '../../../protocol/records.js'
+import { hasHadScope } from '../../../protocol/restored-repository.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { refuseSnapshot, type SnapshotRecord, sourceScope } from '../../../protocol/snapshots/snapshot.js'
@@ -128,7 +129,7 @@ export class Repositories {
   recreate(former: FormerRepository, key: string, by: string): Promise<RepositoryRecord> {
     return this.#turn.run(async () => {
       const { metadata, now } = this.#options
-      const { project, retention: _, ...before } = former.record
+      const { project, retention: _, formerScopes = [], ...before } = former.record
       const { name, format, type, upstream } = before
       if (before.snapshot)
         throw new RegistryError(
@@ -136,13 +137,22 @@ export class Repositories {
           `${before.key} was a snapshot, which only a restore of everything brings back`,
         )
       checkDraft({ key, format, type, ...(upstream === undefined ? {} : { upstream }) }, this.#options)
+      const isCopy = key !== before.key
+      // Its snapshots take its rights again, so one that was made private meanwhile must not become public.
+      const hasPrivateSnapshot = metadata
+        .repositories()
+        .some(
+          ({ snapshot, public: isPublic }) =>
+            snapshot && !isPublic && hasHadScope(former.record, snapshot.source.scope),
+        )
       const record: RestorableRepository = {
         ...before,
         scope: randomUUID(),
         restoredFrom: lineageOf(before),
+        ...(isCopy ? {} : { formerScopes: [...formerScopes, before.scope] }),
         key,
         name: name === before.key ? key : name,
-        public: before.public && key === before.key,
+        public: before.public && !isCopy && !hasPrivateSnapshot,
         ...(project !== undefined && metadata.access('project', project) ? { project } : {}),
         createdAt: (now?.() ?? new Date()).toISOString(),
       }

@@ -1,12 +1,14 @@
 /**
  * What a change of repositories means for snapshots, as further steps of the same proposal. A snapshot follows its source in who may read
- * it and in later blocks. When the source is deleted, the snapshot keeps both, and gets copies of the grants that named the source.
+ * it and in later blocks. When the source is deleted, the snapshot keeps both, and gets copies of the grants that named the source. When the
+ * source is restored, the snapshot follows it again.
  */
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { BlockRule, RepositoryRecord, Step } from '../../../protocol/records.js'
+import { hasHadScope, repositoryAfter } from '../../../protocol/restored-repository.js'
 import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/rules/review.js'
 import {
   isSnapshot,
@@ -33,7 +35,11 @@ export function withFollowers(steps: Step[], metadata: Configuration): Step[] {
   const grants: Step[] = []
   for (const record of [...after.values()].filter(isSnapshot)) {
     const { source } = record.snapshot
-    const [was, is] = [metadata.scope(source.scope), after.get(source.key)]
+    const [was, is] = [repositoryAfter(metadata, source.scope), after.get(source.key)]
+    if (!was && is && hasHadScope(is, source.scope)) {
+      grants.push(...withoutOwnGrants(record, metadata))
+      after.set(record.key, following(adopted(record), is, is))
+    }
     if (!was) continue
     if (!is) grants.push(...grantsFor(record, metadata))
     after.set(record.key, is ? following(record, was, is) : orphaned(record))
@@ -94,6 +100,19 @@ function textOf({ name, versions, digest, licence, reason }: BlockRule): string 
 function orphaned(record: SnapshotRecord): SnapshotRecord {
   const { snapshot } = record
   return { ...record, snapshot: { ...snapshot, source: { ...snapshot.source, isDeleted: true } } }
+}
+
+function adopted(record: SnapshotRecord): SnapshotRecord {
+  const { key, scope } = record.snapshot.source
+  return { ...record, snapshot: { ...record.snapshot, source: { key, scope } } }
+}
+
+/** Grants that allow something in a snapshot have no effect while it has a source, and must not come to life when that is deleted again. */
+function withoutOwnGrants({ key }: SnapshotRecord, metadata: Configuration): Step[] {
+  return metadata
+    .accessAll('grant')
+    .filter(({ repository, effect }) => repository === key && effect !== 'deny')
+    .map(({ id }) => ({ kind: 'access', subject: 'grant', id, record: null }))
 }
 
 function grantsFor({ key, snapshot }: SnapshotRecord, metadata: Configuration): Step[] {
