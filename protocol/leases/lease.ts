@@ -4,6 +4,7 @@
  */
 import { intersectPrefixes } from '../access/path.js'
 import { RegistryError } from '../errors.js'
+import { isIndexSet } from '../format/index-set.js'
 import type { Metadata } from '../ports.js'
 import type { LeaseRecord } from '../records.js'
 
@@ -27,8 +28,9 @@ export function isPending(stamp: string): boolean {
 /** Marks a reply that contains changes which the primary does not know yet. */
 export const PENDING_HEADER = { 'x-cairn-pending': 'true' }
 
-/** The open lease that covers the name. */
+/** The open lease that covers the name. Index sets are never on lease, whatever their names begin with: only the primary builds them. */
 export function leaseOn(scope: string, name: string, metadata: Records): LeaseRecord | undefined {
+  if (isIndexSet(name)) return undefined
   return metadata.accessAll('lease').find((lease) => !lease.closed && lease.scope === scope && covers(lease, name))
 }
 
