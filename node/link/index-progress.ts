@@ -13,7 +13,7 @@ import type { Position, RepositoryRecord } from '../../protocol/records.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
-import { INDEX_PATIENCE_MS, type IndexProgress } from '../../protocol/serving/index-progress.js'
+import { type IndexProgress, indexPatience } from '../../protocol/serving/index-progress.js'
 import type { PrimaryLink } from './link.js'
 
 export interface LinkIndexProgressParts {
@@ -37,7 +37,8 @@ interface IndexQuestion {
 const REPOSITORIES = 10_000
 /** The index with a change that is older has arrived with the log, or is not worth waiting for. */
 const RECENT_MS = 60_000
-const ANSWER_MS = INDEX_PATIENCE_MS + 1000
+/** Time for the question and its answer to travel. */
+const TRAVEL_MS = 1000
 /** Longest wait while changes under a lease return to the primary one after another. */
 const RETURN_MS = 25_000
 const answerShape = z.object({ listed: z.boolean(), epoch: z.number(), number: z.number() })
@@ -103,11 +104,14 @@ export class LinkIndexProgress implements IndexProgress {
 
   async #ask(record: RepositoryRecord): Promise<boolean> {
     const { link, reached } = this.#parts
-    if (!(await this.#returned(this.#scopesOf(record)))) return false
+    const patienceMs = indexPatience(record, Date.now())
+    if (!(await this.#returned(this.#scopesOf(record), patienceMs))) return false
     try {
       const path = `/fleet/v1/indexes?${new URLSearchParams({ scope: record.scope })}`
-      const { listed, ...position } = answerShape.parse(await link.json('GET', path, undefined, deadline(ANSWER_MS)))
-      return (await reached(position, INDEX_PATIENCE_MS)) && listed
+      const { listed, ...position } = answerShape.parse(
+        await link.json('GET', path, undefined, deadline(patienceMs + TRAVEL_MS)),
+      )
+      return (await reached(position, patienceMs)) && listed
     } catch (error) {
       // A primary of the previous release does not know the question. Its next index arrives with the log.
       return error instanceof RegistryError && error.kind === 'missing'
@@ -115,7 +119,7 @@ export class LinkIndexProgress implements IndexProgress {
   }
 
   /** Waits until the primary has the changes that are pending in the scopes now. False: they make no progress, or are too many. */
-  async #returned(scopes: readonly string[]): Promise<boolean> {
+  async #returned(scopes: readonly string[], patienceMs: number): Promise<boolean> {
     const { pending, link } = this.#parts
     const own = pending.entries.filter(({ scope }) => scopes.includes(scope))
     const last = new Map(own.map(({ lease, number }) => [lease, number]))
@@ -123,7 +127,7 @@ export class LinkIndexProgress implements IndexProgress {
     const endMs = performance.now() + RETURN_MS
     let [before, stalledMs] = [Number.POSITIVE_INFINITY, 0]
     for (let left = count(); left > 0; left = count()) {
-      if (left < before) [before, stalledMs] = [left, performance.now() + INDEX_PATIENCE_MS]
+      if (left < before) [before, stalledMs] = [left, performance.now() + patienceMs]
       const timeoutMs = Math.min(endMs, stalledMs) - performance.now()
       if (timeoutMs <= 0 || !link.reachable) return false
       await this.#touched.next({ timeoutMs })

@@ -6,8 +6,16 @@
 import type { Reply } from '../http/reply.js'
 import type { RepositoryRecord } from '../records.js'
 
-/** How long a reader waits for a build. Bundler gives up after ten seconds. */
-export const INDEX_PATIENCE_MS = 8000
+/** Bundler gives up after ten seconds. */
+const PATIENCE_MS = 8000
+/** A new repository has no earlier index to serve, and its first build may have to generate an RSA key. */
+const FIRST_PATIENCE_MS = 25_000
+const NEW_MS = 60_000
+
+/** How many milliseconds a reader waits for a build. */
+export function indexPatience({ createdAt }: RepositoryRecord, nowMs: number): number {
+  return nowMs - Date.parse(createdAt) < NEW_MS ? FIRST_PATIENCE_MS : PATIENCE_MS
+}
 
 export interface IndexProgress {
   /** Whether the index sets of the repository may lack a change that this machine knows. */

@@ -10,7 +10,7 @@ import { changedPackage } from '../../../protocol/metadata/reduce.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Change, RepositoryRecord } from '../../../protocol/records.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
-import { INDEX_PATIENCE_MS, type IndexProgress } from '../../../protocol/serving/index-progress.js'
+import { type IndexProgress, indexPatience } from '../../../protocol/serving/index-progress.js'
 import type { RepositoryIndex } from './repository-index.js'
 
 export interface IndexerOptions {
@@ -48,8 +48,9 @@ interface IndexedRepository {
   /** Counts the changes that readers wait for, and how many of them the newest generation has. */
   noted: number
   listed: number
-  /** When readers stop waiting for the builds that are under way, by `performance.now()`. 0: the last build has failed. */
-  patientUntilMs: number
+  /** When the running build began or the next one is due, by `performance.now()`. New readers do not wait for a build that hangs. */
+  dueMs: number
+  hasFailed: boolean
   /** Beats at the end of each build. */
   ended: Pulse
 }
@@ -111,10 +112,11 @@ export class Indexer implements IndexProgress {
     if (!indexed) return true
     const { noted } = indexed
     const { signal } = this.#stop
-    const endMs = performance.now() + INDEX_PATIENCE_MS
+    const patienceMs = indexPatience(indexed.record, Date.now())
+    const askedMs = performance.now()
     while (indexed.listed < noted) {
-      const timeoutMs = Math.min(endMs, indexed.patientUntilMs) - performance.now()
-      if (timeoutMs <= 0 || signal.aborted) return false
+      const timeoutMs = Math.min(askedMs, indexed.dueMs) + patienceMs - performance.now()
+      if (timeoutMs <= 0 || indexed.hasFailed || signal.aborted) return false
       await indexed.ended.next({ signal, timeoutMs })
     }
     return true
@@ -227,7 +229,8 @@ export class Indexer implements IndexProgress {
       waiting: [],
       noted: 0,
       listed: 0,
-      patientUntilMs: 0,
+      dueMs: 0,
+      hasFailed: false,
       ended: new Pulse(),
     }
     this.#indexed.set(record.scope, indexed)
@@ -241,7 +244,7 @@ export class Indexer implements IndexProgress {
   }
 
   async #run(indexed: IndexedRepository): Promise<void> {
-    indexed.patientUntilMs = performance.now() + INDEX_PATIENCE_MS
+    indexed.dueMs = performance.now()
     await indexed.ready
     const { signal } = this.#stop
     const { everyMs = EVERY_MS } = this.#options
@@ -276,14 +279,15 @@ export class Indexer implements IndexProgress {
     try {
       await indexed.index.build(changed)
       indexed.listed = noted
-      indexed.patientUntilMs = performance.now() + (this.#options.everyMs ?? EVERY_MS) + INDEX_PATIENCE_MS
+      indexed.hasFailed = false
       return true
     } catch (error) {
-      indexed.patientUntilMs = 0
+      indexed.hasFailed = true
       for (const name of changed) indexed.changed.add(name)
       if (!this.#stop.signal.aborted) this.#options.onError(error, indexed.record)
       return false
     } finally {
+      indexed.dueMs = performance.now() + EVERY_MS
       indexed.ended.beat()
     }
   }
