@@ -8,6 +8,7 @@
  *      "_id":"name@1.0.0",                                 <- the abbreviated form ends before this field
  *      …}                                                  <- all other fields, as published
  */
+import { pastLimit } from '../../protocol/reading/budget.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 
 /** Fields that the registry sets itself, replacing those of the client. */
@@ -20,6 +21,14 @@ export interface Facts {
   unpackedSize: number
   /** The path is relative to the repository. `predicateType` is that of the first attestation. */
   attestations?: { path: string; predicateType: string }
+}
+
+const MOST_FIELDS = 2000
+
+/** For objects from outside that are copied field by field, which takes seconds for very many. Throws `too_large`. */
+export function checkFields(what: string, ...values: unknown[]): void {
+  if (values.some((value) => isObject(value) && Object.keys(value).length > MOST_FIELDS))
+    throw pastLimit(what, MOST_FIELDS, 'fields')
 }
 
 /** Returns the manifest as it is stored. Its name and version must have been checked. Signatures of another registry are left out. */

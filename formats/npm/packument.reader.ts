@@ -9,7 +9,7 @@ import { reader } from '../../protocol/reading/reader.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { membersOf } from '../text/json-members.js'
 import { isoTime } from '../text/time.js'
-import { orderEntry } from './entry.js'
+import { checkFields, orderEntry } from './entry.js'
 import { promisedBy } from './integrity.js'
 import { tarballPath } from './name.js'
 import { notesOf, readNotes, text, writeNotes } from './notes.js'
@@ -71,6 +71,7 @@ async function* offers(
     if (pace.isDue) await pace.rest()
     const parsed = parseJson(`{${member.toString('utf8')}}`, 'A version of the packument', MANIFEST_VALUES)
     for (const [version, entry] of Object.entries(isObject(parsed) ? parsed : {})) {
+      if (isObject(entry)) checkFields('A version of the packument', entry, entry.dist)
       const offer = isObject(entry) ? offerOf(name, version, entry, times, urls) : undefined
       if (offer) yield offer
     }

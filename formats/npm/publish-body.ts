@@ -2,9 +2,11 @@
  * Checks the document of `npm publish` against the tarball that arrived with it: one version, its tarball, its tags. Throws `invalid` with
  * a message that npm shows.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import type { StoredBlob } from '../../protocol/records.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
+import { checkFields } from './entry.js'
 import { checkTag, versionOfFile } from './name.js'
 import { text } from './notes.js'
 
@@ -39,6 +41,7 @@ export function checkPublish(
     throw invalid(
       `The published version calls itself ${String(entry.name)}@${String(entry.version)}, its tarball ${name}@${received.version}`,
     )
+  checkFields('The published version', entry, entry.dist)
   checkDist(entry.dist, received.stored)
   return {
     entry: withoutReadme(entry),

@@ -17,7 +17,7 @@ import { isObject, type JsonObject, own, parseJson } from '../text/json.js'
 import { scanJson } from '../text/json-stream.js'
 import { refusePrivacy } from './access.js'
 import { edit } from './edit.js'
-import { writeEntry } from './entry.js'
+import { checkFields, writeEntry } from './entry.js'
 import {
   bundlePath,
   checkFileName,
@@ -117,6 +117,7 @@ async function publish(
   tarball: Tarball,
 ): Promise<Reply> {
   const { package: name } = call.params
+  checkFields('A list of tags or attachments', document['dist-tags'], document._attachments)
   if (await isPublished(call, target, document, tarball)) return acceptedReply(name, tarball.known?.last ?? 0)
   if (pace.isDue) await pace.rest()
   const published = checkPublish(document, name, tarball, call.request.imported ? [] : ['latest'])

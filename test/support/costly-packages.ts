@@ -41,7 +41,10 @@ const nested = (levels: number) => `${'{"dependencies":{"a":'.repeat(levels)}{}$
 const users = (count: number) =>
   JSON.stringify({
     dependencies: Object.fromEntries(
-      many(count, (at) => [`user-${at}`, { version: '1.0.0', dependencies: { [at % 20 ? 'sound' : 'weak']: { version: `1.0.${at}` } } }]),
+      many(count, (at) => [
+        `user-${at}`,
+        { version: '1.0.0', dependencies: { [at % 20 ? 'sound' : 'weak']: { version: `1.0.${at}` } } },
+      ]),
     ),
   })
 const goModule = (files: Record<string, string>, goMod = 'module example.com/m\n') =>
@@ -68,6 +71,16 @@ export const COSTLY_PACKAGES: CostlyRequest[] = [
     },
     status: 413,
     says: /10,000 dependencies/,
+  },
+  {
+    what: 'an npm package with 100,000 fields',
+    ...to('PUT', 'npm', 'wide'),
+    body() {
+      const fields = Object.fromEntries(many(100_000, (at) => [`f${at}`, 1]))
+      return JSON.stringify(publishDocument({ ...fields, name: 'wide', version: '1.0.0' }))
+    },
+    status: 413,
+    says: /2,000 fields/,
   },
   {
     what: 'a Chart.yaml with 100,000 keywords',
