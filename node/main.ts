@@ -19,6 +19,7 @@ import { advertisedUrl } from '../protocol/http/origin.js'
 import { rateLimited } from '../protocol/http/rate-limit.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { serve } from '../protocol/http/server.js'
+import { openAbsences } from '../protocol/kinds/absences.js'
 import { publicKeyObject } from '../protocol/log/checkpoint.js'
 import { Prover } from '../protocol/log/prover.js'
 import { type DestinationStream, errorFields, type Logger, logger } from '../protocol/observe/log.js'
@@ -260,13 +261,14 @@ async function compose(
   const indexed = new Set(formats.filter((one) => one.indexSets || one.upstream?.indexSets).map(({ name }) => name))
   const advisories = await openAdvisories(settings.data, { state, blobs, cache, nowMs: () => replica.nowMs, log, life })
   observeAdvisories(metrics, state, advisories.lists)
+  const absences = openAbsences(join(settings.data, 'absences'), log, life)
   const registry: Registry = new Registry({
     advisories,
     metadata: state,
     access: gate,
     accounts: () => accounts,
     formats,
-    ...openRepositories({ replica, link, blobs, hosted: publishes.hosted }),
+    ...openRepositories({ replica, link, blobs, hosted: publishes.hosted, absences }),
     indexProgress: new LinkIndexProgress({
       state,
       formats,

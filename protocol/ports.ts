@@ -190,6 +190,8 @@ export interface OriginFileRequest {
   owner: () => Promise<OwningVersion | undefined>
   /** The recorded file under this path, which may be outdated. */
   held: FileRecord | undefined
+  /** The upstream's index describes the held file with other sums, which `owner` gives. The fetched file takes its place. */
+  isReplaced?: true
   /** The client demands that the upstream is asked now. */
   mustRevalidate?: boolean
 }

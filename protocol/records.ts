@@ -183,6 +183,8 @@ export interface RepositoryRecord {
   members: string[]
   /** Priority numbers of the members, in the same order; lower comes first. Only the REST API shows them. */
   priorities?: number[]
+  /** A virtual repository shows the versions of all remote members for a name that no local member has. */
+  mergesUpstreams?: true
   /** Restricts which versions may be used; undefined: no restrictions. */
   rules?: RepositoryRules
   /** The signers that new versions need; undefined: none. Not for virtual repositories. */

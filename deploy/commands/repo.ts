@@ -38,6 +38,9 @@ const DESCRIBED: Options = {
     field: 'mirror_of',
     parse: repeatable,
   },
+  '--merge-remote-members':
+    'all remote members show their versions of a name (virtual repositories only; default for Maven)',
+  '--no-merge-remote-members': 'the first remote member that has a name provides all of its versions',
   '--description <text>': '',
 }
 

@@ -53,6 +53,11 @@ const indexSets: UpstreamIndexSupport = {
     isList: (path) => /(?:^|\/)Packages(?:\.(?:gz|xz|zst))?$/.test(path) && !path.includes('/debian-installer/'),
     entries: { end: '\n\n' },
     read: readOffer,
+    pathOf: (list, file) => {
+      // Clients of a flat repository may have its folder in their address, and then the list names files without it.
+      const folder = list.startsWith('dists/') ? '' : list.slice(0, list.lastIndexOf('/') + 1)
+      return file.startsWith(folder) ? file : folder + file
+    },
   },
   merging: {
     // The public key is needed before anything else.
@@ -86,6 +91,7 @@ export const upstream: UpstreamProtocol = {
     )
   },
   mutable: isChanging,
+  replacesFiles: true,
   indexSets,
 }
 

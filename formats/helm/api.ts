@@ -5,6 +5,7 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import { packagesWithin } from '../search/packages.js'
 import type { ListedChart } from './entry.js'
 import { listedCharts } from './index-set.js'
+import { mirroredLinks } from './mirrored.js'
 import type { ChartKey } from './name.js'
 
 const [PAGE, READ_AT_ONCE] = [10_000, 500]
@@ -14,25 +15,33 @@ export async function listCharts(call: RouteCall<unknown>): Promise<Reply> {
   const query = new URLSearchParams(call.request.query)
   const [offset, limit] = [count(query, 'offset', 0), Math.min(count(query, 'limit', PAGE), PAGE)]
   const found: [string, ListedChart[]][] = []
+  const linked = mirroredLinks(call)
   let seen = 0
   for await (const packages of packagesWithin(call.repository, call.allowedPrefixes(), { atOnce: READ_AT_ONCE }))
     for (const { name } of packages) {
       if (found.length === limit) break
       const charts = call.may('read', name) ? await listedCharts(call.repository.versions(name)) : []
-      if (charts.length > 0 && seen++ >= offset) found.push([name, charts])
+      if (charts.length > 0 && seen++ >= offset) found.push([name, linked(charts)])
     }
   return reply(Object.fromEntries(found))
 }
 
-export async function listVersions({ repository, params: { name } }: RouteCall<{ name: string }>): Promise<Reply> {
+export async function listVersions(call: RouteCall<{ name: string }>): Promise<Reply> {
+  const {
+    repository,
+    params: { name },
+  } = call
   const charts = await listedCharts(repository.versions(name))
   if (charts.length === 0) throw new RegistryError('missing', `There is no chart ${name} in ${repository.key}`)
-  return reply(charts)
+  return reply(mirroredLinks(call)(charts))
 }
 
-export async function describeChart({ repository, params }: RouteCall<ChartKey>): Promise<Reply> {
+export async function describeChart(call: RouteCall<ChartKey>): Promise<Reply> {
+  const { repository, params } = call
   const { name, version } = params
-  const chart = (await listedCharts(repository.versions(name))).find((each) => each.version === version)
+  const chart = mirroredLinks(call)(await listedCharts(repository.versions(name))).find(
+    (each) => each.version === version,
+  )
   if (!chart) throw new RegistryError('missing', `There is no chart ${name} ${version} in ${repository.key}`)
   return reply(chart)
 }

@@ -4,9 +4,9 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { usableVersions } from '../../protocol/kinds/usable.js'
-import type { Repository } from '../../protocol/repository.js'
 import { packagesWithin } from '../search/packages.js'
 import { FRAME, INDEX, listedCharts, renderCharts } from './index-set.js'
+import { mirroredLinks } from './mirrored.js'
 import { archivePath, PROVENANCE_SUFFIX, splitName } from './name.js'
 
 const READ_AT_ONCE = 500
@@ -22,21 +22,25 @@ export async function readIndex(call: RouteCall<unknown>): Promise<Reply> {
   if (type === 'remote' || repository.hasRemoteMember) {
     // Throws here if the upstream has never been reached, and not in the middle of the reply.
     await repository.packages({ limit: 1 })
-    return { status: 200, headers: { ...headers, 'content-type': 'application/yaml' }, body: renderIndex(repository) }
+    // Links depend on the mirrors that the client may read.
+    const own = call.principal.user || call.principal.token ? { 'cache-control': 'private, no-cache' } : headers
+    return { status: 200, headers: { ...own, 'content-type': 'application/yaml' }, body: renderIndex(call) }
   }
   const reply = await call.send(INDEX, () => headers)
   if (!reply) throw new RegistryError('missing', `${repository.key} has no ${INDEX}`)
   return reply
 }
 
-async function* renderIndex(repository: Repository): AsyncGenerator<Uint8Array, void, undefined> {
+async function* renderIndex(call: RouteCall<unknown>): AsyncGenerator<Uint8Array, void, undefined> {
+  const { repository } = call
+  const linked = mirroredLinks(call)
   let before = FRAME.head
   for await (const packages of packagesWithin(repository, [''], { atOnce: READ_AT_ONCE }))
     for (const { name } of packages) {
       // The listing of a chart may be missing at a machine that is cut off.
       const charts = await listedCharts(await usableVersions(repository, name, ['forbidden', 'unavailable']))
       if (charts.length === 0) continue
-      yield Buffer.from(before + renderCharts(charts))
+      yield Buffer.from(before + renderCharts(linked(charts)))
       before = FRAME.separator
       await setImmediate()
     }

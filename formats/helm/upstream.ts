@@ -22,6 +22,7 @@ interface OfferedChart {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'The address that the documentation of a chart gives to “helm repo add”',
+  replacesFiles: true,
   listing: {
     ask: () => ({ path: INDEX }),
     parts: chartsIn,
@@ -64,7 +65,7 @@ function offered(name: string, entry: YamlValue, base: string): OfferedChart | u
   const url = new URL(first, base)
   const [, sha256] = /^(?:sha256:)?([0-9a-f]{64})$/.exec(typeof entry.digest === 'string' ? entry.digest : '') ?? []
   const promised = sha256 === undefined ? {} : { promised: { sha256 } }
-  // Some indexes refer to OCI registries, which clients ask themselves.
+  // Some indexes refer to OCI registries, which clients ask themselves, or through a mirror (mirrored.ts).
   const isHere = url.protocol === 'https:' || url.protocol === 'http:'
   const offer: OfferedVersion = {
     version: metadata.version,

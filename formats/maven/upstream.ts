@@ -24,6 +24,7 @@ export const upstream: UpstreamProtocol = {
     unlisted: (path) => fileAt(path)?.version,
   },
   mutable: isMoving,
+  isSpread: true,
   sumBeside: (path) => (isMoving(path) ? undefined : { path: `${path}.sha1`, hash: 'sha1' }),
 }
 

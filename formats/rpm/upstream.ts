@@ -47,6 +47,7 @@ const indexSets: UpstreamIndexSupport = {
     isList: (path) => /(?:^|\/)repodata\/primary\.xml(?:\.\w+)?$/.test(path),
     entries: { begin: '<package ', end: '</package>' },
     read: readOffer,
+    pathOf: (list, file) => list.slice(0, list.lastIndexOf('repodata/')) + file,
   },
   merging: {
     setOf: () => undefined,
@@ -78,6 +79,7 @@ export const upstream: UpstreamProtocol = {
   },
   indexSets,
   mutable: isMutable,
+  replacesFiles: true,
 }
 
 /** The lists that a repomd.xml names, by their paths without digests. */

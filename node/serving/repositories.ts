@@ -1,5 +1,6 @@
 /** Opens a node's repositories: hosted ones, in which it publishes leased names itself, and all others as remotes of the primary. */
 import { formats } from '../../formats/index.js'
+import type { Absences } from '../../protocol/kinds/absences.js'
 import { type HostedParts, HostedRepository } from '../../protocol/kinds/hosted.js'
 import { ListingCache } from '../../protocol/kinds/listings.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
@@ -20,6 +21,7 @@ export interface NodeRepositoriesParts {
   link: PrimaryLink
   blobs: NodeBlobs
   hosted: HostedParts
+  absences: Absences
 }
 
 export function openRepositories({
@@ -27,6 +29,7 @@ export function openRepositories({
   link,
   blobs,
   hosted,
+  absences,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
   const listings = new ListingCache(LISTINGS_BYTES)
@@ -44,7 +47,7 @@ export function openRepositories({
     if (record.type !== 'remote' || !upstream)
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
     const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }
-    return new RemoteRepository(record, state, blobs, { origin, upstream, listings, ...times })
+    return new RemoteRepository(record, state, blobs, { origin, upstream, listings, absences, ...times })
   }
   return {
     open,

@@ -95,7 +95,7 @@ function describe(parts: ExportEndpointParts, principal: Principal, record: Repo
       inspects: parts.gate.decide(principal, 'audit', record).allowed,
       members: seenMembers(parts, principal, record).map(({ member_key }) => member_key),
     })
-  const { settings } = record
+  const { settings, type, mergesUpstreams = false } = record
   return {
     key,
     name,
@@ -107,6 +107,7 @@ function describe(parts: ExportEndpointParts, principal: Principal, record: Repo
     settings,
     upstream_url,
     members,
+    ...(type === 'virtual' && { merge_remote_members: mergesUpstreams }),
     created_at,
   }
 }

@@ -7,7 +7,13 @@ import type { Gate } from '../../protocol/access/gate.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API, seenMembers } from '../../protocol/api/reads.js'
 import { changedRules, givesRules, ruleFields } from '../../protocol/api/rules.js'
-import { addressFields, memberList, repositoryJson, repositoryShape } from '../../protocol/api/shapes.js'
+import {
+  addressFields,
+  memberList,
+  mergeRemoteMembers,
+  repositoryJson,
+  repositoryShape,
+} from '../../protocol/api/shapes.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
 import { siteUrl } from '../../protocol/http/request.js'
@@ -123,6 +129,7 @@ export function repositoryEndpoints(parts: {
     upstream_keys: upstreamKeys.optional(),
     metadata_ttl_seconds: ttl.nullable().optional(),
     max_staleness_seconds: staleness.optional(),
+    merge_remote_members: mergeRemoteMembers,
     settings: settingsOf(formats),
     ...addressFields,
     ...ruleFields,
@@ -171,6 +178,7 @@ export function repositoryEndpoints(parts: {
           formerNames: body.former_names,
           hosts: body.hosts,
           mirrorOf: body.mirror_of,
+          mergesUpstreams: body.merge_remote_members,
         }
         const record = await repositories.create(draft, principal.name)
         response.headers.location = `${API}/repositories/${key}`
@@ -212,7 +220,7 @@ export function repositoryEndpoints(parts: {
         refuseFixed(repository, body)
         const { quota_bytes, max_staleness_seconds, upstream_url, upstream_mirrors, upstream_auth, upstream_keys } =
           body
-        const upstreams = [upstream_url, upstream_mirrors, upstream_auth, upstream_keys]
+        const upstreams = [upstream_url, upstream_mirrors, upstream_auth, upstream_keys, body.merge_remote_members]
         const system = [quota_bytes, max_staleness_seconds, ...upstreams, body.former_names, body.hosts, body.mirror_of]
         const moves = body.project !== undefined && body.project !== (repository.project ?? null)
         const isSystem = moves || system.some((field) => field !== undefined) || givesRules(body)
@@ -239,6 +247,7 @@ export function repositoryEndpoints(parts: {
           formerNames: body.former_names,
           hosts: body.hosts,
           mirrorOf: body.mirror_of,
+          mergesUpstreams: body.merge_remote_members,
           ...(givesRules(body) ? { rules: changedRules(repository.rules, body) ?? null } : {}),
         }
         return shown(await repositories.update(repository.key, changes, principal.name))

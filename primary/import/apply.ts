@@ -166,6 +166,7 @@ function draftOf(planned: PlannedRepository): RepositoryDraft {
     metadataTtlSeconds: planned.metadata_ttl_seconds,
     formerNames: planned.former_names,
     hosts: planned.hosts,
+    mergesUpstreams: planned.merge_remote_members,
   }
 }
 
@@ -173,14 +174,16 @@ function draftOf(planned: PlannedRepository): RepositoryDraft {
 function withoutRepeatedLimits(draft: RepositoryDraft, earlier: PlannedRepository | undefined): RepositoryDraft {
   const changes = { ...draft }
   const before = earlier && draftOf(earlier)
-  for (const field of ['immutableTags', 'quota', 'formerNames', 'hosts'] as const)
+  for (const field of ['immutableTags', 'quota', 'formerNames', 'hosts', 'mergesUpstreams'] as const)
     if (before && isDeepStrictEqual(before[field], draft[field])) changes[field] = undefined
   if (before?.redeploy && draft.redeploy) changes.redeploy = undefined
   return changes
 }
 
 function differs(record: RepositoryRecord, draft: RepositoryDraft): boolean {
-  const present = new Map<string, unknown>(Object.entries({ settings: {}, formerNames: [], hosts: [], ...record }))
+  const present = new Map<string, unknown>(
+    Object.entries({ settings: {}, formerNames: [], hosts: [], mergesUpstreams: false, ...record }),
+  )
   return Object.entries(draft).some(
     ([field, value]) => value !== undefined && !isDeepStrictEqual(present.get(field), value),
   )

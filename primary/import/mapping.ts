@@ -122,6 +122,7 @@ function plannedFor({ name, type, format, settings = {} }: SourceRepository, key
     quota_bytes: settings.quota || undefined,
     settings: isLocal ? settings.format : undefined,
     reserved_names: settings.reservedNames?.length ? settings.reservedNames : undefined,
+    merge_remote_members: type === 'virtual' ? settings.mergesUpstreams : undefined,
     upstream_url: isRemote ? settings.upstream : undefined,
     metadata_ttl_seconds: isRemote ? settings.metadataTtlSeconds : undefined,
     upstream_auth: isRemote ? settings.credential : undefined,

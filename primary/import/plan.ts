@@ -32,6 +32,7 @@ const plannedRepository = z.strictObject({
     ])
     .optional(),
   members: names.optional(),
+  merge_remote_members: z.boolean().optional(),
   reserved_names: names.optional(),
   former_names: names.optional(),
   hosts: names.optional(),

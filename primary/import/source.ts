@@ -98,6 +98,8 @@ export interface SourceSettings {
   credential?: { kind: 'basic'; username: string } | { kind: 'bearer' } | undefined
   /** The members of a virtual repository by their names at the source, in order. */
   members?: string[] | undefined
+  /** Whether a virtual repository merges its remote members. Default: as is usual in the format. */
+  mergesUpstreams?: boolean | undefined
   /** Globs for names that a virtual repository never looks up at an upstream. */
   reservedNames?: string[] | undefined
   /** Other names under which clients reach the repository, and host names that lead to it alone. */

@@ -107,7 +107,8 @@ async function each(
     }
     const made = await ofMember(over, member, asked, { answered: answered && !isLocal(member), isHidden })
     const answers = made.state === 'known' || made.state === 'unavailable'
-    answered ||= !merges && (answers || (isLocal(member) && (await owns(member, asked))))
+    const isFinal = answers && (isLocal(member) || !record.mergesUpstreams)
+    answered ||= !merges && (isFinal || (isLocal(member) && (await owns(member, asked))))
     explained.set(member, made)
   }
   return all.flatMap((member) => explained.get(member) ?? [])

@@ -35,6 +35,11 @@ export const addressFields = {
   mirror_of: names('Container registries that it stands in for when a runtime names them in ?ns='),
 }
 
+export const mergeRemoteMembers = z.boolean().optional().meta({
+  description:
+    'Of virtual repositories: all remote members show their versions of a name that no local member has. Default: only for Maven',
+})
+
 export const repositoryShape = z
   .object({
     key: z.string(),
@@ -67,6 +72,7 @@ export const repositoryShape = z
     ...ruleFields,
     description: z.string(),
     members: z.array(z.string()),
+    merge_remote_members: mergeRemoteMembers,
     url: z.string().meta({ description: 'Where clients of the format find it' }),
     created_at: time,
   })
@@ -242,6 +248,7 @@ export function repositoryJson(record: RepositoryRecord, extras: RepositoryExtra
     ...(extras.inspects ? rulesJson(record.rules) : {}),
     description: record.description,
     members: extras.members,
+    ...(record.type === 'virtual' ? { merge_remote_members: record.mergesUpstreams === true } : {}),
     url: repositoryUrl(extras.origin, record.key),
     created_at: record.createdAt,
   }

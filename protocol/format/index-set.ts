@@ -136,6 +136,8 @@ export interface OfferSupport {
   entries: Pick<EntryShape, 'begin' | 'end'>
   /** The version, with the entry that `Format.facts` reads. undefined: it describes no package. */
   read(entry: Uint8Array): (OfferedVersion & { name: string }) | undefined
+  /** The path in the repository of a file that a list names. Default: as it is named. */
+  pathOf?(list: string, file: string): string
 }
 
 /** How the lists of upstreams become part of those of a virtual repository, which the primary signs. */

@@ -3,7 +3,7 @@ import type { RepositoryAudit } from '../advisories/audit.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Accounts, Principal } from '../ports.js'
-import type { Action, Digest, FileRecord, HeldFile } from '../records.js'
+import type { Action, Digest, FileRecord, HeldFile, RepositoryRecord } from '../records.js'
 import type { PublishTarget, Repository } from '../repository.js'
 import type { Consult } from '../serving/upstream-questions.js'
 import type { ClientMatches, ClientSearch } from './client-search.js'
@@ -62,6 +62,8 @@ export interface RouteCall<P = Record<string, string>> {
   requireAccess(action: Action, path: string): void
   /** Another repository of this format, if the principal may read `path` there. */
   elsewhere(key: string, path: string): Repository | undefined
+  /** The repositories of a format that the principal may know of, for links to them. */
+  readable(format: string): ReadableRepository[]
   /** A file with this digest in any repository of this format where the principal may read it. Only for write routes. */
   copyOf(digest: Digest): Promise<HeldFile | undefined>
   /** What advisories say about packages of this format. undefined: no source covers it, so nothing may be called free of them. */
@@ -74,6 +76,11 @@ export interface RouteCall<P = Record<string, string>> {
    * told. Throws `unavailable` when an upstream cannot be asked. Only for routes with `asksUpstreams`.
    */
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]>
+}
+
+export interface ReadableRepository {
+  record: RepositoryRecord
+  mayRead: (path: string) => boolean
 }
 
 export interface RenderedIndex {

@@ -74,6 +74,13 @@ export interface UpstreamProtocol {
   identify?(body: AsyncIterable<Uint8Array>): Promise<PackageIdentity | undefined>
   /** Whether the bytes under a path may change at the upstream. Default: never. */
   mutable?(path: string): boolean
+  /**
+   * Whether upstreams rebuild files under the same name, and clients accept whatever the index describes. A held file is then fetched again
+   * when the index names other sums. Default: files never change, and such a file is refused.
+   */
+  readonly replacesFiles?: boolean
+  /** Whether a package's versions are commonly spread over several upstreams, so that new virtual repositories merge them. Default: no. */
+  readonly isSpread?: boolean
   /** The upstream's indexes over all packages, for ecosystems that have any. */
   readonly indexSets?: UpstreamIndexSupport
   /** Where the upstream publishes a file's hash as text, for replies without a hash in their headers. Default: nowhere. */

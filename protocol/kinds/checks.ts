@@ -1,7 +1,8 @@
 /**
  * Remembers when an origin was asked about something, and what it answered. Data that is older than its time to live is served only after
  * the origin was asked. A client waits a few seconds for the answer; then it gets the cached data while the request to the origin
- * continues in the background. While the origin has problems, clients that can be served from the cache do not wait at all.
+ * continues in the background. While the origin has problems, clients that can be served from the cache do not wait at all. The same holds
+ * for the origin's last answer that something does not exist (absences.ts).
  */
 import type { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
@@ -15,6 +16,8 @@ export type HeldState = 'nothing' | 'part' | 'all' | 'final'
 export interface OriginInquiry {
   kept: () => Promise<HeldState>
   ask: () => Promise<OriginCheck>
+  /** Whether the origin's last answer was that this does not exist. Default: nobody knows. */
+  wasAbsent?: () => Promise<boolean>
   /** When the origin last confirmed the cached data, used if this process does not remember an answer. Milliseconds since 1970. */
   confirmedMs?: number
 }
@@ -55,9 +58,12 @@ interface Flight {
   isLate: boolean
 }
 
+/** The result of waiting for an origin that fails or hangs. */
+export const AWAY = Symbol('away')
+
 const PATIENCE_MS = 3_000
 /** After the origin failed: delay before it is asked about the same object again. */
-const RETRY_MS = 10_000
+export const RETRY_MS = 10_000
 /** After the origin failed: how long clients with cached data do not wait for it. */
 const TROUBLE_MS = 30_000
 /** Minimum time between two requests about the same object, even if clients demand revalidation. */
@@ -108,6 +114,30 @@ export class OriginChecks {
     return this.#flight(key, inquiry).answer
   }
 
+  /** For a client who can do without the answer. It does not wait long, nor while the origin has problems. The request goes on. */
+  async unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
+    const { patienceMs = PATIENCE_MS } = this.#options
+    if (this.#isInTrouble) {
+      answer.catch(() => undefined)
+      return AWAY
+    }
+    let timer: NodeJS.Timeout | undefined
+    const late = new Promise<typeof AWAY>((resolve) => {
+      timer = setTimeout(resolve, patienceMs, AWAY).unref()
+    })
+    try {
+      const first = await Promise.race([answer, late])
+      if (first === AWAY) this.#trouble()
+      return first
+    } catch (error) {
+      if (!isOutage(error)) throw error
+      if (error.kind === 'unavailable') this.#trouble()
+      return AWAY
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
   /** Records an answer that arrived by other means. */
   heard(key: string, { known, stale, ageSeconds }: OriginCheck): void {
     const { ttlMs, absentMs } = this.#options
@@ -140,10 +170,17 @@ export class OriginChecks {
   async #first(key: string, inquiry: OriginInquiry): Promise<void> {
     const kept = await inquiry.kept()
     if (kept === 'final') return this.#settle(key)
-    if (kept !== 'all') return this.ask(key, inquiry)
+    if (kept !== 'all') return (await inquiry.wasAbsent?.()) ? this.#askAgain(key, inquiry) : this.ask(key, inquiry)
     const { confirmedMs } = inquiry
     if (!this.#checks.has(key)) this.#checks.set(key, { held: true, untilMs: 0, askedMs: 0, confirmedMs, stale: false })
     await this.#soon(key, inquiry)
+  }
+
+  /** The origin lacked the object when it last answered. That stands if it does not answer now. */
+  async #askAgain(key: string, inquiry: OriginInquiry): Promise<void> {
+    const before = this.#checks.get(key)
+    const isAway = (await this.unlessAway(this.ask(key, inquiry))) === AWAY
+    if (isAway && this.#checks.get(key) === before) this.heard(key, { known: false, stale: true })
   }
 
   /** Marks the data as final, so the origin is never asked about it again. */
@@ -206,4 +243,9 @@ export class OriginChecks {
   #trouble(): void {
     this.#troubleUntilMs = this.#now + TROUBLE_MS
   }
+}
+
+/** Whether the origin gave no answer, or none that can be understood, as opposed to a refusal of the object by Cairn's rules. */
+export function isOutage(error: unknown): error is RegistryError {
+  return error instanceof RegistryError && ['unavailable', 'throttled', 'upstream'].includes(error.kind)
 }

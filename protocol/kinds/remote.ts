@@ -1,7 +1,8 @@
 /**
  * A repository that mirrors another registry. Its origin is the upstream if this is the primary, and the primary if this is a node.
  * Recorded data that may change at the origin is served within its time to live. After that the origin is asked first, and the recorded
- * data is served if it does not answer soon (checks.ts).
+ * data is served if it does not answer soon (checks.ts). A held file that the origin's index contradicts is fetched again, or refused
+ * (replaced.ts).
  */
 
 import type { LRUCache } from 'lru-cache'
@@ -16,21 +17,25 @@ import type {
   PageRequest,
   RepositoryOrigin,
 } from '../ports.js'
-import type { FileRecord, Package, RepositoryRecord, VersionRecord } from '../records.js'
+import type { FileRecord, Package, PromisedHashes, RepositoryRecord, VersionRecord } from '../records.js'
 import type { SingleRepository, UpstreamFreshness } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
+import type { Absences } from './absences.js'
 import type { Arrival } from './arrival.js'
-import { type HeldState, OriginChecks, type OriginInquiry } from './checks.js'
+import { AWAY, type HeldState, OriginChecks, type OriginInquiry, RETRY_MS } from './checks.js'
 import { frozenOrigin } from './frozen-origin.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { ListingCache } from './listings.js'
 import { onlyHere, type ReadableBlobs, RecordedRepository } from './recorded.js'
+import { ReplacedNotes, replacedError } from './replaced.js'
 
 export interface RemoteParts {
   origin: RepositoryOrigin
   upstream: UpstreamProtocol
   listings: Pick<ListingCache, 'read'>
+  /** Default: the origin's "absent" is forgotten after `absentMs`. */
+  absences?: Pick<Absences, 'has' | 'note'> | undefined
   nowMs: () => number
   /** How long an answer that something does not exist is cached. */
   absentMs?: number
@@ -70,6 +75,8 @@ export class RemoteRepository extends RecordedRepository {
   /** What files say about themselves, by digest. */
   readonly #identities = lru<{ of: PackageIdentity | undefined }>(REMEMBERED)
   readonly #arriving: Map<string, Promise<Arrival | undefined>>
+  /** A snapshot has none, since it keeps its bytes. */
+  readonly #replaced: ReplacedNotes | undefined
   /** True for the view that clients with a demand for revalidation use. */
   readonly #mustRevalidate: boolean
   #revalidating: RemoteRepository | undefined
@@ -88,7 +95,11 @@ export class RemoteRepository extends RecordedRepository {
   ) {
     super(record, metadata, blobs, nameOf)
     const isFrozen = parts && record.snapshot && !plain
-    this.#parts = isFrozen ? { ...parts, origin: frozenOrigin(parts.origin, metadata, parts.upstream) } : parts
+    this.#parts = isFrozen
+      ? { ...parts, origin: frozenOrigin(parts.origin, metadata, parts.upstream), absences: undefined }
+      : parts
+    if (plain) this.#replaced = plain.#replaced
+    else if (this.#lists && !record.snapshot) this.#replaced = new ReplacedNotes(metadata, record.scope)
     this.#nameOf = nameOf
     this.#mustRevalidate = plain !== undefined
     this.identify = plain ? plain.identify : parts?.upstream.identify && ((file) => this.#identify(file))
@@ -177,7 +188,10 @@ export class RemoteRepository extends RecordedRepository {
 
   /** A file that can change at its origin must be checked on every request. */
   override fileStamp(file: FileRecord): string | undefined {
-    return this.#parts && this.#mutable(file.path) ? undefined : super.fileStamp(file)
+    if (this.#parts && this.#mutable(file.path)) return undefined
+    const [own, notes] = [super.fileStamp(file), this.#replaced ? this.#replaced.stampFor(file) : 0]
+    if (own === undefined || notes === undefined) return undefined
+    return notes === 0 ? own : `${own}+${notes}`
   }
 
   override async owner(path: string): Promise<Pick<VersionRecord, 'package' | 'version'> | undefined> {
@@ -208,6 +222,8 @@ export class RemoteRepository extends RecordedRepository {
     if (!this.#parts) return held
     if (held) {
       await this.refuseWithdrawn(held.package)
+      const promised = await this.#replaced?.promisedFor(held)
+      if (promised) return this.#fetchReplaced(held, promised)
       return this.#mutable(path) && !this.#looksUp ? this.#newest(path, held) : held
     }
     const document = this.#parts.upstream.lookup?.referenceOf(path)
@@ -216,10 +232,11 @@ export class RemoteRepository extends RecordedRepository {
       return super.file(path)
     }
     if ((this.#absent.get(path) ?? 0) > this.#now) return undefined
-    const arriving = this.#begin(path)
-    const arrival = await arriving
+    const arriving = this.#begin(path, () => this.#fetch(path))
+    const arrival = await ((await this.#wasFileAbsent(path)) ? this.#checks.unlessAway(arriving) : arriving)
+    if (arrival === AWAY) this.#absent.set(path, this.#now + Math.min(RETRY_MS, this.#parts.absentMs ?? ABSENT_MS))
     // The file may have arrived completely, and its record been committed, during the wait.
-    return arrival ?? super.file(path)
+    return arrival === AWAY || !arrival ? super.file(path) : arrival
   }
 
   /**
@@ -312,11 +329,39 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   #inquiry(name: string, reference: string | undefined): OriginInquiry {
-    const { origin } = this.#requireParts()
+    const { origin, absences } = this.#requireParts()
+    const question = this.#question('package', keyOf(name, reference))
     return {
       kept: () => (reference === undefined ? this.#keptListing(name) : this.#keptReference(name, reference)),
-      ask: () => origin.check(this.record, name, reference, this.#mustRevalidate),
+      ask: async () => {
+        const said = await origin.check(this.record, name, reference, this.#mustRevalidate)
+        void absences?.note(question, !said.known)
+        return said
+      },
+      wasAbsent: async () => (await absences?.has(question)) === true,
     }
+  }
+
+  /** Another upstream has not answered this question. */
+  #question(about: 'package' | 'file', key: string): string {
+    return `${this.record.scope}\0${this.record.upstream}\0${about}\0${key}`
+  }
+
+  /** Whether the origin last said that it lacks the file, or the package whose listing would have to name it. */
+  async #wasFileAbsent(path: string): Promise<boolean> {
+    const { absences, upstream } = this.#requireParts()
+    if (!absences) return false
+    const { listing } = upstream
+    const needsListing = this.#lists && listing?.unlisted?.(path) === undefined && !listing?.withoutListing?.(path)
+    const name = needsListing ? this.packageOf(path) : undefined
+    const wasAbsent = await absences.has(this.#question('file', path))
+    if (name === undefined) return wasAbsent
+    if (!wasAbsent && !(await absences.has(this.#question('package', name)))) return false
+    // A listing that has come since may name the file.
+    return this.#held(name).then(
+      (held) => !held?.listing.owner(path),
+      () => false,
+    )
   }
 
   async #keptListing(name: string): Promise<HeldState> {
@@ -369,10 +414,24 @@ export class RemoteRepository extends RecordedRepository {
     })
   }
 
-  #begin(path: string): Promise<Arrival | undefined> {
+  /** The file that the origin's index names instead of the held one. An origin that has lost the file leaves the held one in place. */
+  async #fetchReplaced(held: FileRecord, promised: PromisedHashes): Promise<FileRecord | Arrival> {
+    const { origin, upstream } = this.#requireParts()
+    const { path, package: name, version } = held
+    if (!upstream.replacesFiles && !this.#mutable(path)) throw replacedError(this.record, path)
+    const owner = async () => ({ version, promised })
+    const arrival = await this.#begin(path, async () => {
+      const found = await origin.fetch(this.record, { path, package: name, owner, held, isReplaced: true })
+      return found && 'done' in found ? found : undefined
+    })
+    return arrival ?? (await super.file(path)) ?? held
+  }
+
+  /** Requests for one path share one fetch. */
+  #begin(path: string, fetch: () => Promise<Arrival | undefined>): Promise<Arrival | undefined> {
     const running = this.#arriving.get(path)
     if (running) return running
-    const begun = this.#fetch(path)
+    const begun = fetch()
     const forget = () => void (this.#arriving.get(path) === begun && this.#arriving.delete(path))
     this.#arriving.set(path, begun)
     begun.then((arrival) => (arrival ? arrival.done.then(forget, forget) : forget()), forget)
@@ -380,13 +439,14 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   async #fetch(path: string): Promise<Arrival | undefined> {
-    const { origin, absentMs = ABSENT_MS } = this.#requireParts()
+    const { origin, absences, absentMs = ABSENT_MS } = this.#requireParts()
     const askable = this.#askable(path)
     const found = askable && (await origin.fetch(this.record, { path, held: undefined, ...askable }))
     if (found && this.#mutable(path) && !this.#looksUp) this.#confirm(path, found)
-    if (found && 'done' in found) return found
-    if (!found && !(await super.file(path))) this.#absent.set(path, this.#now + absentMs)
-    return undefined
+    const isAbsent = !found && !(await super.file(path))
+    if (isAbsent) this.#absent.set(path, this.#now + absentMs)
+    if (askable) void absences?.note(this.#question('file', path), isAbsent)
+    return found && 'done' in found ? found : undefined
   }
 
   /** A file that has just arrived is up to date. */

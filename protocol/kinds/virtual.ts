@@ -1,8 +1,8 @@
 /**
  * Several repositories combined into one. Local members that have a package are merged; the first member that has a version or path
  * provides it. If no local member has the package, the first remote member that has it answers, so a public package can never replace
- * a private one. Administrators can choose names for which all members are merged, in their order. Created for each request, with the
- * members that the principal may read.
+ * a private one. Administrators can choose names for which all members are merged, in their order, and can have the remote members merged
+ * with each other for all names. Created for each request, with the members that the principal may read.
  */
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
@@ -11,6 +11,7 @@ import type { Bytes, PageRequest } from '../ports.js'
 import type { FileRecord, HeldFile, Package, RepositoryRecord, VersionRecord } from '../records.js'
 import type { Repository, UpstreamFreshness } from '../repository.js'
 import type { Arrival } from './arrival.js'
+import { isOutage } from './checks.js'
 import { UNKNOWN } from './recorded.js'
 
 type Find<T> = (member: Repository) => Promise<T | undefined>
@@ -83,11 +84,27 @@ export class VirtualRepository implements Repository {
     const own = join(this.#local, stamps)
     const isOwn = stamps.some((stamp) => stamp !== UNKNOWN) || (this.#parts.release && (await this.#isOurs(name)))
     if (isOwn || (await this.#isHidden(name))) return own
-    for (const member of this.#remote) {
+    const remote = await this.#providing(async (member) => {
       const stamp = await member.stamp(name, reference)
-      if (stamp !== UNKNOWN) return `${own},${join([member], [stamp])}`
+      return stamp === UNKNOWN ? undefined : join([member], [stamp])
+    })
+    return [own, ...remote].join()
+  }
+
+  /**
+   * The results of the remote members that provide a package: the first one that has it, or all of them if they are merged. A member that
+   * fails after another has answered is left out, as it would be without merging.
+   */
+  async #providing<T>(find: Find<T>): Promise<T[]> {
+    const results: T[] = []
+    for (const member of this.#remote) {
+      const found = await find(member).catch((error: unknown) => {
+        if (results.length === 0 || !isOutage(error)) throw error
+      })
+      if (found !== undefined) results.push(found)
+      if (results.length > 0 && !this.record.mergesUpstreams) break
     }
-    return own
+    return results
   }
 
   freshness(name: string, reference?: string): UpstreamFreshness | undefined {
@@ -232,7 +249,8 @@ export class VirtualRepository implements Repository {
       const identity = file && (await member.identify?.(file))
       if (file) return (await isTaken(identity?.package ?? name)) ? undefined : { member, file }
       // The first remote member that has the package provides all of it.
-      if (!this.#parts.merges(name) && (await member.package(name))) return undefined
+      const isMerged = this.record.mergesUpstreams || this.#parts.merges(name)
+      if (!isMerged && (await member.package(name))) return undefined
     }
     return undefined
   }
@@ -269,7 +287,7 @@ export class VirtualRepository implements Repository {
       // The package was published here while the upstream was asked.
       if (await this.#isOurs(name)) return this.#lookUp(name, find)
       if (found !== undefined) return found
-      if (await member.package(name)) return undefined
+      if (!this.record.mergesUpstreams && (await member.package(name))) return undefined
     }
     return undefined
   }
@@ -279,13 +297,10 @@ export class VirtualRepository implements Repository {
     if (this.#parts.merges(name)) return known(await this.#asked(name), name)
     const local = await this.#owning(this.#local, name)
     if (local.length > 0 || (await this.#isHidden(name))) return local
-    for (const member of this.#remote) {
-      if (!(await member.package(name))) continue
-      // The package was published here while the upstream was asked.
-      const published = await this.#owning(this.#local, name)
-      return published.length > 0 ? published : [member]
-    }
-    return []
+    const remote = await this.#providing(async (member) => (await member.package(name)) && member)
+    // The package was published here while the upstream was asked.
+    const published = remote.length > 0 ? await this.#owning(this.#local, name) : []
+    return published.length > 0 ? published : remote
   }
 
   /** The members to ask about a name whose versions are merged. */

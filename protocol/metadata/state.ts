@@ -174,8 +174,8 @@ export class MetadataState implements Metadata {
 
   async package(scope: string, name: string): Promise<Package | undefined> {
     const row = await this.#rows.get(rowKey('package', scope, name))
-    // Notes on a package disappear with its last version. A restored version brings them back.
-    return row?.versions === 0 && row.meta !== '' ? { ...row, meta: '' } : row
+    // Notes on a package disappear with its last version. A restored version brings them back. Cairn's own entries need none.
+    return row?.versions === 0 && row.meta !== '' && !isIndexSet(name) ? { ...row, meta: '' } : row
   }
 
   async packages(scope: string, page: PageRequest): Promise<Package[]> {

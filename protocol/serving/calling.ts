@@ -6,7 +6,7 @@ import { requireAccess } from '../access/refusal.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
 import { RegistryError } from '../errors.js'
 import type { ClientMatches, ClientSearch } from '../format/client-search.js'
-import type { RenderedIndex, RouteCall } from '../format/route.js'
+import type { ReadableRepository, RenderedIndex, RouteCall } from '../format/route.js'
 import type { Format } from '../format.js'
 import { ageHeaders } from '../http/age.js'
 import { gather } from '../http/gather.js'
@@ -34,7 +34,7 @@ interface CallParts {
   count: CountDownload | undefined
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
-  metadata: Pick<Metadata, 'repository' | 'scope' | 'head'>
+  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head'>
   address: RepositoryAddress
   holders: ((digest: Digest) => Promise<{ scope: string; path: string }[]>) | undefined
   consult: RouteCall['consult']
@@ -129,6 +129,14 @@ export class RepositoryCall implements RouteCall {
   elsewhere(key: string, path: string): Repository | undefined {
     const record = this.#parts.metadata.repository(key)
     return this.#reads(record, path) ? this.#parts.repository(record) : undefined
+  }
+
+  readable(format: string): ReadableRepository[] {
+    const { metadata, access } = this.#parts
+    return metadata
+      .repositories()
+      .filter((record) => record.format === format && access.sees(this.principal, record))
+      .map((record) => ({ record, mayRead: (path) => access.decide(this.principal, 'read', record, path).allowed }))
   }
 
   async copyOf(digest: Digest): Promise<HeldFile | undefined> {

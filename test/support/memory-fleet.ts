@@ -25,6 +25,7 @@ import type { Grammar } from '../../protocol/format/grammar.js'
 import { negotiate } from '../../protocol/http/conditional.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { Absences } from '../../protocol/kinds/absences.js'
 import { HostedRepository } from '../../protocol/kinds/hosted.js'
 import { ListingCache } from '../../protocol/kinds/listings.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
@@ -62,6 +63,8 @@ export interface FleetLimits {
 
 export const PASSWORD = 'correct horse battery staple'
 
+const absencesInMemory = () => new Absences({ open: async () => new MemoryCatalogueStore(), onFault: () => undefined })
+
 export class MemoryFleet {
   readonly ledger: MemoryLedger
   readonly blobs = new MemoryBlobs()
@@ -93,6 +96,7 @@ export class MemoryFleet {
   readonly credentials = new Map<string, string>()
   readonly upstreams: UpstreamClient
   #second = 0
+  readonly #absences = { primary: absencesInMemory(), node: absencesInMemory() }
   readonly #listings = new ListingCache(16 * 1024 * 1024)
 
   readonly #patienceMs: number
@@ -176,7 +180,7 @@ export class MemoryFleet {
       }),
       open: (record) =>
         record.type === 'remote'
-          ? this.#remote(record, origin)
+          ? this.#remote(record, origin, this.#absences.primary)
           : new HostedRepository(record, ledger.state, { ...parts, nameOf: nameOf(record) }),
     })
     const signingKeys = new Map<string, Keyring>()
@@ -213,7 +217,7 @@ export class MemoryFleet {
       access: this.nodeGate,
       open: (record) =>
         record.type === 'remote'
-          ? this.#remote(record, this.#asOrigin())
+          ? this.#remote(record, this.#asOrigin(), this.#absences.node)
           : new RemoteRepository(record, ledger.state, this.blobs, undefined, nameOf(record)),
       primary: this.#upward(),
       holds: ({ key }) => !this.notHeld.has(key),
@@ -231,7 +235,7 @@ export class MemoryFleet {
     return upstream !== undefined && new URL(upstream).origin === origin ? this.credentials.get(scope) : undefined
   }
 
-  #remote(record: RepositoryRecord, origin: RepositoryOrigin): RemoteRepository {
+  #remote(record: RepositoryRecord, origin: RepositoryOrigin, absences: Absences): RemoteRepository {
     const upstream = formats.find(({ name }) => name === record.format)?.upstream
     const listings = this.#listings
     const nowMs = () => this.nowMs
@@ -240,7 +244,7 @@ export class MemoryFleet {
       record,
       this.ledger.state,
       this.blobs,
-      upstream && { origin, upstream, listings, ...times },
+      upstream && { origin, upstream, listings, absences, ...times },
     )
   }
 

@@ -28,6 +28,7 @@ const rules: AdminPage = {
       ...(administers && { create: { text: 'Block a version', form: blockForm(known.key, context) } }),
       content: html`<section><h2>Blocks</h2>${blockList(known.blocked, context)}</section>
 ${known.repo_type !== 'local' && [waitingSection(known, context), nameSection(known, context)]}
+${known.repo_type === 'virtual' && mergingSection(known, context)}
 ${known.repo_type !== 'virtual' && [holdingSection(known, context), signatureSection(known)]}
 ${await withheldSection(known.key, context)}
 <p>${tellMeWhen(context, { repository: known.key, about: 'rules' })}</p>`,
@@ -49,6 +50,8 @@ ${await withheldSection(known.key, context)}
     },
     hold: (submission) =>
       change(submission, 'the review of new versions', { hold_new_versions: submission.form.has('on') }),
+    merging: (submission) =>
+      change(submission, 'the merging of remote members', { merge_remote_members: submission.form.has('on') }),
     names: (submission) => {
       const { form } = submission
       const merged = form.has('merged') ? { merged_names: linesOf(form, 'merged') } : {}
@@ -124,6 +127,16 @@ function nameSection(known: RepositoryJson, { administers, forms }: PageContext)
     ])
   return html`<section><h2>Reserved names</h2><p>${namesInWords(reserved, merged)}</p>
 ${administers && closed('Change the reserved names', form(), forms.wasRefused('names'))}</section>`
+}
+
+function mergingSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
+  const isOn = known.merge_remote_members === true
+  const button = isOn ? 'Stop merging remote members' : 'Merge remote members'
+  const state = isOn
+    ? 'All remote members show their versions of a package, so each of their registries can add versions to the packages of the others.'
+    : 'The first remote member that has a package provides all of its versions.'
+  return html`<section><h2>Remote members</h2><p>${state} This does not concern the names of local members.</p>
+${administers && forms.form('merging', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
 }
 
 function holdingSection(known: RepositoryJson, { administers, forms }: PageContext): Content {

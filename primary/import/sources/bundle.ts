@@ -60,6 +60,7 @@ class BundleSource implements Source {
           format: one.settings,
           upstream: one.upstream_url ?? undefined,
           members: one.members,
+          mergesUpstreams: one.merge_remote_members ?? false,
         },
         losses: removed
           ? [`Versions that were removed there, and are removed here if they were imported: ${removed}`]

@@ -5,6 +5,7 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
+import { REPLACED_FILES } from '../../../protocol/kinds/replaced.js'
 import type { Proposal } from '../../../protocol/ledger.js'
 import { changedPackage } from '../../../protocol/metadata/reduce.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -89,7 +90,7 @@ export class Indexer implements IndexProgress {
       return
     }
     const name = changedPackage(change)
-    if (name === undefined) return
+    if (name === undefined || name === REPLACED_FILES) return
     const records = isIndexSet(name) ? merging(change.scope) : covering(change.scope)
     // Readers do not wait for files that were only fetched from an upstream.
     const isPublished = records.some(({ scope, type }) => scope === change.scope && type === 'local')

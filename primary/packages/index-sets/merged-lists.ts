@@ -24,6 +24,8 @@ export interface MergedListsParts {
   hides: (name: string, version: () => string) => boolean | Promise<boolean>
   /** Whether packages of several members are shown for the name. */
   merges: (name: string) => boolean
+  /** Whether later upstreams add their versions to the packages of earlier ones. */
+  mergesUpstreams: boolean
   blobs: Pick<Blobs, 'open'>
   write: (body: AsyncIterable<Uint8Array>) => Promise<StoredBlob>
   frame: (list: string, entries: number) => ListFrame
@@ -175,7 +177,7 @@ export class MergedLists {
 
   /** The entries of upstreams that nothing hides. `notes`: their names are remembered. */
   async *#visible({ sources, names, hidden }: Beginning, notes = false): AsyncGenerator<Buffer[], void, undefined> {
-    const { merging, hides, merges } = this.#parts
+    const { merging, hides, merges, mergesUpstreams } = this.#parts
     const { nameOf, versionOf }: EntryShape = merging.entries
     /** Names of upstreams that come first. */
     const earlier = new Set<string>()
@@ -198,7 +200,7 @@ export class MergedLists {
         }
         yield visible
       }
-      for (const name of own) earlier.add(name)
+      if (!mergesUpstreams) for (const name of own) earlier.add(name)
     }
   }
 

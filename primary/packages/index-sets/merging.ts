@@ -42,6 +42,7 @@ export class IndexMerging {
       scope: record.scope,
       merging,
       merges,
+      mergesUpstreams: record.mergesUpstreams === true,
       blobs,
       write,
       support,

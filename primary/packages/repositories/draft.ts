@@ -35,6 +35,8 @@ export interface RepositoryDraft extends NameChanges {
   settings?: SettingChanges | undefined
   rules?: RepositoryRules | undefined
   members?: string[] | undefined
+  /** For virtual repositories only. Default: as is usual in the format. */
+  mergesUpstreams?: boolean | undefined
 }
 
 /** `null` unsets a field. */
@@ -51,6 +53,7 @@ export type RepositoryChanges = Partial<
     | 'upstreamKeys'
     | 'metadataTtlSeconds'
     | 'credential'
+    | 'mergesUpstreams'
     | 'settings'
     | keyof NameChanges
   >
@@ -125,6 +128,8 @@ export function checkFields(type: RepositoryType, fields: RepositoryChanges | Re
     throw new RegistryError('invalid', 'Only a remote repository has an upstream_url and what belongs to it')
   if (type !== 'local' && fields.immutableTags !== undefined)
     throw new RegistryError('invalid', 'Only a local repository has immutable_tags: the tags of others are theirs')
+  if (type !== 'virtual' && fields.mergesUpstreams)
+    throw new RegistryError('invalid', 'Only a virtual repository has remote members that it can merge')
   if (type === 'virtual' && fields.maxStalenessSeconds !== undefined)
     throw new RegistryError('invalid', 'A virtual repository has no max_staleness_seconds: each member has its own')
 }

@@ -174,12 +174,12 @@ function opener(
       { repository: key, name, ...errorFields(error) },
       'the upstream could not be asked; what is held is served',
     )
-  const { origin, listings } = upstreams
+  const { origin, listings, absences } = upstreams
   const restoreMs = restorableMs(restoreDays)
   return (record) => {
     const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
     if (record.type === 'remote') {
-      const source = upstream && { origin, upstream, listings, nowMs: Date.now, onFault }
+      const source = upstream && { origin, upstream, listings, absences, nowMs: Date.now, onFault }
       return new RemoteRepository(record, state, upstreams.blobs, source)
     }
     if (record.snapshot) return new RecordedRepository(record, state, blobs, grammar?.name)

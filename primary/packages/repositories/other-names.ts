@@ -11,7 +11,7 @@ const HOST = /^(?:[a-z0-9_-]+(?:\.[a-z0-9_-]+)*|\[[0-9a-f:.]+\])(?::[1-9]\d{0,4}
 type Field = (typeof FIELDS)[number]
 /** A list replaces the one before. */
 export type NameChanges = { [F in Field]?: string[] | undefined }
-export type FormatOf = (name: string) => Pick<Format, 'root' | 'mirroredRegistry'> | undefined
+export type FormatOf = (name: string) => Pick<Format, 'root' | 'mirroredRegistry' | 'upstream'> | undefined
 
 /** The record after the changes. Throws `invalid`, or `conflict` for a name that leads to one of the other repositories. */
 export function withOtherNames(

@@ -40,7 +40,7 @@ export interface RepositoriesOptions extends OfferedRepositories {
   settings?: (format: string) => Format['settings']
   /** How names and versions of a format are read, for checking rules. */
   grammar?: (format: string) => Grammar | undefined
-  /** How a format's clients address repositories, for checking hosts and mirrors. */
+  /** How a format's clients address repositories and upstreams, for checking hosts and mirrors and for defaults. */
   addressing?: FormatOf
   now?: () => Date
   /** Where credentials for upstreams are kept. */
@@ -65,6 +65,7 @@ export class Repositories {
       checkDraft(draft, this.#options)
       const { key, format, type } = draft
       const members = draft.members ?? []
+      const isMerging = draft.mergesUpstreams ?? this.#options.addressing?.(format)?.upstream?.isSpread
       const described: RepositoryRecord = {
         scope: randomUUID(),
         key,
@@ -84,6 +85,7 @@ export class Repositories {
         ...this.#settings(draft, draft.settings),
         description: draft.description ?? '',
         members: [],
+        ...(type === 'virtual' && isMerging ? { mergesUpstreams: true } : {}),
         ...(draft.rules === undefined ? {} : { rules: draft.rules.holdsNew ? withReviews(draft.rules) : draft.rules }),
         createdAt: (this.#options.now?.() ?? new Date()).toISOString(),
       }
@@ -181,6 +183,7 @@ export class Repositories {
         signatures: signed,
         settings,
         project: owner,
+        mergesUpstreams,
         ...rest
       } = this.#existing(key)
       const chosen = changes.rules === undefined ? ruled : (changes.rules ?? undefined)
@@ -209,6 +212,7 @@ export class Repositories {
         ...(changes.metadataTtlSeconds === undefined ? {} : { metadataTtlSeconds: changes.metadataTtlSeconds }),
         ...(staleness === undefined ? {} : { maxStalenessSeconds: staleness }),
         ...this.#settings(rest, changes.settings, settings),
+        ...((changes.mergesUpstreams ?? mergesUpstreams) ? { mergesUpstreams: true } : {}),
         ...(rules === undefined ? {} : { rules }),
         ...(retention === undefined ? {} : { retention }),
         ...(signatures === undefined ? {} : { signatures }),

@@ -112,6 +112,7 @@ function recordFor(
     maxStalenessSeconds: NOT_FOR_OLDER_NODES,
     members: source.members.map((member) => keys.get(member) ?? member),
     ...(priorities && { priorities }),
+    ...(source.mergesUpstreams && { mergesUpstreams: true }),
     ...(upstream !== undefined && { upstream }),
     ...(mirrors && { mirrors }),
     ...(settings && { settings }),

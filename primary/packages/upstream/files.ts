@@ -53,7 +53,8 @@ export class UpstreamFiles {
 
   /** undefined: the upstream has no such file, or the one that is held is still current. */
   async fetch(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<Arrival | undefined> {
-    const found = wanted.held ? await this.#revalidate(repository, wanted) : await this.#request(repository, wanted)
+    const isConditional = wanted.held && !wanted.isReplaced
+    const found = isConditional ? await this.#revalidate(repository, wanted) : await this.#request(repository, wanted)
     if (!found) return undefined
     const { reply, owner } = found
     if (GONE.has(reply.status) || reply.status === 304) {
@@ -176,7 +177,7 @@ export class UpstreamFiles {
     const step: Step = format.upstream?.listing
       ? { kind: 'hold', package: name, version, file }
       : { kind: 'publish', manifest: { package: name, version, files: [file], meta: '', publishedAt: now() } }
-    const redeploy = isMutable(repository, format, path) ? { redeploy: true } : {}
+    const redeploy = wanted.isReplaced || isMutable(repository, format, path) ? { redeploy: true } : {}
     try {
       await ledger.commit({ scope, steps: [step], by, ...redeploy })
     } catch (error) {

@@ -13,6 +13,7 @@ import { isSignedBy } from '../openpgp/verify.js'
 import { fileUrl } from './addresses.js'
 import { verifiedBody } from './checksums.js'
 import { readDocument } from './document.js'
+import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 
@@ -21,6 +22,7 @@ export interface UpstreamIndexSetsParts {
   metadata: Pick<Metadata, 'version'>
   ledger: Pick<Ledger, 'commit'>
   blobs: Pick<Blobs, 'write' | 'open'>
+  replaced: Pick<ReplacedFiles, 'compareLists'>
   /** ISO 8601. */
   now: () => string
   maxFileBytes: number
@@ -117,7 +119,10 @@ export class UpstreamIndexSets {
     if (repository.upstreamKeys) this.#checkSignature(set, documents, named, parseKeys(repository.upstreamKeys))
     const recorded = await this.#recorded(set)
     const before = new Map(recorded?.files.flatMap((file) => ('digest' in file ? [[file.path, file]] : [])))
-    if (recorded && [...documents].every(([path, bytes]) => before.get(path)?.digest === sha256(bytes))) return true
+    if (recorded && [...documents].every(([path, bytes]) => before.get(path)?.digest === sha256(bytes))) {
+      await this.#parts.replaced.compareLists(repository, support, [...before.values()])
+      return true
+    }
     if (!(await this.#isStillThere(set, documents))) return false
     const files: HeldFile[] = []
     for (const [path, bytes] of documents) files.push({ path, ...(await this.#store(bytes)) })
@@ -142,6 +147,7 @@ export class UpstreamIndexSets {
       notes: { lists },
       at: this.#parts.now(),
     })
+    await this.#parts.replaced.compareLists(repository, support, files)
     await this.#commit(repository, { kind: 'publish', manifest })
     return true
   }
@@ -167,6 +173,7 @@ export class UpstreamIndexSets {
       if (isCurrent) notes.lists[plain] = blob.digest
       notes.lasting[0] = [...(notes.lasting[0] ?? []), ...paths.filter((one) => one !== plain || !isCurrent)]
       const files = paths.map((one) => ({ ...blob, path: one }))
+      if (isCurrent) await this.#parts.replaced.compareLists(repository, support, files)
       await this.#commit(
         repository,
         { kind: 'add', package: name, version: '', files },

@@ -15,6 +15,7 @@ import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import type { Documents, UpstreamDocument } from './documents.js'
 import { CompressedDocument, readLarge } from './large-document.js'
+import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, conditionalHeaders, GONE, requireFound, validators } from './reply.js'
 
 export interface ListingParts {
@@ -23,6 +24,7 @@ export interface ListingParts {
   ledger: Ledger
   blobs: Blobs
   listings: ListingCache
+  replaced: Pick<ReplacedFiles, 'compareListing'>
   /** ISO 8601. */
   now: () => string
   maxDocumentBytes: number
@@ -100,6 +102,7 @@ export async function checkListing(check: ListingCheck, parts: ListingParts): Pr
   const blob = await blamingUpstream(reply.url, () =>
     storeListing(name, parsed, publicationTimes(check, reply, before, parts), parts),
   )
+  if (before && blob.digest !== before.digest) await parts.replaced.compareListing(repository, name, blob)
   if (blob.digest !== before?.digest)
     await ledger.commit({ scope, steps: [{ kind: 'listing', package: name, blob }], by: parts.by })
   await documents.put(scope, name, { ...validators(repository, reply), urls: check.elsewhere(parsed.urls) })

@@ -3,7 +3,9 @@
  * files that came from them.
  */
 
+import { join } from 'node:path'
 import { formats } from '../../../formats/index.js'
+import { type Absences, openAbsences } from '../../../protocol/kinds/absences.js'
 import { ListingCache } from '../../../protocol/kinds/listings.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
@@ -25,6 +27,7 @@ export interface PrimaryUpstreams {
   credentials: PostgresCredentials
   documents: Documents
   listings: ListingCache
+  absences: Absences
   /** The blobs of all repositories. Those of remote ones may be evicted, and are fetched again when they are needed. */
   blobs: RemoteBlobs
   origin: UpstreamOrigin
@@ -41,7 +44,7 @@ export interface PrimaryUpstreamsParts {
 }
 
 export async function openUpstreams(
-  { remoteCacheBytes, maxUploadBytes }: PrimarySettings,
+  { data, remoteCacheBytes, maxUploadBytes }: PrimarySettings,
   { storage, admission, outside, now, log, life }: PrimaryUpstreamsParts,
 ): Promise<PrimaryUpstreams> {
   const { pool, state, blobs: store, sealingKey } = storage
@@ -78,5 +81,6 @@ export async function openUpstreams(
   })
   blobs.fetchFrom(origin)
   const gateway = new UpstreamQueries({ client, formats, credentials, recorded: findRecorded(pool) })
-  return { client, credentials, documents, listings, blobs, origin, gateway }
+  const absences = openAbsences(join(data, 'absences'), log, life)
+  return { client, credentials, documents, listings, absences, blobs, origin, gateway }
 }

@@ -17,6 +17,7 @@ import { UpstreamFiles } from './files.js'
 import { UpstreamIndexSets } from './index-sets.js'
 import { checkListing, type ListingCheck } from './listing.js'
 import { lookUp } from './lookup.js'
+import { ReplacedFiles } from './replaced-files.js'
 import { GONE, requireFound } from './reply.js'
 import { UpstreamRequests, type UpstreamRequestsParts } from './requests.js'
 import { SideDocuments } from './side-documents.js'
@@ -40,7 +41,7 @@ const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
 const BY = 'upstream'
 
 export class UpstreamOrigin implements RepositoryOrigin {
-  readonly #parts: UpstreamOriginParts & { maxDocumentBytes: number; by: string }
+  readonly #parts: UpstreamOriginParts & { maxDocumentBytes: number; by: string; replaced: ReplacedFiles }
   readonly #requests: UpstreamRequests
   readonly #sideDocuments: SideDocuments
   readonly #files: UpstreamFiles
@@ -49,7 +50,12 @@ export class UpstreamOrigin implements RepositoryOrigin {
   readonly #late: LateFiles
 
   constructor(given: UpstreamOriginParts) {
-    const parts = { maxDocumentBytes: MAX_DOCUMENT_BYTES, ...given, by: BY }
+    const parts = {
+      maxDocumentBytes: MAX_DOCUMENT_BYTES,
+      ...given,
+      by: BY,
+      replaced: new ReplacedFiles({ ...given, by: BY }),
+    }
     const requests = new UpstreamRequests(parts)
     this.#parts = parts
     this.#requests = requests

@@ -46,6 +46,8 @@ export class WholeDocuments {
       const times = publicationTimes({ repository, name }, reply, before?.blob, this.#parts)
       const blob = await storeListing(name, parsed, times, this.#parts)
       await documents.put(scope, name, { ...validators(repository, reply), urls: check.elsewhere(parsed.urls) })
+      if (before && blob.digest !== before.blob.digest)
+        await this.#parts.replaced.compareListing(repository, name, blob)
       if (blob.digest === before?.blob.digest) this.#recorded.set(key, digest)
       else changes.push({ step: { kind: 'listing', package: name, blob }, key, digest })
       await setImmediate()

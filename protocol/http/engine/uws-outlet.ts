@@ -5,6 +5,7 @@
 import type { HttpResponse } from 'uWebSockets.js'
 import { addressText } from '../address.js'
 import type { Outlet, ReplyHead } from '../outlet.js'
+import { UNREAD_FROM_BYTES, type UnreadReplies } from './uws-unread.js'
 
 /**
  * Number of bytes of a chunked body written at a time. Including its length line, a slice fits into the library's buffer of 16 KiB. For a
@@ -22,6 +23,8 @@ export class UwsOutlet implements Outlet {
   readonly strict = false
   /** The connection is closed after this response, whatever the caller says. */
   isLast = false
+  /** Takes over the connection after a large body with a known length. undefined: the client does not need that. */
+  unread: UnreadReplies | undefined
   readonly #response: HttpResponse
   #alive = true
   /** While the library runs the request's handler, it combines writes on its own. */
@@ -88,10 +91,11 @@ export class UwsOutlet implements Outlet {
     if (!this.#alive) return
     const close = mustClose || this.isLast
     this.#size = size
+    if (close || (size ?? 0) <= UNREAD_FROM_BYTES) this.unread = undefined
     if (close) this.#stopReading()
     const write = (): void => {
       this.#write(head)
-      if (close) this.#response.writeHeader('connection', 'close')
+      if (close || this.unread) this.#response.writeHeader('connection', 'close')
     }
     // The library's buffer must be empty before the first slice of a chunked body.
     if (size === undefined) this.#together(write)
@@ -103,7 +107,7 @@ export class UwsOutlet implements Outlet {
       const rest = at === 0 ? chunk : chunk.subarray(at)
       const [sent, full] = this.#size === undefined ? this.#writeSlice(rest) : this.#writeSized(rest, this.#size)
       at += sent
-      taken(sent)
+      if (sent > 0) taken(sent)
       if (full) await this.#writable(taken)
     }
   }
@@ -124,6 +128,9 @@ export class UwsOutlet implements Outlet {
     this.#response.pause()
     // A paused connection does not report that it can be written to again.
     if (this.#reading || this.#wake) this.#response.resume()
+    // The kernel reports a connection as writable only when a third of its buffer is free, which takes a slow reader too long. Another
+    // attempt shows whether the client has read anything.
+    if (this.#size !== undefined) this.#wake?.()
   }
 
   onAborted(gone: () => void): void {
@@ -181,6 +188,7 @@ export class UwsOutlet implements Outlet {
   }
 
   #writeSized(chunk: Uint8Array, size: number): [sent: number, full: boolean] {
+    if (this.unread) return this.#writeUnfinished(chunk, size, this.unread)
     let result: [number, boolean] = [0, false]
     this.#together(() => {
       const before = this.#response.getWriteOffset()
@@ -190,6 +198,23 @@ export class UwsOutlet implements Outlet {
       result = [sent, sent < chunk.byteLength]
     })
     return result
+  }
+
+  /** The first call announces the length. Later ones claim one more byte, so that the library goes on waiting after the last. */
+  #writeUnfinished(chunk: Uint8Array, size: number, unread: UnreadReplies): [sent: number, full: boolean] {
+    const isFirst = this.#head !== undefined
+    const before = this.#response.getWriteOffset()
+    this.#together(() => {
+      const [isTaken] = isFirst ? this.#response.tryEnd(chunk.subarray(0, 1), size) : [true]
+      const rest = isFirst ? chunk.subarray(1) : chunk
+      if (isTaken && rest.byteLength > 0) this.#response.tryEnd(rest, size + 1)
+    })
+    const after = this.#response.getWriteOffset()
+    if (after === size) {
+      this.#alive = false
+      unread.keep(this.#response, size)
+    }
+    return [after - before, after - before < chunk.byteLength]
   }
 
   #writeSlice(chunk: Uint8Array): [sent: number, full: boolean] {

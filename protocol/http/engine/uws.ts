@@ -26,6 +26,7 @@ import type { Accept, Engine, ListenOptions, OpenPort, RequestHead } from './eng
 import { HeaderFields } from './fields.js'
 import { inheritedSockets } from './inherited.js'
 import { UwsOutlet } from './uws-outlet.js'
+import { failsOnEarlyClose, UnreadReplies } from './uws-unread.js'
 
 /** The library's own limit for headers. It is slightly higher than Cairn's, so that Cairn's check produces the error reply. */
 const MAX_HEADER_BYTES = 17_408
@@ -46,9 +47,10 @@ export async function uwsEngine(): Promise<Engine> {
 async function open(library: Library, options: ListenOptions, accept: Accept): Promise<OpenPort> {
   if (inheritedSockets().some(({ port }) => port === options.port))
     throw new RegistryError('invalid', `systemd holds port ${options.port}; its socket needs CAIRN_HTTP_ENGINE=node`)
+  const unread = new UnreadReplies()
   const create = () =>
     createApp(library, options).any('/*', (response, request) =>
-      answer(response, request, options.maxHeaderBytes, accept),
+      answer(response, request, options.maxHeaderBytes, unread, accept),
     )
   let app = create()
   let socket = await listen(app, options)
@@ -71,11 +73,18 @@ async function open(library: Library, options: ListenOptions, accept: Accept): P
   }
 }
 
-function answer(response: HttpResponse, request: HttpRequest, maxHeaderBytes: number, accept: Accept): void {
+function answer(
+  response: HttpResponse,
+  request: HttpRequest,
+  maxHeaderBytes: number,
+  unread: UnreadReplies,
+  accept: Accept,
+): void {
   const out = new UwsOutlet(response)
   try {
     const head = requestHead(request, maxHeaderBytes)
     if (DIVIDING.test(head.headers.get('user-agent') ?? '')) out.isLast = true
+    if (failsOnEarlyClose(head.headers)) out.unread = unread
     accept(out, head)
   } catch (error) {
     // The library ends the process when a handler returns without having taken care of the request, which would hide the error.

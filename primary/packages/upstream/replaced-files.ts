@@ -1,0 +1,167 @@
+/**
+ * Compares an upstream's new index with the files that are held, and notes those that it describes with other sums
+ * (protocol/kinds/replaced.ts). The note is committed before the index, so no client gets the new index and then the old file.
+ */
+import { setImmediate } from 'node:timers/promises'
+import { entriesIn } from '../../../protocol/catalogue/list-entries.js'
+import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { isIndexSet, type UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
+import type { ListingCache } from '../../../protocol/kinds/listings.js'
+import { encodeReplaced, REPLACED_FILES, type ReplacedFile, readReplaced } from '../../../protocol/kinds/replaced.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { FileRecord, HeldFile, PromisedHashes, RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
+import { lru } from '../../../protocol/runtime/lru.js'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
+
+export interface ReplacedFilesParts {
+  metadata: Pick<Metadata, 'file' | 'files' | 'package'>
+  ledger: Pick<Ledger, 'commit'>
+  blobs: Pick<Blobs, 'open'>
+  listings: Pick<ListingCache, 'read'>
+  /** Author of the changes in the log. */
+  by: string
+}
+
+/** By path. undefined: the index does not contradict the file. */
+type ComparedFiles = Map<string, ReplacedFile | undefined>
+
+const SUM = /^[0-9a-f]{32,128}$/i
+const PAGE = 1000
+const LISTS_REMEMBERED = 10_000
+/** The notes of a repository are one step of the log. Further files are noted when their index changes again. */
+const MOST_NOTED = 1000
+
+export class ReplacedFiles {
+  readonly #parts: ReplacedFilesParts
+  /** The digests of the lists that this process has compared last, by scope and path. */
+  readonly #compared = lru<string>(LISTS_REMEMBERED)
+  readonly #turn = new SerialQueue()
+
+  constructor(parts: ReplacedFilesParts) {
+    this.#parts = parts
+  }
+
+  /** `blob`: the new listing of the package. */
+  async compareListing({ scope }: RepositoryRecord, name: string, blob: StoredBlob): Promise<void> {
+    const { listings, blobs } = this.#parts
+    const listing = await listings.read(name, blob, () => blobs.open(blob, scope))
+    let prefix: string | undefined
+    for await (const { files } of listing.all())
+      for (const { path } of files) prefix = commonStart(prefix ?? path, path)
+    if (prefix === undefined) return
+    const compared: ComparedFiles = new Map()
+    for await (const file of this.#held(scope, prefix)) {
+      if (file.package !== name) continue
+      const listed = listing.owner(file.path)
+      // A file that no listing names, such as a chart's signature, follows the file that it is named after.
+      const follows = !listed && compared.get(file.path.replace(/\.\w+$/, '')) !== undefined
+      compared.set(
+        file.path,
+        follows ? { digest: file.digest, promised: {} } : contradiction(file, listed?.file.promised),
+      )
+    }
+    await this.#note(scope, compared)
+  }
+
+  /** `files`: files of an index set that the upstream has just confirmed. Lists that were compared before are passed over. */
+  async compareLists(
+    { scope }: RepositoryRecord,
+    support: UpstreamIndexSupport,
+    files: readonly HeldFile[],
+  ): Promise<void> {
+    const keyOf = ({ path }: HeldFile) => `${scope}\0${path}`
+    const lists = files.filter(
+      (file) => support.offers?.isList(file.path) && this.#compared.get(keyOf(file)) !== file.digest,
+    )
+    if (lists.length === 0) return
+    const names = new Set<string>()
+    const digests = new Map<string, Pick<HeldFile, 'digest'>>()
+    for await (const { package: name, path, digest } of this.#held(scope, '')) {
+      names.add(name)
+      digests.set(path, { digest })
+    }
+    const compared: ComparedFiles = new Map()
+    // The forms of a list differ only in their compression.
+    const forms = new Map(lists.map((list) => [list.path.replace(/\.(?:gz|xz|zst)$/, ''), list]))
+    for (const list of digests.size > 0 ? forms.values() : [])
+      for await (const [path, promised] of this.#offered(scope, support, list, names)) {
+        const held = digests.get(path)
+        if (held) compared.set(path, contradiction(held, promised))
+      }
+    await this.#note(scope, compared)
+    for (const list of lists) this.#compared.set(keyOf(list), list.digest)
+  }
+
+  /** The files of the named packages. A list that cannot be read is passed on as it is, and clients report what is wrong with it. */
+  async *#offered(
+    scope: string,
+    { offers, merging }: UpstreamIndexSupport,
+    list: HeldFile,
+    names: ReadonlySet<string>,
+  ): AsyncGenerator<[string, PromisedHashes | undefined], void, undefined> {
+    if (!offers) return
+    try {
+      const text = unpackList(list.path, await this.#parts.blobs.open(list, scope))
+      for await (const entries of entriesIn(text, offers.entries)) {
+        for (const entry of entries) {
+          // Reading a name costs a fraction of reading the entry.
+          if (merging && !names.has(merging.entries.nameOf(entry))) continue
+          for (const { path, promised } of offers.read(entry)?.files ?? [])
+            yield [offers.pathOf?.(list.path, path) ?? path, promised]
+        }
+        await setImmediate()
+      }
+    } catch (error) {
+      if (error instanceof RegistryError && error.kind === 'unavailable') throw error
+    }
+  }
+
+  async *#held(scope: string, prefix: string): AsyncGenerator<FileRecord, void, undefined> {
+    for (let after: string | undefined; ; ) {
+      const files = await this.#parts.metadata.files(scope, {
+        prefix,
+        limit: PAGE,
+        ...(after !== undefined && { after }),
+      })
+      yield* files.filter((file) => !isIndexSet(file.package))
+      if (files.length < PAGE) return
+      after = files.at(-1)?.path
+    }
+  }
+
+  async #note(scope: string, compared: ComparedFiles): Promise<void> {
+    const { metadata, ledger, by } = this.#parts
+    if (compared.size === 0) return
+    await this.#turn.run(async () => {
+      const noted = await readReplaced(metadata, scope)
+      const changes = [...compared].filter(([path, file]) => JSON.stringify(file) !== JSON.stringify(noted.get(path)))
+      if (changes.length === 0) return
+      for (const [path, { digest }] of noted)
+        if (compared.has(path) || (await metadata.file(scope, path))?.digest !== digest) noted.delete(path)
+      for (const [path, file] of compared) if (file && noted.size < MOST_NOTED) noted.set(path, file)
+      const step = { kind: 'amend', package: REPLACED_FILES, version: null, meta: encodeReplaced(noted) } as const
+      await ledger.commit({ scope, steps: [step], by })
+    })
+  }
+}
+
+/** Malformed sums say nothing, nor do those of a kind that was not computed for the file. */
+function contradiction(
+  { digest, hashes }: Pick<HeldFile, 'digest'> & Partial<Pick<HeldFile, 'hashes'>>,
+  promised: PromisedHashes = {},
+): ReplacedFile | undefined {
+  const actual: Record<string, string | undefined> = { ...hashes, sha256: digest }
+  const sums = Object.entries(promised).flatMap(([name, sum]) =>
+    SUM.test(sum) ? [[name, sum.toLowerCase()] as const] : [],
+  )
+  const differs = sums.some(([name, sum]) => actual[name] !== undefined && actual[name] !== sum)
+  return differs ? { digest, promised: Object.fromEntries(sums) } : undefined
+}
+
+function commonStart(one: string, other: string): string {
+  let length = 0
+  while (length < one.length && one[length] === other[length]) length++
+  return one.slice(0, length)
+}
