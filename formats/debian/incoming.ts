@@ -4,6 +4,7 @@
  */
 
 import { createHash } from 'node:crypto'
+import { accountKey } from '../../protocol/access/ownership.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
@@ -108,6 +109,6 @@ async function binary(call: IncomingCall, { places }: ListedFile, blob: StoredBl
 
 function uploadId({ repository, principal }: IncomingCall, file: string): string {
   return createHash('sha256')
-    .update([repository.record.scope, principal.name, 'incoming', file].join('\0'))
+    .update([repository.record.scope, accountKey(principal), 'incoming', file].join('\0'))
     .digest('hex')
 }

@@ -51,7 +51,7 @@ const fingerprint = z
   .string()
   .max(64)
   .optional()
-  .meta({ description: 'From the list: decides only about the listed files' })
+  .meta({ description: 'From the list: decides only about the listed files and their entry in the index' })
 const versions = z
   .array(z.union([label, z.strictObject({ ...named, fingerprint })]))
   .min(1)

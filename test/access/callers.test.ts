@@ -3,8 +3,9 @@
  * things, a CI job, a later account of the same name, and visitors of a public virtual repository with a private member. rest.test.ts checks
  * the requirements; here the real handlers answer. A new route fails these tests until they can make a valid request for it.
  */
-import { randomUUID } from 'node:crypto'
+
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { primaryEndpoints } from '../../primary/api/endpoints.js'
@@ -56,6 +57,7 @@ function attempts({ ids }: Estate): Record<string, Attempt | string> {
     'sbom.detach': 'It demands the right to delete the file.',
     'lock_surveys.create': 'It is for auditors.',
     'locks.ready': 'It only reads.',
+    'places.find': 'It only reads.',
     'locks.prove': 'It only reads.',
     'locks.prefetch': 'It fetches what a download would.',
     'auth.login': 'Its credentials are in the body.',
@@ -186,14 +188,20 @@ describe('what a caller changes', () => {
 
 describe('an account and a project that were deleted and made again', () => {
   let heir: string
+  const uploadStatus = async (token: string) =>
+    (await estate.send(token, 'GET', '/repository/files/-/uploads/large?total=9')).status
   before(async () => {
+    await estate.ok(estate.admin, 'POST', 'repositories', { key: 'files', format: 'generic' })
+    const headers = { authorization: `Bearer ${estate.olga}`, 'content-range': 'bytes 0-3/9' }
+    await fetch(`${estate.staged.fleet.primaryUrl}/repository/files/large`, { method: 'PUT', headers, body: 'part' })
+    assert.equal(await uploadStatus(estate.olga), 204)
     for (const path of ['users/olga', 'projects/team']) {
       if (path === 'projects/team')
         for (const key of ['hush', 'hush-live'])
           await estate.ok(estate.admin, 'PATCH', `repositories/${key}`, { project: null })
       await estate.ok(estate.admin, 'DELETE', path)
     }
-    heir = (await estate.staged.user('olga', {})).token
+    heir = (await estate.staged.user('olga', { files: ['write'] })).token
     await estate.ok(estate.admin, 'POST', 'projects', { key: 'team' })
     await estate.ok(estate.admin, 'PUT', 'projects/team/users/olga', { role: 'admin' })
     await estate.staged.caughtUp()
@@ -207,6 +215,10 @@ describe('an account and a project that were deleted and made again', () => {
     assert.equal((await estate.send(heir, 'DELETE', `lock-files/${estate.ids.lockFile}`)).status, 404)
     const saved = await estate.ok(heir, 'POST', 'repositories/open/lock-files?name=hush-lock', LOCK_FILE)
     assert.notEqual(saved.id, estate.ids.lockFile)
+  })
+
+  it('the new account does not find the unfinished uploads of the earlier one', async () => {
+    assert.equal(await uploadStatus(heir), 404)
   })
 
   it('the trust rule of the earlier account logs no job in as the new one', async () => {

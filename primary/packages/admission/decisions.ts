@@ -29,9 +29,9 @@ export function isUnderReview(version: VersionRecord | undefined): version is Re
 }
 
 /** Changes when the version gets other files. */
-export function fingerprintOf({ files, review }: ReviewedVersion): string {
+export function fingerprintOf({ files, meta, review }: ReviewedVersion): string {
   const all = [...storedFiles(files), ...review.arrived].map(({ path, digest }) => `${digest} ${path}`)
-  return sha256([...new Set(all)].sort().join('\n')).slice(0, 32)
+  return sha256([...[...new Set(all)].sort(), meta].join('\n')).slice(0, 32)
 }
 
 /** The versions that a person means: by their recorded name, by the version that their tools show, or by a tag. */

@@ -190,6 +190,7 @@ describe('versions with several files', () => {
     const context = fleet.admission.contextOf(await fleet.repository('own', 'pypi', HOLDING))
     await upload(ann, first)
     const [seen = assert.fail()] = await underReview('own')
+    assert.notEqual(fingerprintOf({ ...seen, meta: '{}' }), fingerprintOf(seen), 'the entry in the index counts, too')
     await upload(ann, second)
     await assert.rejects(release(context, seen, { by: 'rita', reason: '', fingerprint: fingerprintOf(seen) }), {
       code: 'changed',
