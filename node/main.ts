@@ -6,6 +6,7 @@
 import { join } from 'node:path'
 import { formats } from '../formats/index.js'
 import { Gate } from '../protocol/access/gate.js'
+import { isWithinLimits } from '../protocol/access/rule.js'
 import { TokenUses } from '../protocol/access/uses.js'
 import { observeAdvisories } from '../protocol/advisories/gauges.js'
 import { clientPort, createApp } from '../protocol/app/app.js'
@@ -30,7 +31,6 @@ import { openTracing } from '../protocol/observe/tracing.js'
 import { TrafficTally } from '../protocol/observe/traffic.js'
 import { waitingRoom } from '../protocol/reading/waiting-room.js'
 import { FLEET, type RepositoryRecord } from '../protocol/records.js'
-import { matchesAny } from '../protocol/runtime/glob.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import { Registry } from '../protocol/serving/registry.js'
 import type { NodeSettings, RunningPart } from '../protocol/settings.js'
@@ -46,6 +46,7 @@ import { forward } from './link/forward.js'
 import { LinkIndexProgress } from './link/index-progress.js'
 import { KeptDownloads } from './membership/kept-downloads.js'
 import { OwnIdentity } from './membership/own-identity.js'
+import { NodeRemoval } from './membership/removal.js'
 import { reporting } from './membership/reporting.js'
 import { rescueHandler } from './membership/rescuing.js'
 import { BandwidthLimits } from './mesh/bandwidth-limits.js'
@@ -126,6 +127,7 @@ async function compose(
   })
   life.onClose(() => replica.close())
   const { state } = replica
+  const removal = await NodeRemoval.open(settings.data, self.node, state)
   const prover = new Prover({ log: replica.heldLog, metadata: state, keys: replica.keys })
   const logTime = () => new Date(replica.highest?.time ?? 0)
   const keyring: Keyring = {
@@ -152,10 +154,10 @@ async function compose(
     onOffence: (peer, certificate, offence, refused) =>
       log.warn({ peer, name: certificate?.name, offence, refused }, 'a peer violated the protocol'),
   })
-  const holds = (record: RepositoryRecord) => matchesAny(own.current.repositories, record.key)
+  const holds = (record: RepositoryRecord) => isWithinLimits(own.current.repositories, record)
   const covers = (repositories: readonly string[], scope: string) => {
     const repository = state.scope(scope)
-    return scope === FLEET || (repository !== undefined && matchesAny(repositories, repository.key))
+    return scope === FLEET || (repository !== undefined && isWithinLimits(repositories, repository))
   }
   const isStale = (scope: string) => {
     const repository = state.scope(scope)
@@ -226,7 +228,7 @@ async function compose(
       anonymousReads: settings.anonymous,
       nowMs: () => replica.nowMs,
       isTimeKnown: () => replica.isTimeKnown,
-      stale: (repository) => replica.stale(repository),
+      stale: (repository) => removal.reason ?? replica.stale(repository),
       uses,
     },
   )
@@ -337,7 +339,18 @@ async function compose(
   // Port for clients
   const rescue = rescueHandler({ node: self.node, name: self.name, fleet: self.fleet, replica, nowMs: Date.now })
   const engine = await chooseEngine(settings.httpEngine, preferredEngine(settings))
-  const health = nodeHealth({ self, version, replica, link, mesh, pending, publishes, engine, lists: advisories.lists })
+  const health = nodeHealth({
+    self,
+    removal,
+    version,
+    replica,
+    link,
+    mesh,
+    pending,
+    publishes,
+    engine,
+    lists: advisories.lists,
+  })
   const rest = restApi({
     doctor: nodeDoctor(settings, health),
     state,
@@ -353,7 +366,7 @@ async function compose(
   })
   const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica })
   const answer = createApp({
-    handlers: [rescue, rest.handler, (request) => pages(request)],
+    handlers: [rescue, () => removal.refuse(), rest.handler, (request) => pages(request)],
     unknown: (request) => pages(request, true),
     registry,
     metrics,
@@ -383,6 +396,7 @@ async function compose(
   // Everything is in place: report to the primary, and follow the log
   const heartbeats = reporting(settings, {
     own,
+    removal,
     link,
     replica,
     keyring,

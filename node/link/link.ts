@@ -11,7 +11,7 @@ import { kindOf } from '../../protocol/http/status.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { pinned } from '../../protocol/trust/pinned.js'
-import { NODE_HEADER, nodeIdentity } from '../../protocol/wire/identity.js'
+import { NODE_HEADER, NODE_REVOKED, nodeIdentity, nodeRevokedError } from '../../protocol/wire/identity.js'
 import { pacedConnector } from './paced-connector.js'
 
 const FIRST_BYTE_MS = 30_000
@@ -278,5 +278,9 @@ export function refusal({ status, headers }: Pick<LinkReply, 'status' | 'headers
   const said = typeof problem === 'object' && problem !== null && 'detail' in problem ? problem.detail : undefined
   const detail = typeof said === 'string' ? said : `The primary answered ${status}`
   const retryAfter = Number(headers['retry-after'])
+  // Other codes are not taken over, since this node acts on some that it gives its own errors.
+  const isRevoked =
+    typeof problem === 'object' && problem !== null && 'code' in problem && problem.code === NODE_REVOKED
+  if (isRevoked) return nodeRevokedError()
   return new RegistryError(kind, detail, Number.isFinite(retryAfter) ? { retryAfter } : {})
 }

@@ -16,9 +16,11 @@ import type { TrafficTally } from '../../protocol/observe/traffic.js'
 import type { Position } from '../../protocol/records.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
+import { NODE_REVOKED } from '../../protocol/wire/identity.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { PrimaryLink } from '../link/link.js'
+import type { NodeRemoval } from './removal.js'
 
 const replySchema = z.object({
   peers: z.array(z.object({ node: z.string(), peer: z.string(), addresses: z.array(z.string()) })),
@@ -68,6 +70,7 @@ export interface HeartbeatOptions {
   /** What clients received; a crash may lose the last few seconds. */
   served: TrafficTally
   uses: TokenUses
+  removal: Pick<NodeRemoval, 'note'>
   /** Called with the stored reply at the start, and with every new one. */
   learn: (learned: HeartbeatReply) => void | Promise<void>
   /** Called when the primary does not know this node, if the node can join again by itself. */
@@ -113,7 +116,14 @@ export class HeartbeatSender {
   }
 
   async now(): Promise<void> {
-    const learned = await this.#tell().catch((error: unknown) => this.#rejoinAfter(error))
+    const { removal } = this.#options
+    const learned = await this.#tell()
+      .catch((error: unknown) => this.#rejoinAfter(error))
+      .catch(async (error: unknown) => {
+        if (error instanceof RegistryError && error.code === NODE_REVOKED) await removal.note(true)
+        throw error
+      })
+    await removal.note(false)
     this.#everyMs = learned.everyMs ?? EVERY_MS
     await this.#options.learn(learned)
     const { cosign: _, ...lasting } = learned

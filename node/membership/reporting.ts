@@ -1,4 +1,5 @@
 /** Composes the heartbeats of a node: what it reports to the primary, and what it does with the reply. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { hasJoinedItself } from '../../protocol/access/join-secret.js'
 import type { TokenUses } from '../../protocol/access/uses.js'
@@ -19,12 +20,14 @@ import type { Replica } from '../replica/replica.js'
 import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
 import { rejoin } from './identity.js'
 import type { OwnIdentity } from './own-identity.js'
+import type { NodeRemoval } from './removal.js'
 import { Witnessing } from './witness.js'
 
 const MOST_LINKS = 64
 
 export interface ReportingParts {
   own: OwnIdentity
+  removal: NodeRemoval
   link: PrimaryLink
   replica: Replica
   keyring: Keyring
@@ -70,6 +73,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     downloads: parts.downloads,
     served: parts.served,
     uses: parts.uses,
+    removal: parts.removal,
     status: () => ({
       position: replica.head,
       addresses: mesh.addresses.map((address) => address.replace(/\/p2p\/[^/]+$/, '')),

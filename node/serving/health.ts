@@ -1,4 +1,5 @@
 /** What a node reports at /health and /ready. */
+
 import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
 import type { AppOptions } from '../../protocol/app/app.js'
 import type { ChosenEngine } from '../../protocol/http/engine/choice.js'
@@ -6,6 +7,7 @@ import type { Pending } from '../lease/pending.js'
 import type { Publishing } from '../lease/publishing.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { NodeIdentity } from '../membership/identity.js'
+import type { NodeRemoval } from '../membership/removal.js'
 import type { Mesh } from '../mesh/mesh.js'
 import type { Replica } from '../replica/replica.js'
 
@@ -14,6 +16,7 @@ const MAX_BEHIND = 1000
 
 export interface NodeHealthParts {
   self: NodeIdentity
+  removal: Pick<NodeRemoval, 'reason'>
   version: string
   replica: Replica
   link: PrimaryLink
@@ -29,7 +32,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
   const { state } = replica
   let hasHadLists = false
   const ready = async () => {
-    const missing = unready(replica, link.reachable)
+    const missing = parts.removal.reason ?? unready(replica, link.reachable)
     if (missing !== undefined) return missing
     // Without its lists, a new node would offer malware in its indexes. A running node serves while later lists arrive.
     hasHadLists ||= parts.lists.behind === 0

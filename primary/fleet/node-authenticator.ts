@@ -4,14 +4,13 @@
  * builds add nothing to the log, and removing the one join key ends all its nodes.
  */
 
-import { RegistryError } from '../../protocol/errors.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { publicKeyObject } from '../../protocol/log/checkpoint.js'
 import type { LogKeys } from '../../protocol/log/keys.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { NodeRecord } from '../../protocol/records.js'
 import { type NodeCertificate, verifyCertificate } from '../../protocol/trust/certificate.js'
-import { NODE_HEADER, verifyNodeIdentity } from '../../protocol/wire/identity.js'
+import { NODE_HEADER, nodeRevokedError, nodeUnknownError, verifyNodeIdentity } from '../../protocol/wire/identity.js'
 
 export interface NodeAuthenticatorOptions {
   /** Public keys of the log, which sign certificates too. */
@@ -43,9 +42,10 @@ export class NodeAuthenticator {
   async authenticate(request: HttpRequest): Promise<NodeRecord> {
     const text = request.headers.get(NODE_HEADER) ?? ''
     const { id, certificate } = this.#known(text) ?? (await this.#check(text))
-    const record = this.#active(id)
-    if (!record)
-      throw new RegistryError('unauthenticated', 'This node was removed from the fleet', { code: 'node_revoked' })
+    const record = this.#options.metadata.access('node', id)
+    if (!record) throw nodeUnknownError()
+    // The node stops serving on this refusal, so it is given only for a record that says so.
+    if (record.revoked) throw nodeRevokedError()
     return certificate ? ephemeralNode(record, { peer: certificate.peer, publicKey: certificate.key ?? '' }) : record
   }
 
@@ -58,7 +58,7 @@ export class NodeAuthenticator {
     const { keys, nowMs } = this.#options
     let certificate: NodeCertificate | undefined
     const id = await verifyNodeIdentity(text, keys.fleet, nowMs(), async (node, brought) => {
-      const record = this.#active(node)
+      const record = this.#options.metadata.access('node', node)
       if (record?.ephemeral) certificate = await this.#certificate(node, brought)
       const key = record?.ephemeral ? certificate?.key : record?.publicKey
       return key === undefined ? undefined : Buffer.from(key, 'base64url')
@@ -78,11 +78,6 @@ export class NodeAuthenticator {
       now,
     )
     return certificate.sub === node ? certificate : undefined
-  }
-
-  #active(id: string): NodeRecord | undefined {
-    const record = this.#options.metadata.access('node', id)
-    return record && !record.revoked ? record : undefined
   }
 }
 

@@ -13,6 +13,7 @@ import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type NodeRecord, type Position } from '../../protocol/records.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
+import { nodeRevokedError } from '../../protocol/wire/identity.js'
 import type { Downloads } from '../packages/repositories/downloads.js'
 import type { TokenLastUses } from '../people/accounts/token-last-uses.js'
 import type { FleetTraffic } from '../storage/usage/traffic.js'
@@ -122,8 +123,7 @@ export class Nodes implements FleetMembers {
           { code: 'join_refused' },
         )
       const before = this.#options.metadata.access('node', join.id)
-      if (before?.revoked)
-        throw new RegistryError('unauthenticated', 'This node was removed from the fleet', { code: 'node_revoked' })
+      if (before?.revoked) throw nodeRevokedError()
       if (before && join.ephemeral) return ephemeralNode(before, node)
       if (before && before.publicKey === node.publicKey && before.peer === node.peer) return before
       const record: NodeRecord = {

@@ -12,13 +12,13 @@ import {
   primaryProof,
   selfJoinedId,
 } from '../../protocol/access/join-secret.js'
-import { RegistryError } from '../../protocol/errors.js'
 import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type NodeRecord } from '../../protocol/records.js'
 import { isSameSecret } from '../../protocol/runtime/same-secret.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
+import { nodeRevokedError } from '../../protocol/wire/identity.js'
 import type { NodeView } from './node-views.js'
 import type { Nodes } from './nodes.js'
 
@@ -65,8 +65,7 @@ export class SelfJoinedNodes {
          values ($1, $2, $3, '{*}', $4, $4, $5) on conflict (id) do update set secret_hash = excluded.secret_hash returning revoked`,
         [id, sha256(proof), node.name, new Date(nowMs()).toISOString(), node.publicKey],
       )
-      if (rows[0]?.revoked)
-        throw new RegistryError('unauthenticated', 'This node was removed from the fleet', { code: 'node_revoked' })
+      if (rows[0]?.revoked) throw nodeRevokedError()
       return await nodes.redeem(proof, node)
     })
   }

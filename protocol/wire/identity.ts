@@ -13,6 +13,8 @@ export const NODE_HEADER = 'x-cairn-node'
 export const POSITION_HEADER = 'x-cairn-position'
 /** Origin of the node that forwards a request, for absolute URLs in the reply. Trusted only together with NODE_HEADER. */
 export const ORIGIN_HEADER = 'x-cairn-origin'
+/** The code by which the primary tells a node that an administrator has removed it. */
+export const NODE_REVOKED = 'node_revoked'
 
 const TYPE = 'cairn-identity+jwt'
 const LIFETIME_S = 300
@@ -38,10 +40,18 @@ export async function nodeIdentity(
   return { text, expiresMs: nowMs + LIFETIME_S * 1000 }
 }
 
-/**
- * Returns the node's id. `keyOf` returns a member's raw public key, or undefined if the node is unknown, revoked, or has another
- * certificate.
- */
+export function nodeRevokedError(): RegistryError {
+  return new RegistryError('unauthenticated', 'This node was removed from the fleet', { code: NODE_REVOKED })
+}
+
+export function nodeUnknownError(cause?: unknown): RegistryError {
+  return new RegistryError('unauthenticated', 'This node is not a member of the fleet, or its clock is wrong', {
+    cause,
+    code: 'node_unknown',
+  })
+}
+
+/** Returns the node's id. `keyOf` returns a node's raw public key, or undefined if the node is unknown or has another certificate. */
 export async function verifyNodeIdentity(
   text: string,
   fleet: string,
@@ -65,9 +75,6 @@ export async function verifyNodeIdentity(
     })
     return node
   } catch (cause) {
-    throw new RegistryError('unauthenticated', 'This node is not a member of the fleet, or its clock is wrong', {
-      cause,
-      code: 'node_unknown',
-    })
+    throw nodeUnknownError(cause)
   }
 }
