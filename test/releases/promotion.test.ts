@@ -225,20 +225,21 @@ describe('conditions', () => {
     const entry = Buffer.from(JSON.stringify({ ...JSON.parse(String(honest.subarray(4, end))), deps: [dependency] }))
     const forged = Buffer.concat([Buffer.from(Uint32Array.of(entry.length).buffer), entry, honest.subarray(end)])
     const publish = (key: string, body: Buffer) => staged.send('PUT', `${key}/api/v1/crates/new`, body)
-    const replace = async (body: Buffer) => {
-      await staged.fleet.api('DELETE', `/api/v1/repositories/cargo-x1/artifacts/${file}`)
-      await publish('cargo-x1', body)
-    }
     await publish('cargo-x1', honest)
     await admin.run('release create fixed cargo-x1/moss@1.0.0')
-    await replace(forged)
-    assert.match(await admin.refused('release promote fixed'), /moss@1.0.0 has changed .* its entry in the index/)
-    await replace(honest)
+    await admin.run('release create replaced cargo-x1/moss@1.0.0')
+    const changed = /moss@1.0.0 has changed .* its entry in the index/
+    await staged.send('DELETE', 'cargo-x1/api/v1/crates/moss/1.0.0/yank')
+    assert.match(await admin.refused('release promote fixed'), changed)
+    await staged.send('PUT', 'cargo-x1/api/v1/crates/moss/1.0.0/unyank')
     await staged.fleet.api('PATCH', `/api/v1/repositories/cargo-x1/artifacts/${file}`, { properties: { qa: 'passed' } })
     // The next stage has the same bytes already, with the other entry.
     await publish('cargo-x2', forged)
     for (const _ of ['x2', 'x3']) await admin.run('release promote fixed')
     assert.deepEqual(JSON.parse((await staged.get('cargo-x3/mo/ss/moss')).text).deps, [])
+    await staged.fleet.api('DELETE', `/api/v1/repositories/cargo-x1/artifacts/${file}`)
+    await publish('cargo-x1', forged)
+    assert.match(await admin.refused('release promote replaced'), changed)
   })
 
   it('advisories stop a release from their severity on, and no source is no all-clear', async () => {
