@@ -1,10 +1,10 @@
 /** Publishes a wheel or a source archive with the form that `twine upload` sends. */
 import type { BareFile, BareFileSupport, ClientRequest } from '../../protocol/format/bare-file.js'
 import { sendForm } from '../text/form-body.js'
-import { parseFilename } from './filename.js'
+import { parseFilename, SOURCE_ENDINGS } from './filename.js'
 
 export const bareFiles: BareFileSupport = {
-  endings: ['.whl', '.tar.gz', '.zip'],
+  endings: ['.whl', ...SOURCE_ENDINGS.keys()],
   async *requests(file) {
     yield uploadForm(file)
   },

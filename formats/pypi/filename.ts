@@ -1,5 +1,6 @@
 /** Parses the file names of distributions (PEP 427 and 625, and the older conventions that installers still accept). */
 import { RegistryError } from '../../protocol/errors.js'
+import type { Packing } from '../../protocol/runtime/unpacking.js'
 import { quoted } from '../text/quoted.js'
 import { checkName, filePath, normalName } from './name.js'
 import { normalVersion } from './version.js'
@@ -12,16 +13,24 @@ export interface PythonDistribution {
   version: string
   /** For example 'py3' or 'cp311.cp312'; 'source' for a source archive. */
   python: string
-  archive: 'zip' | 'tar'
+  /** A zip archive, or the packing of a tar archive. */
+  archive: 'zip' | 'gz' | Packing
   /** Relative to the repository. */
   path: string
 }
+
+/** The endings of source archives. Today's tools make only the first kind, but installers take all. */
+export const SOURCE_ENDINGS: ReadonlyMap<string, PythonDistribution['archive']> = new Map([
+  ['.tar.gz', 'gz'],
+  ['.zip', 'zip'],
+  ['.tar.bz2', 'bz2'],
+])
 
 /** Throws `invalid`, with the reason, unless the name is that of a wheel or a source archive. */
 export function parseFilename(file: string): PythonDistribution {
   if (!isFileName(file)) throw invalid(`${quoted(file)} is no file name`)
   if (file.endsWith('.whl')) return parseWheel(file)
-  for (const ending of ['.tar.gz', '.zip'] as const) if (file.endsWith(ending)) return parseSource(file, ending)
+  for (const [ending, archive] of SOURCE_ENDINGS) if (file.endsWith(ending)) return parseSource(file, ending, archive)
   throw invalid(`${file} is neither a wheel (.whl) nor a source archive (.tar.gz)`)
 }
 
@@ -47,11 +56,10 @@ function parseWheel(file: string): PythonDistribution {
   return distribution(file, 'bdist_wheel', name, version, tags[0] ?? '', 'zip')
 }
 
-function parseSource(file: string, ending: '.tar.gz' | '.zip'): PythonDistribution {
+function parseSource(file: string, ending: string, archive: PythonDistribution['archive']): PythonDistribution {
   const stem = file.slice(0, -ending.length)
   const dash = stem.lastIndexOf('-')
   if (dash < 1) throw invalid(`${file} does not name a project and a version`)
-  const archive = ending === '.zip' ? 'zip' : 'tar'
   return distribution(file, 'sdist', stem.slice(0, dash), stem.slice(dash + 1), 'source', archive)
 }
 

@@ -1,8 +1,9 @@
 /**
- * Extracts the PKG-INFO from a source archive (.tar.gz) while it streams into the store. A broken or dangerous archive aborts the transfer.
+ * Extracts the PKG-INFO from a packed tar archive while it streams into the store. A broken or dangerous archive aborts the transfer.
  */
 import { RegistryError } from '../../protocol/errors.js'
-import { type TgzLimits, watchTgz } from '../archive/gunzip.js'
+import type { Packing } from '../../protocol/runtime/unpacking.js'
+import { type TgzLimits, watchTar } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'
 import { METADATA_LIMIT } from './metadata.js'
 
@@ -15,14 +16,14 @@ export class SourceInspection {
   readonly #found: Buffer[] = []
 
   /** Yields the same bytes. The stream only ends normally when the archive is complete and valid. Throws `invalid`. */
-  watch(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  watch(body: AsyncIterable<Uint8Array>, packing: 'gz' | Packing): AsyncGenerator<Uint8Array, void, undefined> {
     // A second PKG-INFO is enough for the refusal, so further ones are not kept.
     const visitor = {
       file: ({ path, size }: TarFile) =>
         isPackageInfo(path) && this.#found.length < 2 ? checkedSize(size) : undefined,
       content: (_: TarFile, bytes: Buffer) => void this.#found.push(bytes),
     }
-    return watchTgz(body, visitor, LIMITS)
+    return watchTar(body, packing, visitor, LIMITS)
   }
 
   /** Available after `watch` has finished. Throws `invalid`. */

@@ -83,9 +83,9 @@ async function receive(
   const options = { hashes: ['md5'] as const, limit: FILE_LIMIT, signal }
   const hash = await watchBlake2(before)
   const body = hash ? hashed(part.body, hash) : part.body
-  if (distribution.archive === 'tar') {
+  if (distribution.archive !== 'zip') {
     const inspection = new SourceInspection()
-    const stored = await target.receive(inspection.watch(body), options)
+    const stored = await target.receive(inspection.watch(body, distribution.archive), options)
     const metadata = waivable(call.request, () => inspection.packageInfo()) ?? namingMetadata(distribution)
     return { distribution, stored, metadata, blake2: hash?.digest() }
   }

@@ -3,6 +3,7 @@ import { ReadableStream } from 'node:stream/web'
 import { parentPort, workerData } from 'node:worker_threads'
 import xz from 'xz-decompress'
 import { ZSTDDecoder } from 'zstddec/stream'
+import { unpackBzip2 } from './bzip2.js'
 import type { Packing, UnpackingMessage, UnpackingOrder } from './unpacking.js'
 
 /** Content is sent in parts of this size, since each message costs more than its bytes. */
@@ -15,6 +16,7 @@ const MAX_EMPTY = 1000
 const unpackers: Record<Packing, (chunks: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>> = {
   xz: unpackXz,
   zst: unpackZstd,
+  bz2: unpackBzip2,
 }
 const decoderMemory = watchMemory()
 const chunks: (Uint8Array | undefined)[] = []

@@ -1,5 +1,5 @@
 /**
- * Unpacks xz and zstd data in a thread of its own (unpacking-worker.ts), as Node does with gzip data, so that a large file delays no
+ * Unpacks xz, zstd and bzip2 data in a thread of its own (unpacking-worker.ts), as Node does with gzip, so that a large file delays no
  * requests. Only a few threads run at a time. Most archives need 8 MiB of memory to be unpacked and some 128 MiB; of those, two are
  * unpacked at a time. The content is delivered one part for each turn of the event loop, and no faster than the sink takes it.
  */
@@ -9,7 +9,7 @@ import { RegistryError } from '../errors.js'
 import { Slots } from './slots.js'
 import { SerialQueue } from './turn.js'
 
-export type Packing = 'xz' | 'zst'
+export type Packing = 'xz' | 'zst' | 'bz2'
 
 /** `memory`: the bytes that the decoder has reserved. */
 interface UnpackedPart {
@@ -122,7 +122,7 @@ export class Unpacking {
   }
 
   #broken(cause: string): RegistryError {
-    const what = `The archive is not whole ${this.#packing === 'xz' ? 'xz' : 'zstd'} data`
+    const what = `The archive is not whole ${{ xz: 'xz', zst: 'zstd', bz2: 'bzip2' }[this.#packing]} data`
     return new RegistryError('invalid', what, { code: 'invalid_archive', cause })
   }
 }

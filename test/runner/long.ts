@@ -32,6 +32,7 @@ const LONG = [
   'primary/plugins/isolation.',
   'primary/saml.',
   'protocol/http/flow.',
+  'protocol/runtime/bzip2.',
   'returns.',
   'simulation/',
   'simultaneous.',

@@ -109,7 +109,7 @@ describe('parseFilename', () => {
     'a-.tar.gz',
     'a-1.0.egg',
     'a-1.0.exe',
-    'a-1.0.tar.bz2',
+    'a-1.0.tar.lz',
     '../a-1.0.tar.gz',
     'a/b-1.0.tar.gz',
     'a\\b-1.0.tar.gz',

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { beforeEach, describe, it } from 'node:test'
+import { missing, program } from '../../clients/client.js'
 import { grant, MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import {
   FORM_TYPE,
@@ -14,7 +16,7 @@ import {
   wheel,
 } from '../../support/python-package.js'
 import { ORIGIN } from '../../support/request.js'
-import { tgz } from '../../support/tar-writer.js'
+import { tar, tgz } from '../../support/tar-writer.js'
 import { zip } from '../../support/zip-writer.js'
 
 const BASE = `${ORIGIN}/repository/hosted`
@@ -170,6 +172,16 @@ describe('uploading Python packages', () => {
       assert.equal((await post(uploadForm(wheel({ ...a1, summary })), ann, base)).status, 201)
     const { info } = (await (await ann(`${base}/pypi/a/json`)).json()) as { info: { summary: string } }
     assert.equal(info.summary, 'two')
+  })
+
+  it('reads and checks a source archive that bzip2 has packed', missing(program('bzip2')), async () => {
+    const send = (...names: string[]) => {
+      const bytes = execFileSync('bzip2', { input: tar(names.map((name) => ({ name, content: metadataOf(a1) }))) })
+      return upload({ file: 'a-1.0.tar.bz2', bytes, kind: 'sdist', project: a1 })
+    }
+    await refused(await send('a-1.0/PKG-INFO', '../x'), 400, /unpacked elsewhere/)
+    assert.equal((await send('a-1.0/PKG-INFO')).status, 201)
+    assert.match(await (await ann(`${BASE}/simple/a/`)).text(), /a-1\.0\.tar\.bz2/)
   })
 
   it('reads the PKG-INFO of a zipped source archive', async () => {

@@ -131,7 +131,8 @@ async function* inLayout(
 
 /** undefined: no format takes such files, or several do. */
 function formatByEnding(file: string): string | undefined {
-  if (/\.(?:tar|tar\.gz|tgz|zip)$/.test(file) || VAGUE.some((ending) => file.endsWith(ending))) return undefined
+  if (/\.(?:tar|tar\.gz|tar\.bz2|tgz|zip)$/.test(file) || VAGUE.some((ending) => file.endsWith(ending)))
+    return undefined
   if (file.endsWith('.egg')) return 'pypi'
   const [first, other] = formats.filter(({ bareFiles }) => bareFiles?.endings.some((ending) => file.endsWith(ending)))
   return other ? undefined : first?.name
