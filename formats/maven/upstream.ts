@@ -1,3 +1,8 @@
+/**
+ * Reads other Maven repositories as upstreams. The maven-metadata.xml of an artifact or a group becomes a listing of its versions and
+ * plugins. Files are not listed there: each is requested by its path, whether there is metadata or not. Checksum files are not requested
+ * for clients, because they are computed from the stored bytes.
+ */
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import {
   artifactAt,

@@ -1,3 +1,8 @@
+/**
+ * Reads other npm registries as upstreams. A packument becomes a listing. The manifests are stored in the same form as published ones, and
+ * joined into packuments by the same code. Tarballs and attestations have the same paths as in hosted repositories. The full packument
+ * lacks `hasInstallScript`, which the abbreviated form needs, so it is derived from the scripts.
+ */
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { checkName } from './name.js'
 import { parseLargePackument, readUpstreamPackument } from './packument.reader.js'

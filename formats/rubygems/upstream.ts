@@ -1,3 +1,7 @@
+/**
+ * Reads other gem servers as upstreams. The page of a gem in the compact index becomes a listing, whose lines are served unchanged. Lists of
+ * all gems are passed on as they are.
+ */
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { readGemInfo, urlOf } from './gem-info.reader.js'
 import { isList, LISTS } from './lists.js'
