@@ -11,6 +11,7 @@ import { RegistryError } from '../protocol/errors.js'
 import { parsePath } from '../protocol/http/path.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
+import { clientOf } from '../protocol/reading/reader.js'
 import { hasReviews } from '../protocol/rules/review.js'
 import { questionBefore } from './confirmation.js'
 import type { Visitor } from './console-accounts.js'
@@ -236,6 +237,7 @@ async function renderPage(
   try {
     const shown = await page.show({
       ...{ ...context, visitor, forms, audits, site: siteUrl(request) },
+      client: clientOf(request, visitor.principal),
       manages: (key) => {
         const project = source.metadata.access('project', key)
         return isLoggedIn && project !== undefined && source.gate.manages(visitor.principal, project)

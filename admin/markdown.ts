@@ -1,9 +1,5 @@
-/**
- * Renders a publisher's README. Its HTML is not filtered but written anew: known elements without their attributes, links with http, https
- * or mailto, and text. The result never contains scripts, styles, forms, ids or htmx attributes, however a browser reads the original.
- * Images are shown as links, because loading them would tell strangers who reads what.
- */
-import { colourOf, newHighlighter } from './highlight.js'
+/** Shows a publisher's README, or its beginning. markdown.reader.ts writes the HTML, and says what that may contain. */
+import type { ReadingClient } from '../protocol/reading/reader.js'
 import { Html, html } from './html.js'
 
 export interface ReadmeText {
@@ -17,164 +13,17 @@ export interface ReadmeText {
 
 /** In characters. Longer ones are cut. */
 const LIMIT = 100_000
-/** The HTML ends here, so that the page stays below 150 kB with script and style sheet, also without compression. */
-const MOST_BYTES = 32_000
-const MOST_DEPTH = 100
-const KEPT = new Set(
-  'p br hr b strong i em u s del ins sub sup small code kbd samp var q blockquote pre ul ol li dl dt dd div table caption thead tbody tfoot tr th td details summary'.split(
-    ' ',
-  ),
-)
-const VOID = new Set(['br', 'hr'])
-/** Browsers read the content of these in other ways than as text and elements. It is left out. */
-const OMITTED = new Set(
-  'script style title textarea xmp noscript iframe noembed noframes plaintext math svg object embed template select option audio video canvas head'.split(
-    ' ',
-  ),
-)
 
-const TASK = /^\[([ xX])\] /
-/** The end of what is written where the text of a list item begins. */
-const ITEM_BEGUN = /<li>\s*(?:<p>)?$/
-
-/** The libraries are loaded when somebody reads the first README. */
-export async function renderMarkdown({ text, isMarkdown, pagesFor, wholePage }: ReadmeText): Promise<Html> {
-  const shown = text.slice(0, LIMIT)
-  const writer = isMarkdown ? await writeMarkdown(shown, pagesFor) : writePlain(shown)
-  const isCut = writer.isFull || text.length > LIMIT
-  return html`${writer.end()}${isCut && html`<p class="notice">Only the beginning is shown.${wholePage && html` <a href="${wholePage}">Read the whole file</a>`}</p>`}${writer.hasImages && html`<p class="note about-images">Images are links here, so that no other site learns who reads this page.</p>`}`
-}
-
-function writePlain(text: string): ReadmeWriter {
-  const writer = new ReadmeWriter()
-  writer.open('pre', {})
-  writer.text(text)
-  return writer
-}
-
-async function writeMarkdown(text: string, pagesFor: ReadmeText['pagesFor']): Promise<ReadmeWriter> {
-  const [{ default: MarkdownIt }, { Parser }] = await Promise.all([import('markdown-it'), import('htmlparser2')])
-  const source = new MarkdownIt({ html: true, linkify: true, highlight: newHighlighter() }).render(text)
-  const relative = new Set<string>()
-  const onopentag = (_name: string, { href, src }: Record<string, string>) => {
-    for (const one of [href, src]) if (one && !one.startsWith('#') && !URL.canParse(one)) relative.add(one)
-  }
-  new Parser({ onopentag, ontext: () => undefined, onclosetag: () => undefined }).end(source)
-  const writer = new ReadmeWriter(relative.size > 0 ? await pagesFor?.([...relative]) : undefined)
-  new Parser({
-    onopentag: (name, attributes) => writer.open(name, attributes),
-    ontext: (part) => writer.text(part),
-    onclosetag: (name) => writer.close(name),
-  }).end(source)
-  return writer
-}
-
-class ReadmeWriter {
-  /** Something did not fit any more. From then on, only the ends of open elements are written. */
-  isFull = false
-  hasImages = false
-  #written = ''
-  #room = MOST_BYTES
-  /** The end of what is written. */
-  #last = ''
-  /** The elements that are open, as they were read and as they were written; '' if they were not. */
-  readonly #open: { read: string; written: string }[] = []
-  readonly #pages: ReadonlyMap<string, string>
-  #omitted = 0
-
-  constructor(pages: ReadonlyMap<string, string> = new Map()) {
-    this.#pages = pages
-  }
-
-  open(name: string, attributes: Record<string, string>): void {
-    if (this.#open.length === MOST_DEPTH) this.isFull = true
-    if (this.isFull) return
-    if (OMITTED.has(name)) this.#omitted++
-    const written = this.#omitted > 0 ? '' : this.#write(name, attributes)
-    this.#open.push({ read: name, written })
-  }
-
-  text(part: string): void {
-    if (this.#omitted > 0) return
-    const [task = '', mark] = (ITEM_BEGUN.test(this.#last) && TASK.exec(part)) || []
-    if (mark === ' ') this.#add(html`<span class="task" role="img" aria-label="To do"></span>`)
-    else if (mark) this.#add(html`<span class="task done" role="img" aria-label="Done"></span>`)
-    for (const piece of part.slice(task.length).match(/.{1,500}/gsu) ?? []) this.#add(html`${piece}`)
-  }
-
-  close(name: string): void {
-    if (!this.#open.some(({ read }) => read === name)) return
-    for (let closed = this.#open.pop(); closed; closed = this.#open.pop()) {
-      if (closed.written !== '') this.#append(`</${closed.written}>`)
-      if (OMITTED.has(closed.read)) this.#omitted--
-      if (closed.read === name) return
-    }
-  }
-
-  end(): Html {
-    for (let last = this.#open.at(-1); last; last = this.#open.at(-1)) this.close(last.read)
-    return new Html(this.#written)
-  }
-
-  /** Returns the name of the written element, or '' for none that has an end. */
-  #write(name: string, { href, src, alt = '', class: classes = '' }: Record<string, string>): string {
-    if (name === 'a') return this.#link(href)
-    if (name === 'span') {
-      const colour = this.#isIn('pre') ? colourOf(classes) : undefined
-      return colour !== undefined && this.#add(html`<span class="${colour}">`) ? 'span' : ''
-    }
-    if (name === 'img') {
-      this.hasImages = true
-      const address = this.#isIn('a') ? undefined : this.#addressOf(src)
-      const text = alt.trim()
-      this.#add(
-        address === undefined
-          ? html`${text}`
-          : html`<a class="image" href="${address}" rel="${REL}">${text || 'image'}</a>`,
-      )
-      return ''
-    }
-    // The page has a heading of its own above.
-    const heading = /^h([1-6])$/.exec(name)?.[1]
-    const written = heading === undefined ? name : `h${Math.min(6, Number(heading) + 1)}`
-    if (heading === undefined && !KEPT.has(name)) return ''
-    // What can be scrolled must be reachable with the keyboard.
-    const start = name === 'pre' || name === 'table' ? `<${name} tabindex="0">` : `<${written}>`
-    return this.#add(new Html(start)) && !VOID.has(name) ? written : ''
-  }
-
-  #link(href: string | undefined): string {
-    const address = this.#addressOf(href)
-    if (address === undefined || this.#isIn('a')) return ''
-    return this.#add(html`<a href="${address}" rel="${REL}">`) ? 'a' : ''
-  }
-
-  #addressOf(text: string | undefined): string | undefined {
-    return safeAddress(text) ?? this.#pages.get(text ?? '')
-  }
-
-  #isIn(written: string): boolean {
-    return this.#open.some((one) => one.written === written)
-  }
-
-  /** Tells whether it still fitted. */
-  #add({ text }: Html): boolean {
-    if (Buffer.byteLength(text) > this.#room) this.isFull = true
-    if (!this.isFull) this.#append(text)
-    return !this.isFull
-  }
-
-  #append(text: string): void {
-    this.#room -= Buffer.byteLength(text)
-    this.#written += text
-    this.#last = (this.#last + text).slice(-16)
-  }
-}
-
-const REL = 'noopener noreferrer nofollow'
-
-/** undefined for relative addresses, too. */
-function safeAddress(text: string | undefined): string | undefined {
-  const url = text !== undefined && URL.canParse(text) ? new URL(text) : undefined
-  return url && ['http:', 'https:', 'mailto:'].includes(url.protocol) ? url.href : undefined
+/** The libraries are loaded when somebody reads the first README. Throws `too_large` and `unavailable`, as every reader does. */
+export async function renderMarkdown(
+  { text, isMarkdown, pagesFor, wholePage }: ReadmeText,
+  client: ReadingClient = { client: '' },
+): Promise<Html> {
+  const { writeReadme } = await import('./markdown.reader.js')
+  const shown = Buffer.from(text.slice(0, LIMIT))
+  const first = await writeReadme(shown, { isMarkdown }, client)
+  const pages = first.relative.length > 0 ? await pagesFor?.(first.relative) : undefined
+  const written = pages?.size ? await writeReadme(shown, { isMarkdown, pages }, client) : first
+  const isCut = written.isCut || text.length > LIMIT
+  return html`${new Html(written.html)}${isCut && html`<p class="notice">Only the beginning is shown.${wholePage && html` <a href="${wholePage}">Read the whole file</a>`}</p>`}${written.hasImages && html`<p class="note about-images">Images are links here, so that no other site learns who reads this page.</p>`}`
 }

@@ -1,5 +1,7 @@
 /** An administration page as a value: its path, its content and the handlers of its forms. REST is its only access to data. */
+
 import type { Reply } from '../../protocol/http/reply.js'
+import type { ReadingClient } from '../../protocol/reading/reader.js'
 import type { Visitor } from '../console-accounts.js'
 import type { FormFile } from '../file-form.js'
 import type { FormEffects, Forms } from '../form.js'
@@ -67,6 +69,8 @@ export interface PageContext {
   params: Record<string, string>
   query: URLSearchParams
   visitor: Visitor
+  /** The visitor, as one of the clients that take turns when long documents are read. */
+  client: ReadingClient
   /** The request path without its query. */
   path: string
   /** Beginning of absolute URLs, as the visitor reaches the console. Without a trailing slash. */

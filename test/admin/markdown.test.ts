@@ -53,3 +53,11 @@ it('cuts a huge README at about 32 kB, says so, and closes its elements', async 
       assert.equal(page.match(/<\w/g)?.length, page.match(/<\//g)?.length)
     }
 })
+
+it('renders a long README in another process, so that its cost delays nobody', async () => {
+  let turns = 0
+  const timer = setInterval(() => turns++, 1)
+  const page = await rendered('!['.repeat(20_000)).finally(() => clearInterval(timer))
+  assert.match(page, /Only the beginning is shown/)
+  assert.ok(turns > 5, String(turns))
+})

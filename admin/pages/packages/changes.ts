@@ -1,4 +1,5 @@
 /** The lines that differ between two texts. Each has a link to its place in the whole text. */
+
 import type { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
 import { type Html, html } from '../../html.js'
@@ -6,6 +7,7 @@ import { apiBelow } from '../../rest.js'
 import { count } from '../../units.js'
 import { address, type FilePlace } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
+import type { ChangedLine } from './changed-lines.reader.js'
 import { withinPackageOf } from './head.js'
 import { shortened } from './version.js'
 
@@ -41,13 +43,16 @@ export const changesPages: readonly AdminPage[] = [
 ]
 
 async function changesIn(
-  { query, path, params }: PageContext,
+  { query, path, params, client }: PageContext,
   places: readonly [FilePlace, FilePlace],
   [old, recent]: [Contents, Contents],
 ): Promise<Html> {
   if (old.text === null || recent.text === null)
     return html`<p class="empty">These files are no texts, so their lines cannot be compared.</p>`
-  const lines = await changedLines(readable(old.text), readable(recent.text))
+  // The library is loaded with the first comparison.
+  const { readChangedLines } = await import('./changed-lines.reader.js')
+  const options = { oldBytes: Buffer.byteLength(old.text), lineLength: LINE + 1 }
+  const lines = await readChangedLines(Buffer.from(old.text + recent.text), options, client)
   if (!lines) return html`<p class="empty">The texts differ in too many lines to be compared.</p>`
   const first = Math.max(0, Number.parseInt(query.get('start') ?? '0', 10) || 0)
   const end = endOf(lines, first)
@@ -80,47 +85,4 @@ function endOf(lines: readonly ChangedLine[], first: number): number {
   while (end < lines.length && end - first < MOST.lines && characters < MOST.characters)
     characters += Math.min(LINE, lines[end++]?.text.length ?? 0)
   return end
-}
-
-/** JSON on a single line, such as the configuration of an image, gets a line for each value. */
-function readable(text: string): string {
-  if (!/^\s*[{[]/.test(text) || text.trimEnd().includes('\n')) return text
-  try {
-    return JSON.stringify(JSON.parse(text), undefined, 2)
-  } catch {
-    return text
-  }
-}
-
-/** `…` stands for lines that are the same in both texts. */
-interface ChangedLine {
-  mark: '+' | '-' | ' ' | '…'
-  /** In the old text for a removed line, otherwise in the new one. */
-  number: number
-  text: string
-}
-
-const AROUND = 3
-const TIMEOUT_MS = 1000
-const MAX_EDITS = 3000
-
-/** undefined: they differ too much. The library is loaded with the first comparison, and lets other work run in between. */
-async function changedLines(old: string, recent: string): Promise<ChangedLine[] | undefined> {
-  const { structuredPatch } = await import('diff')
-  const options = { context: AROUND, timeout: TIMEOUT_MS, maxEditLength: MAX_EDITS, stripTrailingCr: true }
-  const patch = await new Promise<ReturnType<typeof structuredPatch>>((callback) =>
-    structuredPatch('', '', old, recent, undefined, undefined, { ...options, callback }),
-  )
-  return patch?.hunks.flatMap(({ oldStart, newStart, lines }, i) => {
-    const found: ChangedLine[] = i === 0 && newStart <= 1 ? [] : [{ mark: '…', number: 0, text: '' }]
-    let [before, after] = [oldStart, newStart]
-    for (const line of lines) {
-      const [mark, text] = [line[0], line.slice(1)]
-      if (mark === '+' || mark === ' ') found.push({ mark, number: after, text })
-      if (mark === '-') found.push({ mark, number: before, text })
-      if (mark === '+' || mark === ' ') after++
-      if (mark === '-' || mark === ' ') before++
-    }
-    return found
-  })
 }

@@ -1,8 +1,13 @@
 /** Finds the configuration of an image among its files, and reads from it which command made each layer. */
+
 import { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
 import type { versionShape } from '../../../protocol/api/shapes/packages.js'
+import { checked } from '../../../protocol/reading/checked.js'
+import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
 import { apiBelow, type RestReader } from '../../rest.js'
+
+const MOST_VALUES = 20_000
 
 const manifest = z.object({ config: z.object({ digest: z.string() }) })
 const configuration = z.object({
@@ -16,7 +21,7 @@ export async function configurationOf(
 ): Promise<string | undefined> {
   if (path === null) return undefined
   const { text } = (await rest.find(apiBelow`/repositories/${repository}/contents/${path}`, contentsShape)) ?? {}
-  const digest = manifest.safeParse(parsed(text ?? '')).data?.config.digest.replace(/^.*:/, '')
+  const digest = checked(manifest, parsed(text ?? '')).data?.config.digest.replace(/^.*:/, '')
   return files.find(({ held, checksums }) => held && checksums.sha256 === digest)?.path
 }
 
@@ -25,7 +30,7 @@ export async function layerCommands(rest: RestReader, image: z.output<typeof ver
   const path = await configurationOf(rest, image)
   if (path === undefined) return []
   const file = await rest.find(apiBelow`/repositories/${image.repository}/contents/${path}`, contentsShape)
-  const history = configuration.safeParse(parsed(file?.text ?? '')).data?.history ?? []
+  const history = checked(configuration, parsed(file?.text ?? '')).data?.history ?? []
   const commands = history.filter(({ empty_layer }) => !empty_layer).map(({ created_by }) => asWritten(created_by))
   return commands.length === image.facts.layers.length ? commands : []
 }
@@ -41,6 +46,7 @@ function asWritten(command: string): string {
 
 function parsed(text: string): unknown {
   try {
+    checkJsonBudget(text, 'The document', MOST_VALUES)
     return JSON.parse(text)
   } catch {
     return undefined

@@ -52,14 +52,14 @@ function warning(version: PackageVersion): Content {
 }
 
 /** A long description takes the place of a missing README, since the head shows only its beginning. */
-async function readme({ rest }: PageContext, version: PackageVersion): Promise<Html> {
+async function readme({ rest, client }: PageContext, version: PackageVersion): Promise<Html> {
   const description = version.facts.description ?? ''
   try {
     const found =
       (await readmeOf(rest, version)) ??
       (clipped(description) !== description && { text: description, isMarkdown: false })
     if (!found) return html`<p class="empty">No README was found in this version.</p>`
-    return html`<article class="readme${!found.isMarkdown && ' plain'}" aria-label="README" hx-ignore>${await renderMarkdown(found)}</article>`
+    return html`<article class="readme${!found.isMarkdown && ' plain'}" aria-label="README" hx-ignore>${await renderMarkdown(found, client)}</article>`
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error
     return html`<p class="empty">The README cannot be read: ${error.message}.</p>`
