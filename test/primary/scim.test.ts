@@ -554,3 +554,22 @@ function oktaUser(): object {
     active: true,
   }
 }
+
+it('a SCIM patch is refused if its objects of paths unfold to too many operations, or have too many attributes', async () => {
+  const send = await (await world()).provider('corp')
+  const { json } = await send('POST', '/Users', user('ann'))
+  const paths = (count: number) => ({
+    op: 'add',
+    value: Object.fromEntries(
+      Array.from({ length: count }, (_, i) => [`emails[type eq "t${i}"].value`, 'a@corp.test']),
+    ),
+  })
+  for (const [operations, detail] of [
+    [Array(11).fill(paths(100)), /more than 1000 operations/],
+    [[paths(501)], /more than 500 attributes/],
+  ] as const) {
+    const refused = await send('PATCH', `/Users/${json.id}`, patch(...operations))
+    assert.equal(refused.status, 400)
+    assert.match(JSON.stringify(refused.json), detail)
+  }
+})

@@ -1,8 +1,10 @@
 /** Collects the changes that one request makes to a group's members, and writes them as a difference to the stored members. */
+
 import type pg from 'pg'
+import { pace } from '../../../protocol/reading/pace.js'
 import { invalid } from './error.js'
 import { matchesFilter } from './evaluate.js'
-import type { PatchTarget } from './filter.js'
+import type { Filter, PatchTarget } from './filter.js'
 import type { PatchOperation } from './patch.js'
 import { objectOf, readText } from './resource.js'
 import { memberCondition } from './sql.js'
@@ -30,7 +32,7 @@ export class MemberChanges {
     const { filter, sub } = target
     if (sub || (filter && kind !== 'remove'))
       throw invalid('invalidPath', 'Members are added, removed and replaced as a whole')
-    if (filter) this.#remove([...(await matchingMembers(client, group, target)), ...this.#pending(target)])
+    if (filter) this.#remove([...(await matchingMembers(client, group, target)), ...(await this.#pending(filter))])
     else if (kind === 'add') this.#add(idsOf(sent))
     else if (kind === 'replace') this.set(sent)
     // Entra ID lists the members to remove in the value instead of the path.
@@ -76,9 +78,13 @@ export class MemberChanges {
     }
   }
 
-  #pending({ filter }: PatchTarget): string[] {
-    const elements = [...(this.#all ?? this.#joined)].map((value) => ({ value, type: 'User' }))
-    return elements.filter((element) => filter && matchesFilter(element, filter)).map(({ value }) => value)
+  async #pending(filter: Filter): Promise<string[]> {
+    const matching: string[] = []
+    for (const value of this.#all ?? this.#joined) {
+      if (pace.isDue) await pace.rest()
+      if (matchesFilter({ value, type: 'User' }, filter)) matching.push(value)
+    }
+    return matching
   }
 }
 

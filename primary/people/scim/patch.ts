@@ -2,10 +2,11 @@
  * PATCH requests (RFC 7644, section 3.5.2), including the deviations of Entra ID and Okta: capitalized operations, objects of
  * paths instead of a path, booleans as strings, and lists of elements to remove as the value.
  */
+import { pace } from '../../../protocol/reading/pace.js'
 import { invalid } from './error.js'
 import { matchesFilter, type ScimValues } from './evaluate.js'
 import { type Filter, type PatchTarget, parseTarget } from './filter.js'
-import { entryOf, objectOf, readOne, readValue } from './resource.js'
+import { entryOf, namesIn, objectOf, readOne, readValue } from './resource.js'
 import { type Attribute, pathOf, type ResourceType } from './schema.js'
 
 const KINDS = ['add', 'replace', 'remove'] as const
@@ -24,11 +25,16 @@ export function operationsOf(body: ScimValues, resource: ResourceType): PatchOpe
   const sent = entryOf(body, 'Operations')
   if (!Array.isArray(sent) || sent.length === 0)
     throw invalid('invalidSyntax', 'Operations must be a list of operations')
-  if (sent.length > MAX_OPERATIONS) throw invalid('tooMany', `There are more than ${MAX_OPERATIONS} operations`)
-  return sent.flatMap((one) => read(objectOf(one, 'An operation'), resource))
+  const tooMany = () => invalid('tooMany', `There are more than ${MAX_OPERATIONS} operations`)
+  if (sent.length > MAX_OPERATIONS) throw tooMany()
+  const operations: PatchOperation[] = []
+  for (const one of sent)
+    for (const operation of read(objectOf(one, 'An operation'), resource))
+      if (operations.push(operation) > MAX_OPERATIONS) throw tooMany()
+  return operations
 }
 
-function read(sent: ScimValues, resource: ResourceType): PatchOperation[] {
+function read(sent: ScimValues, resource: ResourceType): Iterable<PatchOperation> {
   const word = String(entryOf(sent, 'op')).toLowerCase()
   const kind = KINDS.find((known) => known === word)
   if (!kind) throw invalid('invalidSyntax', 'op must be add, replace or remove')
@@ -47,15 +53,17 @@ function written(kind: PatchOperation['kind'], path: unknown, value: unknown, re
 }
 
 /** As in complete resources, unknown and read-only attributes are ignored. */
-function unfolded(kind: PatchOperation['kind'], values: ScimValues, resource: ResourceType): PatchOperation[] {
-  return Object.entries(values).flatMap(([name, value]) => {
-    const { extension } = resource
-    if (name.toLowerCase() === extension?.schema.toLowerCase())
-      return Object.entries(objectOf(value, name)).flatMap(([inner, one]) =>
-        unfoldedOne(kind, `${extension.schema}:${inner}`, one, resource),
-      )
-    return unfoldedOne(kind, name, value, resource)
-  })
+function* unfolded(kind: PatchOperation['kind'], values: ScimValues, resource: ResourceType): Iterable<PatchOperation> {
+  const { extension } = resource
+  for (const name of namesIn(values)) {
+    if (name.toLowerCase() !== extension?.schema.toLowerCase()) {
+      yield* unfoldedOne(kind, name, values[name], resource)
+      continue
+    }
+    const extended = objectOf(values[name], name)
+    for (const inner of namesIn(extended))
+      yield* unfoldedOne(kind, `${extension.schema}:${inner}`, extended[inner], resource)
+  }
 }
 
 function unfoldedOne(
@@ -70,9 +78,12 @@ function unfoldedOne(
 }
 
 /** Applies the operations to a resource. Throws `invalidValue` and `noTarget`. */
-export function patched(before: ScimValues, operations: readonly PatchOperation[]): ScimValues {
+export async function patched(before: ScimValues, operations: readonly PatchOperation[]): Promise<ScimValues> {
   const values = structuredClone(before)
-  for (const operation of operations) apply(values, operation)
+  for (const operation of operations) {
+    if (pace.isDue) await pace.rest()
+    apply(values, operation)
+  }
   return values
 }
 

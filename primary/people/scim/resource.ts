@@ -6,6 +6,7 @@ import { type Attribute, attributeOf, type ResourceType } from './schema.js'
 
 const MAX_CHARACTERS = 4096
 const MAX_ELEMENTS = 200
+const MAX_ATTRIBUTES = 500
 /** Characters that Postgres cannot store in text: NUL and unpaired surrogates. */
 const UNKEPT = /[\0\p{Cs}]/u
 
@@ -23,9 +24,10 @@ export function read(resource: ResourceType, sent: ScimValues): ScimValues {
 export function readValue(attribute: Attribute, sent: unknown): unknown {
   if (sent === null || sent === undefined) return undefined
   if (!attribute.multiValued) return readOne(attribute, sent)
-  const elements = [sent].flat().flatMap((one) => readOne(attribute, one) ?? [])
-  if (elements.length > MAX_ELEMENTS)
+  const listed: unknown[] = Array.isArray(sent) ? sent : [sent]
+  if (listed.length > MAX_ELEMENTS)
     throw invalid('invalidValue', `${attribute.name} has more than ${MAX_ELEMENTS} elements`)
+  const elements = listed.flatMap((one) => readOne(attribute, one) ?? [])
   return elements.length > 0 ? elements : undefined
 }
 
@@ -56,7 +58,7 @@ export function readText(name: string, sent: unknown, maxCharacters = MAX_CHARAC
 
 /** Finds a key regardless of case. If there are several spellings, the first one counts. */
 export function entryOf(sent: ScimValues, name: string): unknown {
-  const key = Object.keys(sent).find((one) => one.toLowerCase() === name.toLowerCase())
+  const key = namesIn(sent).find((one) => one.toLowerCase() === name.toLowerCase())
   return key === undefined ? undefined : sent[key]
 }
 
@@ -68,9 +70,9 @@ export function objectOf(value: unknown, name: string): ScimValues {
 
 function readObject(attributes: readonly Attribute[], sent: ScimValues): ScimValues {
   const found: ScimValues = {}
-  for (const [name, value] of Object.entries(sent)) {
+  for (const name of namesIn(sent)) {
     const attribute = attributeOf(attributes, name)
-    const known = attribute && !attribute.readOnly ? readValue(attribute, value) : undefined
+    const known = attribute && !attribute.readOnly ? readValue(attribute, sent[name]) : undefined
     if (attribute && known !== undefined) found[attribute.name] = known
   }
   return found
@@ -118,4 +120,12 @@ function chosenPart(name: string, value: unknown, { attributes, excluded }: Sele
 function picking(value: unknown, keep: (sub: string) => boolean): unknown {
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(Object.entries(value).filter(([sub]) => keep(sub)))
+}
+
+/** Throws `invalidValue`. Each look-up goes through all names, because their case does not count. */
+export function namesIn(sent: ScimValues): string[] {
+  const names = Object.keys(sent)
+  if (names.length > MAX_ATTRIBUTES)
+    throw invalid('invalidValue', `An object has more than ${MAX_ATTRIBUTES} attributes`)
+  return names
 }

@@ -85,8 +85,8 @@ export class ScimUsers {
 
   patch(call: ScimCall, id: string, sent: ScimValues): Promise<VersionedResource> {
     const operations = operationsOf(sent, resource)
-    return this.#change(call, id, ({ attributes, external_id }) => {
-      const { externalId, ...rest } = patched(
+    return this.#change(call, id, async ({ attributes, external_id }) => {
+      const { externalId, ...rest } = await patched(
         { ...attributes, ...(external_id === null ? {} : { externalId: external_id }) },
         operations,
       )
@@ -123,10 +123,10 @@ export class ScimUsers {
     return rows[0]?.id ?? ''
   }
 
-  #change(call: ScimCall, id: string, next: (before: Row) => Draft): Promise<VersionedResource> {
+  #change(call: ScimCall, id: string, next: (before: Row) => Draft | Promise<Draft>): Promise<VersionedResource> {
     return transact(this.#parts, async (client) => {
       const before = await TABLE.locked(client, call, id)
-      const draft = next(before)
+      const draft = await next(before)
       const { rows } = await client.query<Row>(
         `update scim_user set user_key = $2, external_id = $3, attributes = $4, version = version + 1, modified_at = $5
          where id = $1 and (attributes, external_id) is distinct from ($4::jsonb, $3::text) returning *`,

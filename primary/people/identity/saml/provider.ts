@@ -3,11 +3,13 @@
  * trusted only as far as they are signed, addressed to this registry, current, not used before, and requested by this browser.
  * All invalid messages get the same answer; the audit trail records the reason.
  */
+
 import { generateServiceProviderMetadata, SAML } from '@node-saml/node-saml'
 import { readForm } from '../../../../protocol/api/body.js'
 import { RegistryError } from '../../../../protocol/errors.js'
 import { empty, type Reply } from '../../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../../protocol/http/request.js'
+import { clientOf } from '../../../../protocol/reading/reader.js'
 import { certificateExpiry, type Expiry } from '../expiry.js'
 import { forwardingPage } from '../forwarding-page.js'
 import { type LoginAttempt, LoginAttempts } from '../login-attempts.js'
@@ -16,11 +18,11 @@ import { sessionToLogOut } from '../provider-logout.js'
 import { signIn } from '../sign-in.js'
 import { identityOf } from './identity.js'
 import { OwnKeys } from './keys.js'
-import { type LogoutRequest, logoutInForm, logoutInQuery } from './logout.js'
+import { type LogoutRequest, logoutInQuery } from './logout.js'
+import { MAX_FORM_BYTES, readSamlLogout, readSamlResponse } from './messages.reader.js'
 import { type SamlEndpoints, SamlMetadata } from './metadata.js'
-import { type NameId, openResponse, validateAssertion } from './response.js'
+import type { NameId } from './response.js'
 import { type SamlSettings, samlSettings, wantsEncryption } from './settings.js'
-import { base64, utf8 } from './xml.js'
 
 export const saml: ProviderKind<SamlSettings> = {
   kind: 'saml',
@@ -36,7 +38,6 @@ export const saml: ProviderKind<SamlSettings> = {
 /** The provider's session id, as stored with console sessions. */
 type ProviderSession = NameId & { sessionIndex: string }
 
-const MAX_FORM_BYTES = 512 * 1024
 const MAX_REASON_CHARACTERS = 200
 const FORMATS = {
   persistent: 'urn:oasis:names:tc:SAML:2.0:nameid-format:persistent',
@@ -114,9 +115,13 @@ class SamlProvider implements IdentityProvider {
     if (!trip && !this.#settings.idp_initiated) throw await this.#refused(request, 'not begun in this browser')
     const { privateKey } = await this.#keys.get()
     const said = await this.#validated(request, async () => {
-      const xml = utf8(base64(form.get('SAMLResponse') ?? ''))
-      const message = await this.#verified((certificates) => openResponse(xml, { certificates, privateKey }))
-      return validateAssertion(message, { ...this.#expected(request), requestId: trip && requestId(trip) })
+      const message = Buffer.from(form.get('SAMLResponse') ?? '')
+      const expected = { ...this.#expected(request), requestId: trip && requestId(trip) }
+      const found = await this.#verified((certificates) =>
+        readSamlResponse(message, { keys: { certificates, privateKey }, expected }, clientOf(request)),
+      )
+      if (typeof found === 'string') throw new Error(found)
+      return found
     })
     await this.#once(request, said)
     if (said.solicited && trip && !(await this.#trips.complete(trip)))
@@ -156,7 +161,7 @@ class SamlProvider implements IdentityProvider {
         const expected = { ...at, certificates }
         return isInQuery
           ? logoutInQuery(request.query, expected)
-          : logoutInForm(message.get('SAMLRequest') ?? '', expected)
+          : readSamlLogout(Buffer.from(message.get('SAMLRequest') ?? ''), expected, clientOf(request))
       }),
     )
     await this.#once(request, logout)
