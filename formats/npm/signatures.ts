@@ -1,6 +1,7 @@
 /** The provenance of a tarball: the bundle of its publish, or the attestations that the upstream has. */
 import {
   documentAt,
+  SIGNATURE_VALUES,
   type Signature,
   type SignatureSupport,
   storedFilesWhere,
@@ -22,7 +23,7 @@ export const signatures: SignatureSupport = {
       const signatureOf = (bundle: unknown): Signature => ({ scheme: 'sigstore', bundle, subject })
       const { upstream } = source
       if (!upstream) {
-        const parse = (document: Buffer) => [signatureOf(parseJson(document, 'The Sigstore bundle'))]
+        const parse = (document: Buffer) => [signatureOf(parseJson(document, 'The Sigstore bundle', SIGNATURE_VALUES))]
         return { file, documents: () => documentAt(source, bundlePath(name, version), parse) }
       }
       const read = async () =>
@@ -32,7 +33,7 @@ export const signatures: SignatureSupport = {
 }
 
 function bundlesIn(document: Buffer | undefined): unknown[] {
-  const answer = document && parseJson(document, "The upstream's list of attestations")
+  const answer = document && parseJson(document, "The upstream's list of attestations", SIGNATURE_VALUES)
   const list = isObject(answer) && Array.isArray(answer.attestations) ? answer.attestations : []
   return list.filter(isObject).map(({ bundle }) => bundle)
 }

@@ -2,11 +2,13 @@
  * Bills of materials beside images. Clients have three ways to push one: a manifest that names the image as its subject (oras, cosign),
  * a tag that is made of the image's digest (cosign before version 3), and a further manifest in the index (BuildKit).
  */
+
 import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { BillKind } from '../../protocol/format/attachment.js'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImageParts, ImageSupport, ReferringBill } from '../../protocol/format/images.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { HeldFile, VersionRecord } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
@@ -34,15 +36,13 @@ async function partsOf(repository: Repository, image: VersionRecord): Promise<Im
     undefined,
   )
   const attestations = manifests.length === 0 ? [] : await attestationsIn(repository, image)
+  const attesting = new Set(attestations.map(({ referrer }) => referrer))
   return {
     layers: [...foreign, ...blobs.slice(1)]
       .filter(({ mediaType }) => /[./]tar\b/.test(mediaType))
       .map(({ digest }) => ({ digest, path: blobPath(image.package, digest) })),
     images: manifests
-      .filter(
-        ({ mediaType, digest }) =>
-          MANIFESTS.includes(mediaType) && !attestations.some((one) => one.referrer === digest),
-      )
+      .filter(({ mediaType, digest }) => MANIFESTS.includes(mediaType) && !attesting.has(digest))
       .map(({ digest, platform }) => ({ version: digest, platform })),
   }
 }
@@ -50,7 +50,9 @@ async function partsOf(repository: Repository, image: VersionRecord): Promise<Im
 async function manifestOf(repository: Repository, name: string, digest: string): Promise<Buffer> {
   const file = await repository.file(manifestPath(name, digest))
   if (!file) throw new RegistryError('unavailable', `The manifest ${digest} is not here`)
-  return collect((await repository.open(file)).read(), MANIFEST_LIMIT)
+  const bytes = await collect((await repository.open(file)).read(), MANIFEST_LIMIT)
+  if (pace.isDue) await pace.rest()
+  return bytes
 }
 
 type Reference = Pick<ReferringBill, 'subject' | 'referrer'>
@@ -71,8 +73,8 @@ async function billsOf(repository: Repository, image: VersionRecord): Promise<Re
       String((await manifestOf(repository, name, reference.referrer).catch(ignoreRefusal)) ?? ''),
     )
     for (const layer of objectsIn(manifest.layers).slice(0, MOST_REFERRERS)) {
-      const annotations = { ...annotationsOf(manifest), ...annotationsOf(layer) }
-      const predicate = PREDICATE.map((key) => annotations[key]).find(Boolean)
+      if (pace.isDue) await pace.rest()
+      const predicate = PREDICATE.map((key) => annotationsOf(layer)[key] ?? annotationsOf(manifest)[key]).find(Boolean)
       const named = predicate ? kindIn(predicate) : (kindIn(layer.mediaType) ?? kindIn(manifest.artifactType))
       const isBundle = String(layer.mediaType).startsWith('application/vnd.dev.sigstore.bundle')
       if (!named && !isBundle) continue
@@ -94,19 +96,21 @@ async function kindInBundle(repository: Repository, file: HeldFile): Promise<Bil
 
 async function referencesTo(repository: Repository, image: VersionRecord): Promise<Reference[]> {
   const subjects = new Set([image.version, ...(await partsOf(repository, image)).images.map(({ version }) => version)])
-  const found: Reference[] = []
+  const found = new Map<string, Reference>()
+  const note = (one: Reference) => subjects.has(one.subject) && found.set(one.referrer, one)
   for await (const record of repository.versions(image.package)) {
+    if (pace.isDue) await pace.rest()
     const { subject, mediaType, references } = fieldsIn(record.meta)
-    if (typeof subject === 'string') found.push({ subject, referrer: record.version })
+    if (typeof subject === 'string') note({ subject, referrer: record.version })
     const isIndex = /index|list/.test(String(mediaType)) && Array.isArray(references)
     if (isIndex && references.some((digest) => subjects.has(digest)))
-      found.push(...((await attestationsIn(repository, record).catch(ignoreRefusal)) ?? []))
+      for (const one of (await attestationsIn(repository, record).catch(ignoreRefusal)) ?? []) note(one)
   }
   for (const [tag, referrer] of Object.entries(await repository.tags(image.package))) {
     const [, hex] = /^sha256-([0-9a-f]{64})\.(?:att|sbom)$/.exec(tag) ?? []
-    if (hex !== undefined && referrer !== '') found.push({ subject: `sha256:${hex}`, referrer })
+    if (hex !== undefined && referrer !== '') note({ subject: `sha256:${hex}`, referrer })
   }
-  return [...new Map(found.filter(({ subject }) => subjects.has(subject)).map((one) => [one.referrer, one])).values()]
+  return [...found.values()]
 }
 
 function annotationsOf({ annotations }: JsonObject): JsonObject {

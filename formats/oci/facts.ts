@@ -20,8 +20,8 @@ export function factsOfManifest(
   config: JsonObject = {},
 ): VersionFacts {
   const inner = isObject(config.config) ? config.config : {}
-  const said: JsonObject = { ...(isObject(inner.Labels) ? inner.Labels : {}), ...annotations }
-  const note = (name: string) => textOr(said[PREFIX + name])
+  const labels = isObject(inner.Labels) ? inner.Labels : {}
+  const note = (name: string) => textOr(annotations[PREFIX + name] ?? labels[PREFIX + name])
   const authors = note('authors') ?? note('vendor') ?? textOr(config.author)
   const platform = platformOf(config)
   const platforms = manifests.map((one) => one.platform).filter((one) => one !== undefined)

@@ -2,15 +2,25 @@
  * Reads images from an archive: an OCI image layout (index.json), as skopeo, buildah and newer versions of `docker save` write it, or the
  * older layout of Docker (manifest.json), for which a manifest is made here.
  */
+
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
+import { Budget } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { TgzLimits } from '../archive/gunzip.js'
 import { readTarFiles, type StreamedFile } from '../archive/tar-files.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { digestOf } from './digest.js'
-import { type Descriptor, MANIFEST_LIMIT, MANIFESTS, parseManifest } from './manifest.js'
+import {
+  type Descriptor,
+  MANIFEST_LIMIT,
+  MANIFEST_VALUES,
+  MANIFESTS,
+  MAX_REFERENCES,
+  parseManifest,
+} from './manifest.js'
 
 export interface ArchivedManifest {
   digest: string
@@ -36,19 +46,25 @@ export const IMAGE_LIMITS: TgzLimits = {
   inflate: { bytes: 1024 ** 4, ratio: 1000, ratioFrom: 1024 ** 3 },
   tar: { entries: 100_000, name: 4096, links: 'inside' },
 }
-/** In bytes: documents that are kept in memory while an archive is read. */
-const DOCUMENTS_BYTES = 64 * 1024 * 1024
+/** Indexes can list each other many times over, and tags can repeat an image, so a manifest counts each time that it is named. */
+const LIMITS = { manifests: 10_000, references: 200_000, 'manifest bytes': 32 * 1024 * 1024 }
+type ArchiveBudget = Budget<keyof typeof LIMITS>
+/** In bytes: the manifests and the paths that are kept in memory while an archive is read. */
+const KEPT_BYTES = 24 * 1024 * 1024
+const LISTS = ['index.json', 'manifest.json']
 const TYPE = 'application/vnd.oci.image.'
 export const CONTAINERD_NAME = 'io.containerd.image.name'
 export const REF_NAME = 'org.opencontainers.image.ref.name'
 
-/** Throws `invalid`. */
+/** Throws `invalid` and `too_large`. */
 export async function readImageArchive(bytes: Bytes, signal: AbortSignal): Promise<ImageArchive> {
   const files = await surveyFiles(bytes, signal)
   const index = files.documents.get('index.json')
   const older = files.documents.get('manifest.json')
-  if (index) return fromLayout(parseJson(index, 'index.json'), files)
-  if (older) return fromDocker(parseJson(older, 'manifest.json'), files)
+  const budget = new Budget('The archive', LIMITS)
+  if (pace.isDue) await pace.rest()
+  if (index) return fromLayout(parseJson(index, 'index.json', MANIFEST_VALUES), files, budget)
+  if (older) return fromDocker(parseJson(older, 'manifest.json', MANIFEST_VALUES), files, budget)
   throw invalid('has neither an index.json nor a manifest.json')
 }
 
@@ -66,29 +82,31 @@ interface SurveyedFile {
 
 interface Survey {
   files: Map<string, SurveyedFile>
-  /** Contents of files that begin like a JSON document. */
+  /** Contents of the files that may be manifests, or lists of them. */
   documents: Map<string, Buffer>
 }
 
 async function surveyFiles(bytes: Bytes, signal: AbortSignal): Promise<Survey> {
   const survey: Survey = { files: new Map(), documents: new Map() }
   const links: [path: string, target: string][] = []
-  let room = DOCUMENTS_BYTES
-  for await (const file of readTarFiles(
-    bytes,
-    IMAGE_LIMITS,
-    signal,
-    (path, target) => void links.push([path, target]),
-  )) {
+  const kept = new Budget('The list of the archive’s files and manifests', { bytes: KEPT_BYTES })
+  const noteLink = (path: string, target: string) => {
+    kept.spend('bytes', path.length + target.length)
+    links.push([path, target])
+  }
+  for await (const file of readTarFiles(bytes, IMAGE_LIMITS, signal, noteLink)) {
     const { found, document } = await surveyFile(file)
-    survey.files.set(plainPath(file.path), found)
-    if (!document) continue
-    room -= document.length
-    if (room < 0) throw invalid('has too many documents')
-    survey.documents.set(plainPath(file.path), document)
+    const path = plainPath(file.path)
+    kept.spend('bytes', file.path.length)
+    survey.files.set(path, found)
+    if (pace.isDue) await pace.rest()
+    if (!document || !(LISTS.includes(path) || document.includes('"schemaVersion"'))) continue
+    kept.spend('bytes', document.length)
+    survey.documents.set(path, document)
   }
   // Older versions of Docker write a layer that images share only once, and links to it.
   for (const [path, target] of links) {
+    if (pace.isDue) await pace.rest()
     const file = survey.files.get(posix.join(posix.dirname(path), target)) ?? survey.files.get(plainPath(target))
     if (file) survey.files.set(plainPath(path), file)
   }
@@ -113,15 +131,26 @@ function packingOf(start: Buffer): string {
   return start.toString('hex', 0, 4) === '28b52ffd' ? '+zstd' : ''
 }
 
-function fromLayout(index: unknown, { files, documents }: Survey): ImageArchive {
+interface LayoutParts {
+  read: (digest: string) => Buffer | undefined
+  has: (digest: string) => boolean
+  budget: ArchiveBudget
+}
+
+async function fromLayout(index: unknown, { files, documents }: Survey, budget: ArchiveBudget): Promise<ImageArchive> {
   const held = new Map([...files].map(([path, { digest }]) => [digest, path]))
-  const read = (digest: string) => documents.get(held.get(digest) ?? '')
-  const images = listAt(index, 'manifests').flatMap((entry): ArchivedImage[] => {
+  const layout: LayoutParts = {
+    read: (digest) => documents.get(held.get(digest) ?? ''),
+    has: (digest) => held.has(digest),
+    budget,
+  }
+  const images: ArchivedImage[] = []
+  for (const entry of listAt(index, 'manifests')) {
     const annotations = isObject(entry.annotations) ? entry.annotations : {}
     const reference = textOf(annotations[CONTAINERD_NAME]) ?? textOf(annotations[REF_NAME])
-    const manifests = withParts(textOf(entry.digest) ?? '', textOf(entry.mediaType), read, (digest) => held.has(digest))
-    return manifests.length === 0 ? [] : [{ reference, manifests }]
-  })
+    const manifests = await withParts(textOf(entry.digest) ?? '', textOf(entry.mediaType), layout)
+    if (manifests.length > 0) images.push({ reference, manifests })
+  }
   if (images.length === 0) throw invalid('has no complete image')
   return { images, blobs: new Map([...files].map(([path, { digest }]) => [path, digest])) }
 }
@@ -130,22 +159,28 @@ function fromLayout(index: unknown, { files, documents }: Survey): ImageArchive 
  * The manifest with everything that it refers to, or an empty list if something is missing. Docker saves only one platform of an image, so
  * an index is reduced to the images that are there.
  */
-function withParts(
+async function withParts(
   digest: string,
   type: string | undefined,
-  read: (digest: string) => Buffer | undefined,
-  has: (digest: string) => boolean,
+  layout: LayoutParts,
   depth = 0,
-): ArchivedManifest[] {
+): Promise<ArchivedManifest[]> {
+  const { read, has, budget } = layout
   const bytes = read(digest)
+  budget.spend('references')
   if (!bytes || depth > 3) return []
+  budget.spend('manifests')
+  budget.spend('manifest bytes', bytes.length)
+  if (pace.isDue) await pace.rest()
   const { mediaType, blobs, manifests } = parseManifest(
     bytes,
     type !== undefined && MANIFESTS.includes(type) ? type : undefined,
   )
+  budget.spend('references', blobs.length)
   if (manifests.length === 0)
     return blobs.every((blob) => has(blob.digest)) ? [{ digest, mediaType, bytes, blobs }] : []
-  const parts = manifests.map((part) => withParts(part.digest, part.mediaType, read, has, depth + 1))
+  const parts: ArchivedManifest[][] = []
+  for (const part of manifests) parts.push(await withParts(part.digest, part.mediaType, layout, depth + 1))
   const present = parts.filter((part) => part.length > 0)
   if (present.length === parts.length) return [...present.flat(), { digest, mediaType, bytes, blobs }]
   if (present.length < 2) return present.flat()
@@ -159,7 +194,7 @@ function withParts(
   return [...present.flat(), { digest: digestOf(written), mediaType, bytes: written, blobs }]
 }
 
-function fromDocker(list: unknown, { files }: Survey): ImageArchive {
+async function fromDocker(list: unknown, { files }: Survey, budget: ArchiveBudget): Promise<ImageArchive> {
   const blobs = new Map<string, string>()
   const descriptor = (path: unknown, type: (file: SurveyedFile) => string): Descriptor => {
     const file = files.get(plainPath(String(path)))
@@ -167,16 +202,21 @@ function fromDocker(list: unknown, { files }: Survey): ImageArchive {
     blobs.set(plainPath(String(path)), file.digest)
     return { mediaType: type(file), digest: file.digest, size: file.size }
   }
-  const images = (Array.isArray(list) ? list : []).filter(isObject).flatMap((entry): ArchivedImage[] => {
+  const images: ArchivedImage[] = []
+  for (const entry of (Array.isArray(list) ? list : []).filter(isObject)) {
+    if (pace.isDue) await pace.rest()
     const config = descriptor(entry.Config, () => `${TYPE}config.v1+json`)
     const paths = Array.isArray(entry.Layers) ? entry.Layers : []
+    if (paths.length > MAX_REFERENCES) throw invalid(`has an image with more than ${MAX_REFERENCES} layers`)
+    const tags: unknown[] = Array.isArray(entry.RepoTags) && entry.RepoTags.length > 0 ? entry.RepoTags : [undefined]
+    budget.spend('manifests', tags.length)
+    budget.spend('references', tags.length * paths.length)
     const layers = paths.map((path) => descriptor(path, ({ packing }) => `${TYPE}layer.v1.tar${packing}`))
     const mediaType = `${TYPE}manifest.v1+json`
     const bytes = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, config, layers }))
     const manifests = [{ digest: digestOf(bytes), mediaType, bytes, blobs: [config, ...layers] }]
-    const tags: unknown[] = Array.isArray(entry.RepoTags) && entry.RepoTags.length > 0 ? entry.RepoTags : [undefined]
-    return tags.map((tag) => ({ reference: textOf(tag), manifests }))
-  })
+    for (const tag of tags) images.push({ reference: textOf(tag), manifests })
+  }
   if (images.length === 0) throw invalid('has no image')
   return { images, blobs }
 }

@@ -2,7 +2,9 @@
  * Parses manifests as far as a registry needs to understand them: OCI images and indexes (image-spec 1.1), Docker's schema 2 and its
  * manifest lists. All other content is ignored, and the bytes are stored as they arrived.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
+import { isOverBudget } from '../../protocol/reading/budget.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isDigest } from './digest.js'
 import { platformOf } from './facts.js'
@@ -38,7 +40,10 @@ export const INDEXES = [INDEX, 'application/vnd.docker.distribution.manifest.lis
 /** All supported media types, for the Accept header. */
 export const MANIFESTS = [...IMAGES, ...INDEXES]
 const FOREIGN = /^application\/vnd\.(?:oci\.image\.layer\.nondistributable\.|docker\.image\.rootfs\.foreign\.)/
-const MAX_REFERENCES = 10_000
+export const MAX_REFERENCES = 10_000
+const MAX_ANNOTATIONS = 10_000
+/** Enough for the most references, each with a platform. Parsing cannot be interrupted, and many different keys make it slow. */
+export const MANIFEST_VALUES = 80_000
 
 /** `contentType`: the Content-Type header, if any. Throws MANIFEST_INVALID. */
 export function parseManifest(bytes: Uint8Array, contentType: string | undefined): ParsedManifest {
@@ -52,8 +57,9 @@ export function parseManifest(bytes: Uint8Array, contentType: string | undefined
 
 function parsed(bytes: Uint8Array): unknown {
   try {
-    return parseJson(bytes)
+    return parseJson(bytes, 'The manifest', MANIFEST_VALUES)
   } catch (cause) {
+    if (isOverBudget(cause)) throw invalid(cause.message)
     throw new RegistryError('invalid', 'The manifest is not JSON', { code: 'MANIFEST_INVALID', cause })
   }
 }
@@ -66,7 +72,7 @@ function image(document: JsonObject, common: Common): ParsedManifest {
   const layers = list(document.layers, 'layers')
   const artifactType = textOf(document.artifactType) ?? config.mediaType
   const foreign = layers.filter(({ mediaType }) => FOREIGN.test(mediaType))
-  const own = layers.filter((layer) => !foreign.includes(layer))
+  const own = layers.filter(({ mediaType }) => !FOREIGN.test(mediaType))
   return { ...common, artifactType, blobs: [config, ...own], foreign, manifests: [] }
 }
 
@@ -121,6 +127,8 @@ function descriptor(value: unknown, field: string): Descriptor {
 function annotationsOf({ annotations }: JsonObject): Record<string, string> | undefined {
   if (!isGiven(annotations)) return undefined
   if (!isObject(annotations)) throw invalid('The manifest’s annotations are no object')
+  if (Object.keys(annotations).length > MAX_ANNOTATIONS)
+    throw invalid(`The manifest has more than ${MAX_ANNOTATIONS} annotations`)
   const entries = Object.entries(annotations).map(([key, value]): [string, string] => {
     if (typeof value !== 'string') throw invalid('An annotation of the manifest is no text')
     return [key, value]

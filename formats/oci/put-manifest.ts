@@ -5,14 +5,14 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { HeldFile, Step, VersionKey } from '../../protocol/records.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
-import { fieldsIn } from '../text/facts.js'
-import type { JsonObject } from '../text/json.js'
+import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { checkDigest, checkStored, digestOf, hashesFor, mismatch } from './digest.js'
 import { entryOf } from './entry.js'
 import { failure, VERSION_HEADER } from './failure.js'
-import { type Descriptor, MANIFEST_LIMIT, type ParsedManifest, parseManifest } from './manifest.js'
+import { type Descriptor, MANIFEST_LIMIT, MANIFEST_VALUES, type ParsedManifest, parseManifest } from './manifest.js'
 import { blobPath, blobsOf, checkName, checkTag, manifestPath } from './name.js'
 import { RestoredContent } from './restored.js'
 import { manifestLocation } from './view.js'
@@ -47,6 +47,7 @@ export async function readManifest(call: ManifestCall): Promise<PushedManifest> 
   const asked = parseTarget(params.reference, request.query)
   call.target()
   const bytes = await readBytes(request)
+  if (pace.isDue) await pace.rest()
   const digest = digestOf(bytes, asked.digest)
   if (asked.digest !== undefined && digest !== asked.digest) throw mismatch(digest, asked.digest)
   const document = parseManifest(bytes, request.headers.get('content-type'))
@@ -79,7 +80,14 @@ async function readConfig(
 ): Promise<JsonObject | undefined> {
   if (!config || !CONFIG.test(config.mediaType) || config.size > CONFIG_LIMIT) return undefined
   const file = await repository.file(blobPath(name, config.digest))
-  return file && fieldsIn((await collect((await repository.open(file)).read(), CONFIG_LIMIT)).toString('utf8'))
+  const bytes = file && (await collect((await repository.open(file)).read(), CONFIG_LIMIT))
+  if (pace.isDue) await pace.rest()
+  try {
+    const value = bytes && parseJson(bytes.toString(), 'The configuration', MANIFEST_VALUES)
+    return isObject(value) ? value : undefined
+  } catch {
+    return undefined
+  }
 }
 
 /** Stores the bytes of a manifest, to which no name refers yet. */
@@ -147,6 +155,7 @@ export async function checkReferences(
   const present: VersionKey[] = []
   const returning = new RestoredContent(repository, call.target(), name)
   for (const { digest, size } of distinct(manifest.blobs)) {
+    if (pace.isDue) await pace.rest()
     const blob = await repository.file(blobPath(name, digest))
     const found = blob ?? (await returning.addBlob(digest))
     if (!found) throw failure('missing', 'MANIFEST_BLOB_UNKNOWN', `The blob ${digest} is not in ${name}; push it first`)
@@ -155,11 +164,13 @@ export async function checkReferences(
     if (blob) present.push(blob)
   }
   for (const { digest } of distinct(manifest.foreign)) {
+    if (pace.isDue) await pace.rest()
     const layer = await repository.file(blobPath(name, digest))
     if (layer) present.push(layer)
     else await returning.addBlob(digest)
   }
   for (const { digest } of distinct(manifest.manifests)) {
+    if (pace.isDue) await pace.rest()
     const file = (await repository.file(manifestPath(name, digest))) ?? (await repository.file(blobPath(name, digest)))
     if (file) present.push(file)
     else if (!(await returning.addManifest(digest)))

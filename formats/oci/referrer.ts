@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { isObject, parseJson } from '../text/json.js'
 import { digestOf, isDigest } from './digest.js'
 import type { OciEntry } from './entry.js'
-import { INDEX } from './manifest.js'
+import { INDEX, MANIFEST_VALUES } from './manifest.js'
 
 export type Referrer = Pick<OciEntry, 'mediaType' | 'size' | 'artifactType' | 'annotations'> & { digest: string }
 
@@ -21,8 +21,8 @@ export function referrerIndex(manifests: readonly Referrer[]): string {
 export function parseReferrerList(document: Uint8Array, subject: string): Referrer[] | undefined {
   if (digestOf(document, subject) === subject) return undefined
   try {
-    const { mediaType = INDEX } = asIndex(parseJson(document, 'The list of referrers'))
-    return mediaType === INDEX ? parseReferrers(document) : undefined
+    const { mediaType = INDEX, manifests } = indexIn(document)
+    return mediaType === INDEX ? referrersIn(manifests) : undefined
   } catch (error) {
     if (error instanceof RegistryError && (error.kind === 'invalid' || error.code === NO_INDEX)) return undefined
     throw error
@@ -31,12 +31,16 @@ export function parseReferrerList(document: Uint8Array, subject: string): Referr
 
 /** Skips entries that are not valid descriptors. Throws `invalid` and `upstream`. */
 export function parseReferrers(index: Uint8Array): Referrer[] {
-  const { manifests } = asIndex(parseJson(index, 'The list of referrers'))
+  return referrersIn(indexIn(index).manifests)
+}
+
+function referrersIn(manifests: unknown[]): Referrer[] {
   if (manifests.length > MOST) throw new RegistryError('upstream', `There are more than ${MOST} referrers`)
   return manifests.flatMap((each) => referrer(each) ?? [])
 }
 
-function asIndex(document: unknown): { manifests: unknown[]; mediaType?: unknown } {
+function indexIn(bytes: Uint8Array): { manifests: unknown[]; mediaType?: unknown } {
+  const document = parseJson(bytes, 'The list of referrers', MANIFEST_VALUES)
   const { manifests, mediaType } = isObject(document) ? document : {}
   if (Array.isArray(manifests)) return mediaType === undefined ? { manifests } : { manifests, mediaType }
   throw new RegistryError('upstream', 'The upstream sent something else than a list of referrers', { code: NO_INDEX })

@@ -1,6 +1,6 @@
 /** The layers in which cosign and notation store signatures. cosign's older forms become Sigstore bundles. */
 import { createHash } from 'node:crypto'
-import type { Signature, SignedSubject } from '../../protocol/format/signatures.js'
+import { SIGNATURE_VALUES, type Signature, type SignedSubject } from '../../protocol/format/signatures.js'
 import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 
 const CLAIM = 'application/vnd.dev.cosign.simplesigning.v1+json'
@@ -30,7 +30,7 @@ export function signatureIn(layer: JsonObject, content: Buffer, subject: SignedS
     const messageSignature = { messageDigest, signature: notes['dev.cosignproject.cosign/signature'] }
     return { scheme: 'sigstore', bundle: { ...bundleFrom(notes), messageSignature }, claim: content, subject }
   }
-  const document = parseJson(content, 'The signature')
+  const document = parseJson(content, 'The signature', SIGNATURE_VALUES)
   const bundle = mediaType === ENVELOPE ? { ...bundleFrom(notes), dsseEnvelope: document } : document
   return { scheme: 'sigstore', bundle, subject }
 }
@@ -65,7 +65,8 @@ function logEntryOf({ Payload: payload, SignedEntryTimestamp: promise }: JsonObj
 }
 
 function objectIn(text: unknown): JsonObject | undefined {
-  const value = stringIn(text) === '' ? undefined : parseJson(stringIn(text), 'An annotation of the signature')
+  const value =
+    stringIn(text) === '' ? undefined : parseJson(stringIn(text), 'An annotation of the signature', SIGNATURE_VALUES)
   return isObject(value) ? value : undefined
 }
 

@@ -3,6 +3,7 @@
  * that the index contains. Manifests that only say something about another one need no signature, unless they can be run as an image or
  * have a tag of their own.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import {
   type SignatureDocument,
@@ -11,12 +12,14 @@ import {
   type SignedSubject,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
+import { Budget } from '../../protocol/reading/budget.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Manifest } from '../../protocol/records.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { digestOf, isDigest } from './digest.js'
 import { readEntry } from './entry.js'
-import { INDEXES, MANIFEST_LIMIT, MANIFESTS } from './manifest.js'
+import { INDEXES, MANIFEST_LIMIT, MANIFEST_VALUES, MANIFESTS } from './manifest.js'
 import { blobPath, manifestPath } from './name.js'
 import { parseReferrerList } from './referrer.js'
 import { subjectOf } from './relations.js'
@@ -37,7 +40,9 @@ export const signatures: SignatureSupport = {
   find: async (version, source, tags) => {
     const [file] = storedFilesWhere(version, (path) => path === manifestPath(version.package, version.version))
     if (!file) return []
-    const manifest = parseJson(await collect(source.bytes(file), MANIFEST_LIMIT), 'The manifest')
+    const bytes = await collect(source.bytes(file), MANIFEST_LIMIT)
+    if (pace.isDue) await pace.rest()
+    const manifest = parseJson(bytes, 'The manifest')
     if (isObject(manifest) && (await accompanies(version, manifest, tags, source))) return []
     return [{ file, documents: () => documentsOf(version, source) }]
   },
@@ -78,16 +83,19 @@ async function* documentsOf(
   source: SignatureSource,
 ): AsyncGenerator<SignatureDocument, void, undefined> {
   const signed = new Set([version])
+  const budget = new Budget('The image', { 'manifests with signatures': 1000 })
   // The loop also visits the digests that are added on the way.
   for (const digest of signed) {
     const subject = subjectFor(name, digest)
-    for await (const manifest of attachedTo(name, digest, source, digest === version))
+    for await (const manifest of attachedTo(name, digest, source, digest === version)) {
+      budget.spend('manifests with signatures')
       for (const layer of objectsIn(manifest.layers).reverse())
         if (mayVouch(manifest, layer))
           yield {
             file: await source.file(blobPath(name, stringIn(layer.digest))),
             read: async () => [signatureIn(layer, await contentOf(name, layer, source), subject)],
           }
+    }
     for (const index of (await relationsIn(source)).indexes.get(digest) ?? []) signed.add(index)
   }
 }
@@ -102,7 +110,7 @@ async function* attachedTo(
   const tags = ['sig', 'att'].map((suffix) => `${digest.replace(':', '-')}.${suffix}`)
   for (const reference of [...tags, ...(await referrersOf(name, digest, source, isFresh))]) {
     const document = await manifestAt(name, reference, source, isFresh)
-    const manifest = document && parseJson(document, 'The manifest of a signature')
+    const manifest = document && parseJson(document, 'The manifest of a signature', MANIFEST_VALUES)
     if (isObject(manifest)) yield manifest
   }
 }
@@ -174,6 +182,7 @@ async function relationsIn(source: SignatureSource): Promise<SignatureRelations>
     if (!lists.get(key)?.push(value)) lists.set(key, [value])
   }
   for (const { version, meta } of versions) {
+    if (pace.isDue) await pace.rest()
     const { subject, mediaType, artifactType = '', references } = readEntry(meta)
     if (subject !== undefined) found.referrers.add(version)
     if (subject !== undefined && SIGNING.test(artifactType)) add(found.signing, subject, version)

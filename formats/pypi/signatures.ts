@@ -2,6 +2,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import {
   documentAt,
+  SIGNATURE_VALUES,
   type Signature,
   type SignatureSupport,
   storedFilesWhere,
@@ -22,7 +23,7 @@ export const signatures: SignatureSupport = {
 }
 
 function signaturesIn(document: Buffer, { path, digest }: HeldFile): Signature[] {
-  const provenance = parseJson(document, 'The provenance document')
+  const provenance = parseJson(document, 'The provenance document', SIGNATURE_VALUES)
   const subject = { digests: { sha256: digest }, isName: (name = '') => isNameOf(name, path) }
   return objectsIn(provenance, 'attestation_bundles')
     .flatMap((group) => objectsIn(group, 'attestations'))

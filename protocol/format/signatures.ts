@@ -6,6 +6,9 @@ import type { HeldFile, Manifest } from '../records.js'
 import { isAttachment } from './attachment.js'
 import type { DocumentRequest } from './upstream.js'
 
+/** The most values in a JSON document with signatures. The provenance of a large build has some thousands. */
+export const SIGNATURE_VALUES = 100_000
+
 export interface SignatureSupport {
   readonly schemes: readonly Signature['scheme'][]
   /** Publishers may send a signature after the version. Default: it comes with the publish, or never. */

@@ -1,5 +1,7 @@
 /** Checks OpenPGP signatures with trusted keys: version 4, and version 3 as older RPM packages have it, with SHA-2. */
+
 import { createHash, createVerify, verify } from 'node:crypto'
+import { amount } from '../../../protocol/amount.js'
 import { PacketTag, uint32 } from './packets.js'
 import { KeyAlgorithm, type TrustedKey } from './public-keys.js'
 import { lengthAt, malformed, multiPrecisionAt, numberAt, packetsIn, unarmour } from './read-packets.js'
@@ -14,6 +16,8 @@ const [ISSUER, ISSUER_FINGERPRINT] = [16, 33]
 /** Bytes of each of the two numbers of a signature, by curve. */
 const NUMBER_BYTES: Record<string, number> = { prime256v1: 32, secp384r1: 48, secp521r1: 66 }
 const MOST_SIGNATURES = 16
+/** One signature has about a kilobyte. */
+const MOST_BYTES = 64 * 1024
 
 type SignedType = keyof typeof SIGNED_TYPES
 
@@ -43,6 +47,7 @@ export function isSignedBy(
   signatures: string,
   type: SignedType,
 ): boolean {
+  limitSize(signatures.length)
   const checks = checksOf(keys, signaturesIn(unarmour(signatures, 'SIGNATURE')), type)
   for (const check of checks) check.update(content)
   return checks.some((check) => check.isGood())
@@ -55,6 +60,7 @@ export async function signingKeyOf(
   packets: Buffer,
   type: SignedType,
 ): Promise<TrustedKey> {
+  limitSize(packets.length)
   const isBinary = ((packets[0] ?? 0) & 0x80) !== 0
   const signatures = signaturesIn(isBinary ? packets : unarmour(packets.toString('latin1'), 'SIGNATURE'))
   const checks = checksOf(keys, signatures, type)
@@ -63,6 +69,11 @@ export async function signingKeyOf(
   const good = checks.find((check) => check.isGood())
   if (good) return good.key
   throw malformed('The signature is about other bytes')
+}
+
+function limitSize(bytes: number): void {
+  if (bytes > MOST_BYTES)
+    throw malformed(`The OpenPGP signature has more than ${amount(MOST_BYTES)}, which is the limit`)
 }
 
 function whyUnchecked(keys: readonly TrustedKey[], signatures: readonly SignaturePacket[]): string {

@@ -1,7 +1,9 @@
 /** Reads the two envelopes of the Notary Project's signatures, JWS and COSE, into one record. Nothing is verified here. */
+
 import { z } from 'zod'
 import { parseJson } from '../../../formats/text/json.js'
 import type { NotationSignature } from '../../../protocol/format/signatures.js'
+import { pastLimit } from '../../../protocol/reading/budget.js'
 import { type CborValue, decodeCbor, encodeCborList } from './cbor.js'
 import { unverified } from './verdict.js'
 
@@ -24,6 +26,8 @@ export interface NotationEnvelope {
 export const SIGNING_SCHEME = 'io.cncf.notary.signingScheme'
 export const EXPIRY = 'io.cncf.notary.expiry'
 const MOST_CERTIFICATES = 10
+/** Real envelopes have some kilobytes, and a dozen values. */
+const MOST = { bytes: 128 * 1024, values: 1000 }
 
 const CoseLabel = { Algorithm: 1, Critical: 2, ContentType: 3, Certificates: 33 } as const
 const COSE_ALGORITHMS = new Map([
@@ -39,8 +43,9 @@ const bytes = z.custom<Buffer>((value) => Buffer.isBuffer(value))
 const headers = z.custom<Map<CborValue, CborValue>>((value) => value instanceof Map)
 const critical = z.array(z.union([z.string(), z.number()]))
 
-/** Throws `invalid`. */
+/** Throws `invalid` and `too_large`. */
 export function readEnvelope({ encoding, envelope }: NotationSignature): NotationEnvelope {
+  if (envelope.length > MOST.bytes) throw pastLimit('The envelope of the signature', MOST.bytes, 'bytes')
   try {
     return encoding === 'jws' ? readJws(envelope) : readCose(envelope)
   } catch (error) {
@@ -52,11 +57,11 @@ function readJws(envelope: Buffer): NotationEnvelope {
   const header = z.object({ x5c: z.array(z.string()).min(1).max(MOST_CERTIFICATES) })
   const jws = z
     .object({ payload: z.base64url(), protected: z.base64url(), signature: z.base64url(), header })
-    .parse(parseJson(envelope, 'The JWS envelope'))
+    .parse(parseJson(envelope, 'The JWS envelope', MOST.values))
   const expiry = z.iso.datetime({ offset: true }).transform(Date.parse).optional()
   const own = z
     .object({ alg: z.string(), cty: z.string(), crit: critical, [SIGNING_SCHEME]: z.string(), [EXPIRY]: expiry })
-    .parse(parseJson(Buffer.from(jws.protected, 'base64url'), 'The header of the JWS envelope'))
+    .parse(parseJson(Buffer.from(jws.protected, 'base64url'), 'The header of the JWS envelope', MOST.values))
   return {
     signed: Buffer.from(`${jws.protected}.${jws.payload}`),
     signature: Buffer.from(jws.signature, 'base64url'),

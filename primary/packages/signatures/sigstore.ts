@@ -2,11 +2,14 @@
  * Verifies Sigstore bundles with Sigstore's own library, and compares their signers with a policy. A keyless signature needs every kind of
  * proof that the trust root has a service for. A signature by a trusted key needs none, but an entry of a trusted log must be right.
  */
+
 import type { KeyObject } from 'node:crypto'
 import { type Bundle, bundleFromJSON } from '@sigstore/bundle'
 import { type SignedEntity, toSignedEntity, VerificationError, Verifier } from '@sigstore/verify'
+import { isObject } from '../../../formats/text/json.js'
 import { buildIn } from '../../../formats/text/signer.js'
 import type { SigstoreSignature } from '../../../protocol/format/signatures.js'
+import { Budget } from '../../../protocol/reading/budget.js'
 import { fitsPattern, plainSource } from './pattern.js'
 import { type KeylessSigner, type KeySigner, nameOfKey } from './signers.js'
 import { readClaim, readStatement, type SignedStatement } from './statement.js'
@@ -115,12 +118,23 @@ function sourceIn({
 }
 
 function parse({ bundle: given, claim }: SigstoreSignature): { bundle: Bundle; entity: SignedEntity } {
+  limitProofs(given)
   try {
     const bundle = bundleFromJSON(given)
     return { bundle, entity: toSignedEntity(bundle, claim) }
   } catch {
     throw unverified('The Sigstore bundle is malformed')
   }
+}
+
+/** The library parses and checks every certificate, log entry and timestamp in one call. Real bundles have one or two of each. */
+function limitProofs(bundle: unknown): void {
+  const material = isObject(bundle) && isObject(bundle.verificationMaterial) ? bundle.verificationMaterial : {}
+  const { tlogEntries, timestampVerificationData: stamps } = material
+  const budget = new Budget('The verification material of the Sigstore bundle', { bytes: 128 * 1024, proofs: 16 })
+  for (const proofs of [tlogEntries, isObject(stamps) && stamps.rfc3161Timestamps])
+    if (Array.isArray(proofs)) budget.spend('proofs', proofs.length)
+  budget.spend('bytes', JSON.stringify(material).length)
 }
 
 function statementOf({ content }: Bundle, claim: Buffer | undefined): SignedStatement | undefined {

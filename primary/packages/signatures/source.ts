@@ -2,10 +2,12 @@
  * Gives a format what it needs to find signatures: the records of a package, stored bytes, and the documents of a remote repository's own
  * upstream. Such documents are kept, so that a version can be verified again without the upstream.
  */
+
 import { amount } from '../../../protocol/amount.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { SignatureSource } from '../../../protocol/format/signatures.js'
 import type { Blobs } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { HeldFile } from '../../../protocol/records.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import type { AdmissionContext } from '../admission/context.js'
@@ -40,10 +42,10 @@ export function signatureSource({ blobs, tables, origin }: SourceParts, request:
   /** A document that the upstream no longer has stays, as its versions do. */
   const fromUpstream = async (wanted: Parameters<SourceParts['origin']['read']>[2], mayChange: boolean) => {
     const kept = await tables.document(scope, wanted.path)
-    if (asks === 'never' || (kept && asks === 'if-needed' && !mayChange)) return kept
+    if (asks === 'never' || (kept && asks === 'if-needed' && !mayChange)) return inTurn(kept)
     const document = await origin.read(repository, name, wanted, MAX_DOCUMENT_BYTES)
     if (document && !kept?.equals(document)) await tables.putDocument(scope, wanted.path, document)
-    return document ?? kept
+    return inTurn(document ?? kept)
   }
 
   return {
@@ -56,8 +58,14 @@ export function signatureSource({ blobs, tables, origin }: SourceParts, request:
       const file = await view.file(path)
       if (file && file.size > MAX_DOCUMENT_BYTES)
         throw new RegistryError('too_large', `A signature has at most ${amount(MAX_DOCUMENT_BYTES)}`)
-      return file && collect(bytes(file))
+      return file && inTurn(await collect(bytes(file)))
     },
     upstream: isRemote ? fromUpstream : undefined,
   }
+}
+
+/** The caller parses the document in one piece, so it gets it only when the main thread has time left. */
+async function inTurn<T>(document: T): Promise<T> {
+  if (pace.isDue) await pace.rest()
+  return document
 }

@@ -1,5 +1,7 @@
 /** Reads what a Sigstore bundle signs: an in-toto statement, or a claim in the simple signing format. */
+
 import { isObject, parseJson, stringIn } from '../../../formats/text/json.js'
+import { SIGNATURE_VALUES } from '../../../protocol/format/signatures.js'
 import { type NamedDigests, namedDigest } from './subject.js'
 import { unverified, type VerifiedSignature } from './verdict.js'
 
@@ -15,7 +17,7 @@ const SIGNATURE = 'https://sigstore.dev/cosign/sign/v1'
 /** undefined: the statement vouches for nothing, as a bill of materials or the report of a scanner. Throws `invalid`. */
 export function readStatement(payloadType: string, payload: Buffer): SignedStatement | undefined {
   if (payloadType !== IN_TOTO) throw unverified('The attestation is no in-toto statement')
-  const statement = parseJson(payload, 'The statement')
+  const statement = parseJson(payload, 'The statement', SIGNATURE_VALUES)
   const type = textAt(statement, 'predicateType') ?? ''
   if (type !== SIGNATURE && !PROVENANCE.test(type)) return undefined
   const listed = valueAt(statement, 'subject')
@@ -30,7 +32,7 @@ export function readStatement(payloadType: string, payload: Buffer): SignedState
 
 /** Throws `invalid`. */
 export function readClaim(claim: Buffer): SignedStatement {
-  const critical = valueAt(parseJson(claim, 'The signed claim'), 'critical')
+  const critical = valueAt(parseJson(claim, 'The signed claim', SIGNATURE_VALUES), 'critical')
   const name = textAt(critical, 'identity', 'docker-reference')
   return {
     subjects: [namedDigest(name, textAt(critical, 'image', 'docker-manifest-digest') ?? '')],

@@ -2,9 +2,10 @@
  * Applies one policy and one trust root to the signatures that a format has found. It knows no format and uses no network. This module
  * and Sigstore's libraries are loaded when the first version is verified.
  */
-import { setImmediate } from 'node:timers/promises'
+
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Signature, SignatureDocument, SignedFile } from '../../../protocol/format/signatures.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { lru } from '../../../protocol/runtime/lru.js'
@@ -78,9 +79,9 @@ export class PolicyVerifier {
     const note = (error: unknown) => void reasons.push(reasonIn(error))
     const signatures = (await document.read().catch(note)) ?? []
     for (const signature of signatures.slice(0, MOST_SIGNATURES)) {
+      if (pace.isDue) await pace.rest()
       const found = await this.#verified(signature, signers, name).catch(note)
       if (found && (found.isProvenance || !this.#needsProvenance)) return found
-      await setImmediate()
     }
     return reasons
   }
