@@ -2,6 +2,7 @@
  * Looks into stored archives without unpacking them anywhere. Lists are kept in memory for a while, because people open one entry after
  * the other. Few archives are read at a time, each for a limited time, and clients take turns.
  */
+
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import type {
@@ -13,11 +14,14 @@ import type {
 } from '../protocol/api/contents.js'
 import { RegistryError } from '../protocol/errors.js'
 import { deadline } from '../protocol/runtime/deadline.js'
+import { detached } from '../protocol/runtime/detached.js'
 import { FairQueue } from '../protocol/runtime/fair-queue.js'
 import type { EntryVisitor } from './contents/visitor.js'
 import { walkArchive } from './contents/walk.js'
 
 const MAX_ENTRIES = 50_000
+/** The paths of one list together, in characters. */
+const MAX_PATHS = 8_000_000
 const READ_MS = 10_000
 const AT_ONCE = 2
 /** Limit for the lists in memory, in characters of their paths. */
@@ -54,9 +58,12 @@ export function archiveReader(): ArchiveReader {
 
 async function list(file: ArchiveFile, signal: AbortSignal, withSums: boolean): Promise<ArchiveListing | undefined> {
   const entries: ArchiveEntry[] = []
+  let paths = 0
   const visitor: EntryVisitor = {
     entry: (entry) => {
-      if (entries.length === MAX_ENTRIES) throw ENOUGH
+      paths += entry.path.length
+      if (entries.length === MAX_ENTRIES || paths > MAX_PATHS) throw ENOUGH
+      entry.path = detached(entry.path)
       entries.push(entry)
       return withSums && entry.isFile && entry.size <= SUMMED ? entry.size : undefined
     },

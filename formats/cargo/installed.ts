@@ -3,8 +3,15 @@
  * end of the file says where that is. The section is not loaded into memory, so what follows the loaded parts is kept.
  */
 import { inflateSync } from 'node:zlib'
-import type { InstalledPackage, InstalledProgram, ProgramScanner, ReportGap } from '../../protocol/format/installed.js'
-import { objectsIn } from '../text/facts.js'
+import type {
+  BeforeUnpacking,
+  InstalledItems,
+  InstalledProgram,
+  ProgramScanner,
+  ReportGap,
+} from '../../protocol/format/installed.js'
+import { objectInFile } from '../text/installed.js'
+import { isObject } from '../text/json.js'
 
 const SECTION = Buffer.from('.dep-v0\0')
 const ELF_HEADER = 64
@@ -13,6 +20,8 @@ const HEAD_BYTES = 4096
 const TAIL_BYTES = 16 * 1024 * 1024
 const LOADED = 1
 const MOST_JSON = 8 * 1024 * 1024
+/** No data in deflate unpacks to more than this many times its size. */
+const DEFLATE_RATIO = 1032
 
 export const installed: readonly InstalledProgram[] = [
   {
@@ -51,19 +60,20 @@ class SectionScanner implements ProgramScanner {
     this.#keep(this.#tail, chunk, start)
   }
 
-  end(report: ReportGap): InstalledPackage[] {
+  async *end(report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems {
     const section = this.#find()
-    if (!section) return []
+    if (!section) return
     const packed = this.#bytesOf(section)
-    if (!packed) {
-      report('lists its crates too far from its end')
-      return []
+    if (!packed) return report('lists its crates too far from its end')
+    await beforeUnpacking(Math.min(MOST_JSON, packed.length * DEFLATE_RATIO))
+    const { packages } = objectInFile(inflateSync(packed, { maxOutputLength: MOST_JSON }))
+    if (!Array.isArray(packages)) throw new RangeError('The section has no list of crates')
+    for (const one of packages) {
+      const { name, version, kind } = isObject(one) ? one : {}
+      // Crates that only the build has used are not in the program.
+      const isInside = typeof name === 'string' && typeof version === 'string' && kind !== 'build'
+      yield isInside ? { package: name, version } : undefined
     }
-    const { packages } = JSON.parse(inflateSync(packed, { maxOutputLength: MOST_JSON }).toString())
-    // Crates that only the build has used are not in the program.
-    return objectsIn(packages).flatMap(({ name, version, kind }) =>
-      typeof name === 'string' && typeof version === 'string' && kind !== 'build' ? { package: name, version } : [],
-    )
   }
 
   #keep(tail: Buffer, bytes: Buffer, start: number): void {

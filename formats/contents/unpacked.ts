@@ -3,6 +3,7 @@
  * compression ratio are limited, and everything runs off the main thread or in small pieces.
  */
 
+import { pace } from '../../protocol/reading/pace.js'
 import { type Packing, Unpacking } from '../../protocol/runtime/unpacking.js'
 import { type InflateLimits, InflateMeter, Inflater } from '../archive/gunzip.js'
 import { type TarFile, TarReader } from '../archive/tar.js'
@@ -18,6 +19,8 @@ const MAX_NAME = 4096
 const MAX_ENTRIES = 100_000_000
 /** The size of a tar header, which tells what the content is. */
 const SAMPLE = 512
+/** The bytes of gzip between two pauses of a visitor. They unpack to at most 32 MiB. */
+const GZIP_STEP = 32 * 1024
 
 /** `none`: the span is a tar or cpio archive itself. */
 export type SpanPacking = 'none' | 'gz' | Packing
@@ -53,6 +56,7 @@ export async function visitUnpacked(span: ByteSpan, visitor: EntryVisitor, optio
   const metered = (bytes: Uint8Array) => {
     meter.wrote(bytes.length)
     content.write(bytes)
+    return visitor.catchUp?.()
   }
   const unpacker =
     packing === 'none'
@@ -62,10 +66,15 @@ export async function visitUnpacked(span: ByteSpan, visitor: EntryVisitor, optio
         : new Unpacking(packing, metered)
   try {
     for await (const chunk of readSpan(span, signal)) {
-      signal.throwIfAborted()
       meter.read(chunk.length)
-      if (unpacker) await unpacker.write(chunk)
-      else content.write(chunk)
+      const step = packing === 'gz' ? GZIP_STEP : chunk.length
+      for (let at = 0; at < chunk.length; at += step) {
+        signal.throwIfAborted()
+        if (unpacker) await unpacker.write(chunk.subarray(at, at + step))
+        else content.write(chunk)
+        await visitor.catchUp?.()
+        if (pace.isDue) await pace.rest()
+      }
     }
     await unpacker?.end()
     content.end()

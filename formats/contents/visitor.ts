@@ -9,6 +9,8 @@ export interface EntryVisitor {
   content(entry: ArchiveEntry, bytes: Buffer): void
   /** Called with all bytes of each file in a tar archive, in order. They are valid only during the call. */
   part?(entry: Pick<ArchiveEntry, 'path' | 'size'>, bytes: Uint8Array): void
+  /** The walk waits for this between its steps, so that a visitor can work on contents while others are served. */
+  catchUp?(): Promise<void>
 }
 
 /** The path without './' or '/' at its beginning. */

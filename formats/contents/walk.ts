@@ -1,6 +1,7 @@
 /** Visits the files in an archive of any kind that package formats use. The first bytes tell the kind, not the name. */
 import type { ArchiveEntry } from '../../protocol/api/contents.js'
 import type { Bytes } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntries } from '../archive/zip-content.js'
 import { type ArchiveMember, membersOf } from './members.js'
@@ -54,14 +55,18 @@ async function walkMember({ name, content }: ArchiveMember, visitor: EntryVisito
 async function visitPlain(path: string, content: ByteSpan, visitor: EntryVisitor, signal: AbortSignal): Promise<void> {
   const entry = { path, size: content.end - content.start, modified: 0, isFile: true }
   const wanted = visitor.entry(entry)
+  await visitor.catchUp?.()
   if (wanted !== undefined) visitor.content(entry, await beginning(content, wanted, signal))
 }
 
 async function walkZip(bytes: Bytes, visitor: EntryVisitor, signal: AbortSignal): Promise<void> {
   for (const entry of await readDirectory(bytes, ZIP_LIMITS, signal)) {
+    if (pace.isDue) await pace.rest()
+    signal.throwIfAborted()
     if (entry.isFolder) continue
     const walked = { path: plain(entry.name), size: entry.size, modified: 0, isFile: !entry.isIrregular }
     const wanted = visitor.entry(walked)
+    await visitor.catchUp?.()
     if (wanted !== undefined) await visitZipEntry(bytes, entry, walked, Math.min(wanted, entry.size), visitor, signal)
   }
 }

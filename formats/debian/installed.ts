@@ -1,5 +1,6 @@
 /** The database of dpkg. Images without dpkg keep a file for each package in `status.d`, which names no status. */
 import type { InstalledFile, InstalledPackage } from '../../protocol/format/installed.js'
+import { packagesInParagraphs } from '../text/installed.js'
 import { sourceEntry } from './advisories.js'
 
 const FIELDS = [
@@ -15,20 +16,16 @@ export const installed: readonly InstalledFile[] = [
     path: /^(?:var|usr)\/lib\/dpkg\/status(?:\.d\/[^/]+(?<!\.md5sums))?$/,
     bytes: 32 * 1024 * 1024,
     isWhole: true,
-    read: (content) =>
-      content
-        .toString()
-        .split(/\n{2,}/)
-        .flatMap(packageIn),
+    read: (content, _, report) => packagesInParagraphs(content, report, packageIn),
   },
   { path: /^usr\/share\/doc\/[^/]+\/copyright$/, bytes: 1024 * 1024, isNotice: true, read: noticeIn },
 ]
 
-function packageIn(paragraph: string): InstalledPackage[] {
+function packageIn(paragraph: string): InstalledPackage | undefined {
   const [name, version, state, architecture, supplier] = FIELDS.map((field) => field.exec(paragraph)?.[1])
   const isGone = state === 'not-installed' || state === 'config-files'
-  if (name === undefined || version === undefined || isGone) return []
-  return [{ package: name, version, meta: sourceEntry(paragraph), architecture, supplier }]
+  if (name === undefined || version === undefined || isGone) return undefined
+  return { package: name, version, meta: sourceEntry(paragraph), architecture, supplier }
 }
 
 /** Machine-readable files name a licence for each group of files. Others only refer to the texts that Debian ships. */

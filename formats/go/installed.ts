@@ -2,7 +2,13 @@
  * The modules in a Go program, as `go version -m` prints them. The linker writes them behind a mark at a multiple of 16 bytes: a header
  * of 32 bytes, then the version of Go and the list of modules, each with its length before it.
  */
-import type { InstalledPackage, InstalledProgram, ProgramScanner, ReportGap } from '../../protocol/format/installed.js'
+import type {
+  InstalledItems,
+  InstalledPackage,
+  InstalledProgram,
+  ProgramScanner,
+  ReportGap,
+} from '../../protocol/format/installed.js'
 
 const MARK = Buffer.from('\xff Go buildinf:', 'latin1')
 const ALIGNMENT = 16
@@ -30,17 +36,17 @@ class BuildInfoScanner implements ProgramScanner {
     this.#keptBytes += part.length
   }
 
-  end(report: ReportGap): InstalledPackage[] {
-    if (this.#keptBytes === 0) return []
+  *end(report: ReportGap): InstalledItems {
+    if (this.#keptBytes === 0) return
     const info = Buffer.concat(this.#kept)
     if ((info.readUInt8(MARK.length + 1) & HAS_TEXTS) === 0) {
       report('was built by a Go before 1.18, whose list of modules is not read')
-      return []
+      return
     }
     const toolchain = textAt(info, HEADER)
     const [, version] = /^go(\d\S*)/.exec(toolchain.text) ?? []
-    const library = version === undefined ? [] : [{ package: 'stdlib', version, licences: ['BSD-3-Clause'] }]
-    return [...library, ...modulesIn(textAt(info, toolchain.end).text)]
+    if (version !== undefined) yield { package: 'stdlib', version, licences: ['BSD-3-Clause'] }
+    yield* modulesIn(textAt(info, toolchain.end).text)
   }
 
   #fromMark(chunk: Buffer): Buffer | undefined {
@@ -71,15 +77,15 @@ function textAt(bytes: Buffer, start: number): { text: string; end: number } {
 }
 
 /** A line `=>` replaces the module before it. A folder that replaces a module leaves its name, and has no version. */
-function modulesIn(text: string): InstalledPackage[] {
-  const modules: InstalledPackage[] = []
-  for (const [kind, path = '', written = ''] of text.split('\n').map((line) => line.split('\t'))) {
+function* modulesIn(text: string): Iterable<InstalledPackage | undefined> {
+  let last: InstalledPackage | undefined
+  for (const [line] of text.matchAll(/[^\n]+/g)) {
+    const [kind, path = '', written = ''] = line.split('\t', 3)
     const version = written.startsWith('v') ? written : ''
-    if (kind === 'mod' || kind === 'dep') modules.push({ package: path, version })
-    else if (kind === '=>') {
-      const replaced = modules.pop()
-      modules.push({ package: version === '' ? (replaced?.package ?? path) : path, version })
-    }
+    const isModule = kind === 'mod' || kind === 'dep'
+    yield isModule ? last : undefined
+    if (isModule) last = { package: path, version }
+    else if (kind === '=>') last = { package: version === '' ? (last?.package ?? path) : path, version }
   }
-  return modules
+  yield last
 }

@@ -1,6 +1,7 @@
 /** Packages in `node_modules`, as npm, Yarn and pnpm lay them out, and applications outside of it. */
 import type { InstalledFile } from '../../protocol/format/installed.js'
-import { fieldsIn, personOf, textOr } from '../text/facts.js'
+import { personOf, textOr } from '../text/facts.js'
+import { objectInFile } from '../text/installed.js'
 import { isObject } from '../text/json.js'
 
 export const installed: readonly InstalledFile[] = [
@@ -10,7 +11,7 @@ export const installed: readonly InstalledFile[] = [
     bytes: 1024 * 1024,
     isWhole: true,
     read: (content) => {
-      const { name, version, license, licenses, author } = fieldsIn(content.toString().replace(/^\uFEFF/, ''))
+      const { name, version, license, licenses, author } = objectInFile(content)
       if (typeof name !== 'string' || typeof version !== 'string') return []
       // Old packages have objects, and lists of alternatives.
       const choices = [license ?? licenses].flat().flatMap((one) => textOr(isObject(one) ? one.type : one) ?? [])

@@ -1,6 +1,6 @@
 /** The packages of a published .NET application, and the runtime that it brings along, as its `deps.json` lists them. */
 import type { InstalledFile } from '../../protocol/format/installed.js'
-import { fieldsIn } from '../text/facts.js'
+import { objectInFile } from '../text/installed.js'
 import { isObject } from '../text/json.js'
 
 export const installed: readonly InstalledFile[] = [
@@ -8,13 +8,15 @@ export const installed: readonly InstalledFile[] = [
     path: /\.deps\.json$/,
     bytes: 8 * 1024 * 1024,
     isWhole: true,
-    read: (content) => {
-      const { libraries } = fieldsIn(content.toString().replace(/^\uFEFF/, ''))
-      return Object.entries(isObject(libraries) ? libraries : {}).flatMap(([id, library]) => {
-        const [name, version] = id.replace(/^runtimepack\./, '').split('/')
+    *read(content) {
+      const { libraries } = objectInFile(content)
+      if (!isObject(libraries)) return
+      for (const id of Object.keys(libraries)) {
+        const library = libraries[id]
+        const [name, version] = id.replace(/^runtimepack\./, '').split('/', 2)
         const isPackage = isObject(library) && (library.type === 'package' || library.type === 'runtimepack')
-        return name && version && isPackage ? { package: name, version } : []
-      })
+        yield name && version && isPackage ? { package: name, version } : undefined
+      }
     },
   },
 ]

@@ -1,11 +1,13 @@
 /** The database of rpm, which keeps the header of each installed package. */
 import type { InstalledFile, InstalledPackage } from '../../protocol/format/installed.js'
-import { headersInBerkeley, headersInNdb, headersInSqlite } from './database.js'
+import { headersInBerkeley, headersInNdb, headersInSqlite, type StoredHeaders } from './database.js'
 import { RpmHeader } from './header.js'
 import { Tag } from './package.js'
 import { versionOf } from './version.js'
 
 const LARGEST = 256 * 1024 * 1024
+/** The number of tags that rpm accepts. */
+const MOST_TAGS = 0xffff
 
 export const installed: readonly InstalledFile[] = [
   database('rpmdb\\.sqlite', headersInSqlite),
@@ -25,28 +27,36 @@ function pathOf(name: string): RegExp {
   return new RegExp(`^(?:var/lib|usr/lib/sysimage|usr/share)/rpm/${name}$`)
 }
 
-function database(name: string, headersIn: (file: Buffer) => Iterable<Buffer>): InstalledFile {
+function database(name: string, headersIn: (file: Buffer) => StoredHeaders): InstalledFile {
   return {
     path: pathOf(name),
     bytes: LARGEST,
     isWhole: true,
-    read: (content) => (content.length === 0 ? [] : Array.from(headersIn(content), packageIn).flat()),
+    *read(content) {
+      if (content.length === 0) return
+      let left = content.length
+      for (const header of headersIn(content)) {
+        left -= header?.length ?? 0
+        if (left < 0) throw new RangeError('The headers overlap')
+        yield header && packageIn(header)
+      }
+    },
   }
 }
 
 /** A stored header begins with the number of its tags and the size of their values. Keys are stored as packages without an architecture. */
-function packageIn(stored: Buffer): InstalledPackage[] {
-  const header = new RpmHeader(stored.subarray(8), { index: stored.readUInt32BE(0) * 16 })
+function packageIn(stored: Buffer): InstalledPackage | undefined {
+  const tags = stored.readUInt32BE(0)
+  if (tags > MOST_TAGS) throw new RangeError('A header has too many tags')
+  const header = new RpmHeader(stored.subarray(8), { index: tags * 16 })
   const arch = header.text(Tag.Arch)
-  if (arch === '') return []
+  if (arch === '') return undefined
   const [version, release] = [header.text(Tag.Version), header.text(Tag.Release)]
-  return [
-    {
-      package: header.text(Tag.Name),
-      version: versionOf({ epoch: header.number(Tag.Epoch) ?? 0, version, release, arch }),
-      meta: JSON.stringify({ sourceRpm: header.text(Tag.SourceRpm) }),
-      licences: [header.text(Tag.Licence)],
-      supplier: header.text(Tag.Vendor) || header.text(Tag.Packager),
-    },
-  ]
+  return {
+    package: header.text(Tag.Name),
+    version: versionOf({ epoch: header.number(Tag.Epoch) ?? 0, version, release, arch }),
+    meta: JSON.stringify({ sourceRpm: header.text(Tag.SourceRpm).slice(0, 1000) }),
+    licences: [header.text(Tag.Licence)],
+    supplier: header.text(Tag.Vendor) || header.text(Tag.Packager),
+  }
 }

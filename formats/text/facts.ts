@@ -97,7 +97,7 @@ export function linksOf(links: { [K in keyof VersionLinks]: unknown }): VersionL
 const KEPT_TEXT = 2000
 const KEPT_WORDS = 50
 const KEPT_DEPENDENCIES = 1000
-const KEPT_LAYERS = 1000
+export const KEPT_LAYERS = 1000
 
 /**
  * The field of a version's entry that stores facts, for formats that read them from a file of the package. `decodeFacts` reads it. Long

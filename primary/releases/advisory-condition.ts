@@ -11,6 +11,7 @@ import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
 import { DEFAULT_POLICY } from '../../protocol/advisories/records.js'
 import type { Format } from '../../protocol/format.js'
 import type { Metadata } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { RepositoryRecord } from '../../protocol/records.js'
 import type { StageConditions } from '../../protocol/releases/records.js'
 import { labelOf } from '../../protocol/rules/reason.js'
@@ -64,6 +65,7 @@ export async function advisoryCondition(
     const own = labelOf(version.released.shown)
     if (packages.length === 0 && !unread) uncovered.add(`${own} has nothing that advisories name`)
     for (const { format, name, subject, label, repository } of packages) {
+      if (pace.isDue) await pace.rest()
       if (!format.advisories) {
         uncovered.add(`Cairn reads no advisories about the ${format.name} packages in ${own}`)
         continue

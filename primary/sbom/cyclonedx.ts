@@ -22,32 +22,44 @@ class CycloneDxWriter {
   readonly #dependencies = new Map<number, number[]>()
 
   async *texts({ subject, components, remarks }: Bill, version: string): AsyncIterable<string> {
-    const component = this.#component(subject)
+    const component = [...this.#component(subject)].join('')
     yield '{"bomFormat":"CycloneDX","specVersion":"1.6","version":1'
-    yield* listField('components', this.#components(components))
+    yield ',\n"components":['
+    let separator = '\n'
+    for await (const one of components) {
+      yield separator
+      yield* this.#component(one, 0)
+      separator = ',\n'
+    }
+    yield ']'
     yield* listField('dependencies', this.#graph())
     const gaps = gapSentences(remarks)
     if (gaps.length > 0) yield* listField('compositions', [{ aggregate: 'incomplete', assemblies: [refOf(0)] }])
-    const metadata = {
-      timestamp: timestampOf(remarks.at),
-      tools: { components: [{ type: 'application', name: 'cairn', version }] },
-      component,
-      properties: unlessEmpty(gaps.map((value) => ({ name: 'cairn:incomplete', value }))),
-    }
-    yield `,\n"metadata":${JSON.stringify(metadata)}`
-  }
-
-  async *#components(components: Bill['components']): AsyncIterable<object> {
-    for await (const one of components) yield this.#component(one, 0)
+    const tools = { components: [{ type: 'application', name: 'cairn', version }] }
+    const properties = gaps.map((value) => ({ name: 'cairn:incomplete', value }))
+    yield `,\n"metadata":{"timestamp":"${timestampOf(remarks.at)}","tools":${JSON.stringify(tools)},"component":${component}`
+    yield gaps.length === 0 ? '}' : `,"properties":${JSON.stringify(properties)}}`
   }
 
   *#graph(): Iterable<object> {
     for (const [number, needed] of this.#dependencies) yield { ref: refOf(number), dependsOn: needed.map(refOf) }
   }
 
-  #component(one: BillComponent, parent?: number): object {
-    const { kind, name, version, purl, description, requirement, path, places = [], parts = [] } = one
+  /** Yields the JSON of a component in pieces, since an image has many parts. */
+  *#component(one: BillComponent, parent?: number): Iterable<string> {
+    const { parts = [] } = one
     const number = this.#count++
+    const own = JSON.stringify(this.#fieldsOf(one, number, parent))
+    yield parts.length === 0 ? own : `${own.slice(0, -1)},"components":[`
+    for (const [i, part] of parts.entries()) {
+      if (i > 0) yield ','
+      yield* this.#component(part, number)
+    }
+    if (parts.length > 0) yield ']}'
+  }
+
+  #fieldsOf(one: BillComponent, number: number, parent: number | undefined): object {
+    const { kind, name, version, purl, description, requirement, path, places = [] } = one
     if (parent !== undefined && kind !== 'file') {
       if (!this.#dependencies.has(parent)) this.#dependencies.set(parent, [])
       this.#dependencies.get(parent)?.push(number)
@@ -72,7 +84,6 @@ class CycloneDxWriter {
       hashes: unlessEmpty(hashesIn(one.hashes).map(({ algorithm, value }) => ({ alg: algorithm, content: value }))),
       externalReferences: homepage && [{ type: 'website', url: homepage }],
       properties: unlessEmpty(properties.map(([key, value]) => ({ name: `cairn:${key}`, value }))),
-      components: unlessEmpty(parts.map((part) => this.#component(part, number))),
     }
   }
 }

@@ -1,5 +1,6 @@
 /** What the writers of both standards share. They write as they read, so a document ends with what depends on all of its components. */
 import { createHash } from 'node:crypto'
+import { pace } from '../../protocol/reading/pace.js'
 import type { PromisedHashes } from '../../protocol/records.js'
 
 const CHUNK_CHARACTERS = 64 * 1024
@@ -9,6 +10,7 @@ export async function* identified(texts: AsyncIterable<string>, field: string): 
   const hash = createHash('sha256')
   let waiting = ''
   for await (const text of texts) {
+    if (pace.isDue) await pace.rest()
     hash.update(text)
     waiting += text
     if (waiting.length < CHUNK_CHARACTERS) continue

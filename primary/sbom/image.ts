@@ -5,14 +5,16 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { ImageParts, ImageSupport } from '../../protocol/format/images.js'
 import { packageUrl } from '../../protocol/format/purl.js'
 import type { Format } from '../../protocol/format.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { VersionRecord } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
-import { byBytes } from '../../protocol/runtime/byte-order.js'
-import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { imageBudget, TEXT } from '../who-uses/image-budget.js'
+import { inventoryOf } from '../who-uses/image-inventory.js'
 import type { LayerStore } from '../who-uses/layer-store.js'
-import { type LayerContents, packagesIn } from '../who-uses/layers.js'
+import type { LayerContents } from '../who-uses/layers.js'
 import type { BillComponent } from './bill.js'
 import { identityOf } from './identity.js'
+import type { LargeBillTurn } from './large-bills.js'
 
 export interface ImageContentsParts {
   view: CatalogueView
@@ -22,20 +24,22 @@ export interface ImageContentsParts {
   ecosystems: readonly Format[]
   /** Gets a sentence for everything that could not be read. */
   gaps: string[]
+  turn: LargeBillTurn
   signal: AbortSignal
 }
 
 /** Indexes may list each other many times over. */
 const MOST_IMAGES = 100
-/** For all layers of all images of an index together. */
-const MOST_FINDINGS = 500_000
-const AT_ONCE = 2
+/** Layers with more characters of names and paths than this make a large bill. That is about 5,000 packages. */
+const LARGE = 1_500_000
 
 export class ImageContents {
   readonly #parts: ImageContentsParts
   readonly #held: Repository
+  /** The images of an index share it. */
+  readonly #budget = imageBudget()
   #images = 0
-  #findings = 0
+  #characters = 0
 
   constructor(parts: ImageContentsParts) {
     this.#parts = parts
@@ -46,17 +50,19 @@ export class ImageContents {
     const parts = await this.#orGap(`The manifest ${image.version}`, this.#parts.images.partsOf(this.#held, image))
     if (!parts) return []
     const components = await this.#installed(parts.layers)
-    for (const part of parts.images) components.push(await this.#part(image.package, part))
+    for (const part of parts.images) {
+      if (++this.#images > MOST_IMAGES) {
+        this.#parts.gaps.push(`Only ${MOST_IMAGES} images of an index are read`)
+        break
+      }
+      components.push(await this.#part(image.package, part))
+    }
     return components
   }
 
   async #part(name: string, { version, platform }: ImageParts['images'][number]): Promise<BillComponent> {
     const { view, format, gaps } = this.#parts
     const component = { ...containerOf(format, name, version, platform), description: platform }
-    if (++this.#images > MOST_IMAGES) {
-      gaps.push(`Only ${MOST_IMAGES} images of an index are read`)
-      return component
-    }
     const record = await this.#held.version(name, version).catch(ignoreRefusal)
     if (record?.files.every(({ path }) => view.mayLook(path))) return { ...component, parts: await this.of(record) }
     gaps.push(`The image ${version}${platform === undefined ? '' : ` for ${platform}`} is not here`)
@@ -65,12 +71,17 @@ export class ImageContents {
 
   async #installed(named: ImageParts['layers']): Promise<BillComponent[]> {
     const { gaps, ecosystems } = this.#parts
-    const layers = await this.#layers(named)
-    const system = layers.findLast((layer) => layer.system)?.system
-    const found = packagesIn(layers)
+    const paths = new Map(named.map(({ digest, path }) => [digest, path]))
+    const layerOf = (digest: string) => this.#orGap(`The layer ${digest}`, this.#layerInTurn(paths.get(digest) ?? ''))
+    const { system, ...found } = await inventoryOf(
+      named.map(({ digest }) => digest),
+      layerOf,
+      this.#budget,
+    )
     for (const gap of found.gaps) gaps.push(gap)
     const components = new Map<string, BillComponent>()
     for (const one of found.packages) {
+      if (pace.isDue) await pace.rest()
       const identity = identityOf(
         ecosystems.find(({ name }) => name === one.format) ?? { name: one.format },
         one,
@@ -81,7 +92,7 @@ export class ImageContents {
       if (!components.has(key)) components.set(key, { kind: 'library', ...identity, licences, supplier, places: [] })
       components.get(key)?.places?.push(`/${one.place}`)
     }
-    const packages = [...components].sort(([a], [b]) => byBytes(a, b)).map(([, component]) => component)
+    const packages = [...components.keys()].sort().flatMap((key) => components.get(key) ?? [])
     if (!system) return packages
     return [
       { kind: 'operating-system', name: system.id, version: system.version, description: system.title },
@@ -89,31 +100,22 @@ export class ImageContents {
     ]
   }
 
-  /** Reads some at a time, and takes their results in order, so that the gaps have the same order every time. */
-  async #layers(named: ImageParts['layers']): Promise<LayerContents[]> {
-    const { gaps, signal } = this.#parts
-    const queue = new ParallelQueue(AT_ONCE)
-    const read = async (path: string) => {
-      signal.throwIfAborted()
-      if (this.#findings > MOST_FINDINGS) throw new RegistryError('too_large', 'The image names too many packages')
-      const layer = await this.#layer(path)
-      this.#findings += layer.files.reduce((sum, { packages }) => sum + 1 + packages.length, 1 + layer.deleted.length)
-      return layer
-    }
-    const readings = named.map(({ digest, path }) => ({ digest, reading: queue.run(() => read(path)) }))
-    await Promise.allSettled(readings.map(({ reading }) => reading))
-    const layers: LayerContents[] = []
-    for (const { digest, reading } of readings) {
-      const layer = await this.#orGap(`The layer ${digest}`, reading)
-      if (layer) layers.push(layer)
-      if (layer?.problem !== undefined) gaps.push(`The layer ${digest} was not read to its end: ${layer.problem}`)
-    }
-    return layers
+  /** The layer that makes the bill large is loaded twice, so that a request holds little memory while it waits. */
+  async #layerInTurn(path: string): Promise<LayerContents> {
+    if (this.#characters > LARGE) return this.#layer(path)
+    const small = await this.#layer(path).then((layer) => {
+      this.#characters += layer.costs?.[TEXT] ?? 0
+      return this.#characters > LARGE ? undefined : layer
+    })
+    if (small) return small
+    await this.#parts.turn.wait()
+    return this.#layer(path)
   }
 
   /** A manifest can name any digest, so the store is asked only about a layer that this repository has and shows. */
   async #layer(path: string): Promise<LayerContents> {
-    const { view, layers } = this.#parts
+    const { view, layers, signal } = this.#parts
+    signal.throwIfAborted()
     const file = view.mayLook(path) ? await this.#held.file(path).catch(ignoreRefusal) : undefined
     if (!file) throw new RegistryError('missing', 'It is not here')
     return layers.contentsOf(file.digest, () => this.#held.open(file))

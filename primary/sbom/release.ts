@@ -12,18 +12,35 @@ import { type BillSource, componentOf, contentsOf, ownFiles } from './version.js
 /** undefined: the repository is gone, or the reader does not see it. */
 type SourceOf = (scope: string) => BillSource | undefined
 
+/** Components that stay in memory until they are written. The versions after them are read a second time. */
+const MOST_KEPT = 10_000
+
 export async function releaseBill(release: Release, sourceOf: SourceOf): Promise<Bill> {
   const gaps: string[] = []
-  const components: BillComponent[] = []
-  for (const version of release.versions) {
+  const described = (version: ReleasedVersion) => {
     const sources = placesOf(release).flatMap(({ scopes }) => sourceOf(scopes[version.format] ?? '') ?? [])
-    components.push(await describe(version, sources.toReversed(), gaps))
+    return describe(version, sources.toReversed(), gaps)
+  }
+  // The reply says in a header whether there are gaps, so every version is read before the first is written.
+  const kept: BillComponent[] = []
+  let count = 0
+  for (const version of release.versions) {
+    const component = await described(version)
+    count += countOf(component)
+    if (count <= MOST_KEPT) kept.push(component)
+  }
+  async function* components(): AsyncIterable<BillComponent> {
+    for (const [i, version] of release.versions.entries()) yield kept[i] ?? (await described(version))
   }
   return {
     subject: { kind: 'collection', name: release.name },
-    components,
+    components: components(),
     remarks: { at: release.entries[0].at, gaps },
   }
+}
+
+function countOf({ parts = [] }: BillComponent): number {
+  return parts.reduce((sum, part) => sum + countOf(part), 1)
 }
 
 async function describe(released: ReleasedVersion, sources: BillSource[], gaps: string[]): Promise<BillComponent> {

@@ -28,6 +28,7 @@ import {
 } from './attached.js'
 import type { Bill } from './bill.js'
 import { cyclonedxOf } from './cyclonedx.js'
+import { LargeBillTurn } from './large-bills.js'
 import { releaseBill } from './release.js'
 import { repositoryBill } from './repository.js'
 import { spdxOf } from './spdx.js'
@@ -74,19 +75,20 @@ export class BillReplies {
   ofRepository(kind: BillKind, withContents: boolean): Reply {
     const { repository, principal, request } = this.#call
     const view = CatalogueView.ofHeld(this.#parts, repository, principal)
-    const bill = repositoryBill(sourceOf(this.#parts, view, request), withContents)
+    const turn = new LargeBillTurn()
+    const bill = repositoryBill(sourceOf(this.#parts, view, request, turn), withContents)
     return {
       status: 200,
       headers: headersOf(kind, repository.key),
-      body: STANDARDS[kind].write(bill, this.#parts.version),
+      body: turn.whileSending(STANDARDS[kind].write(bill, this.#parts.version)),
     }
   }
 
   async ofVersion(query: VersionQuery, kind: BillKind): Promise<Reply> {
     const view = this.#readerView()
     const version = await this.#find(view, query)
-    const bill = await versionBill(sourceOf(this.#parts, view, this.#call.request), version)
-    return wholeReply(this.#parts, bill, kind, nameOf(version))
+    const billIn = (turn: LargeBillTurn) => versionBill(sourceOf(this.#parts, view, this.#call.request, turn), version)
+    return wholeReply(this.#parts, billIn, kind, nameOf(version))
   }
 
   async list(query: VersionQuery): Promise<z.input<typeof sbomList>> {
@@ -165,24 +167,37 @@ export async function releaseReply(
   kind: BillKind,
 ): Promise<Reply> {
   const release = await (await parts.releases.load()).get(name, principal)
-  const bill = await releaseBill(release, (scope) => {
-    const record = parts.metadata.scope(scope)
-    if (!record || !parts.gate.sees(principal, record)) return undefined
-    return sourceOf(parts, CatalogueView.ofHeld(parts, record, principal), request)
-  })
-  return wholeReply(parts, bill, kind, release.name)
+  const billIn = (turn: LargeBillTurn) =>
+    releaseBill(release, (scope) => {
+      const record = parts.metadata.scope(scope)
+      if (!record || !parts.gate.sees(principal, record)) return undefined
+      return sourceOf(parts, CatalogueView.ofHeld(parts, record, principal), request, turn)
+    })
+  return wholeReply(parts, billIn, kind, release.name)
 }
 
-function sourceOf({ whoUses, formats }: BillParts, view: CatalogueView, { signal }: HttpRequest): BillSource {
+function sourceOf(
+  { whoUses, formats }: BillParts,
+  view: CatalogueView,
+  { signal }: HttpRequest,
+  turn: LargeBillTurn,
+): BillSource {
   const { format } = view
   if (!format) throw formatMissingError(view.repository.record)
-  return { view, format, layers: whoUses.layers, ecosystems: ecosystemsOf(formats), signal }
+  return { view, format, layers: whoUses.layers, ecosystems: ecosystemsOf(formats), turn, signal }
 }
 
 /** For a bill whose components are all read, so that its gaps are known. */
-function wholeReply({ version }: BillParts, bill: Bill, kind: BillKind, name: string): Reply {
+async function wholeReply(
+  { version }: BillParts,
+  billIn: (turn: LargeBillTurn) => Promise<Bill>,
+  kind: BillKind,
+  name: string,
+): Promise<Reply> {
+  const turn = new LargeBillTurn()
+  const bill = await turn.whileMaking(billIn(turn))
   const headers = { ...headersOf(kind, name), 'x-cairn-complete': String(bill.remarks.gaps.length === 0) }
-  return { status: 200, headers, body: STANDARDS[kind].write(bill, version) }
+  return { status: 200, headers, body: turn.whileSending(STANDARDS[kind].write(bill, version)) }
 }
 
 /** `linux/arm64` also finds `linux/arm64/v8`. */

@@ -12,7 +12,7 @@ import { identityOf } from './identity.js'
 import { containerOf, ImageContents, type ImageContentsParts } from './image.js'
 
 /** A repository as one reader sees it. */
-export interface BillSource extends Pick<ImageContentsParts, 'layers' | 'ecosystems' | 'signal'> {
+export interface BillSource extends Pick<ImageContentsParts, 'layers' | 'ecosystems' | 'turn' | 'signal'> {
   view: CatalogueView
   format: Format
 }

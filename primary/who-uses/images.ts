@@ -9,9 +9,10 @@ import type { Blobs } from '../../protocol/ports.js'
 import type { StoredBlob } from '../../protocol/records.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import { inTransaction } from '../database/postgres/transaction.js'
-import { addIngredients, type IngredientOwner, namesOf } from './ingredient-table.js'
-import type { LayerStore } from './layer-store.js'
-import { type LayerContents, packagesIn } from './layers.js'
+import { imageBudget } from './image-budget.js'
+import { inventoryOf, type PackageInImage } from './image-inventory.js'
+import { addIngredients, type Ingredient, type IngredientOwner, namesOf } from './ingredient-table.js'
+import { type LayerStore, TOO_SLOW } from './layer-store.js'
 
 export interface ImageReaderParts {
   pool: pg.Pool
@@ -30,6 +31,7 @@ const THE_IMAGE = 'where scope = $1 and package = $2 and version = $3'
 const LAYER_IN_SCOPE = `from record where kind = 'file' and until is null and digest = layer and scope = image.scope`
 /** Trying again would not help. */
 const LASTING = ['invalid', 'too_large', 'missing', 'corrupt']
+const PACKAGES_AT_ONCE = 1000
 
 /** Reads all images that can be read. */
 export async function readImages(parts: ImageReaderParts): Promise<void> {
@@ -44,7 +46,8 @@ export async function readImages(parts: ImageReaderParts): Promise<void> {
     for (const image of rows) {
       ending.throwIfAborted()
       await readImage(parts, image).catch(async (error: unknown) => {
-        if (ending.aborted || !(error instanceof RegistryError && LASTING.includes(error.kind))) throw error
+        if (ending.aborted || !(error instanceof RegistryError)) throw error
+        if (!LASTING.includes(error.kind) && error.message !== TOO_SLOW) throw error
         await pool.query(`update unread_image set problem = $4 ${THE_IMAGE}`, [
           ...[image.scope, image.package, image.version],
           error.message.replaceAll('\0', ''),
@@ -54,27 +57,36 @@ export async function readImages(parts: ImageReaderParts): Promise<void> {
   }
 }
 
-async function readImage(parts: ImageReaderParts, { layers: digests, details, ...key }: UnreadImage): Promise<void> {
-  const layers: LayerContents[] = []
-  for (const digest of digests) layers.push(await contentsOf(parts, key.scope, digest))
-  const release = layers.findLast((layer) => layer.release !== undefined)?.release
+/** Puts the images back in line that only missed a deadline. Returns whether there were any. */
+export async function retrySlowImages(pool: pg.Pool): Promise<boolean> {
+  const { rowCount } = await pool.query('update unread_image set problem = null where problem = $1', [TOO_SLOW])
+  return rowCount !== 0
+}
+
+async function readImage(parts: ImageReaderParts, { layers, details, ...key }: UnreadImage): Promise<void> {
+  const layerOf = (digest: string) => contentsOf(parts, key.scope, digest)
+  const { packages, release, problem } = await inventoryOf(layers, layerOf, imageBudget())
   const owner = JSON.parse(details) as IngredientOwner
-  const ingredients = packagesIn(layers).packages.flatMap(({ format: name, place, ...found }) => {
+  const ingredientsOf = ({ format: name, place, ...found }: PackageInImage): Ingredient[] => {
     const format = parts.formats.find((one) => one.name === name)
     const releases = format?.advisories?.distribution && release !== undefined ? { releases: [release] } : {}
     const rows = format && found.version !== '' ? namesOf(format, found, { ...owner, place, ...releases }) : []
-    return rows.map((row) => ({ ...key, kind: 'contains' as const, ...row }))
-  })
-  const problem = layers.find((layer) => layer.problem !== undefined)?.problem
+    return rows.map((row) => ({ kind: 'contains', ...key, ...row }))
+  }
+  const added: string[] = []
   await inTransaction(parts.pool, async (client) => {
     // The image may have been removed meanwhile. With a layer that was read only in part, it still counts as unread.
     const values = [key.scope, key.package, key.version]
     const { rowCount } = await (problem === undefined
       ? client.query(`delete from unread_image ${THE_IMAGE}`, values)
-      : client.query(`update unread_image set problem = $4 ${THE_IMAGE}`, [...values, problem]))
-    if (rowCount === 1) await addIngredients(client, ingredients)
+      : client.query(`update unread_image set problem = $4 ${THE_IMAGE}`, [...values, problem.replaceAll('\0', '')]))
+    for (let at = 0; rowCount === 1 && at < packages.length; at += PACKAGES_AT_ONCE) {
+      const ingredients = packages.slice(at, at + PACKAGES_AT_ONCE).flatMap(ingredientsOf)
+      await addIngredients(client, ingredients)
+      for (const one of ingredients) added.push(one.key)
+    }
   })
-  parts.onAdded(ingredients.map((one) => one.key))
+  parts.onAdded(added)
 }
 
 async function contentsOf({ pool, blobs, layers }: ImageReaderParts, scope: string, digest: string) {

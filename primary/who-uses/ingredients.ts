@@ -4,6 +4,7 @@
  */
 
 import type pg from 'pg'
+import { KEPT_LAYERS } from '../../formats/text/facts.js'
 import { packageKey } from '../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../protocol/catalogue/view.js'
@@ -32,6 +33,8 @@ interface ReadVersion {
   ingredients: Ingredient[]
   /** Digests of its layers. */
   layers: string[]
+  /** Why they are not read. */
+  problem: string | null
 }
 
 /** Versions that are read at the same time, so that requests still get connections to the database. */
@@ -124,8 +127,15 @@ export class Ingredients {
       for (const [i, { scope, package: name, version, subject }] of held.entries())
         if (read[i]?.layers.length)
           await client.query(
-            'insert into unread_image (scope, package, version, layers, details) values ($1, $2, $3, $4, $5)',
-            [scope, name, version, read[i].layers, JSON.stringify({ shown: subject.shown, path: subject.path })],
+            'insert into unread_image (scope, package, version, layers, details, problem) values ($1, $2, $3, $4, $5, $6)',
+            [
+              scope,
+              name,
+              version,
+              read[i].layers,
+              JSON.stringify({ shown: subject.shown, path: subject.path }),
+              read[i].problem,
+            ],
           )
     })
     this.#parts.onAdded(ingredients.map(({ key }) => key))
@@ -156,6 +166,7 @@ export class Ingredients {
       layers: layers
         .filter(({ mediaType }) => /[./]tar\b/.test(mediaType))
         .map(({ digest }) => digest.replace('sha256:', '')),
+      problem: layers.length < KEPT_LAYERS ? null : `The image has more than ${KEPT_LAYERS - 1} layers`,
     }
   }
 }

@@ -5,6 +5,7 @@ import type { Format } from '../../protocol/format.js'
 import type { Bytes } from '../../protocol/ports.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { type LayerContents, readersOf, readLayer } from './layers.js'
 
 export interface LayerStoreParts {
@@ -14,14 +15,17 @@ export interface LayerStoreParts {
   ending: AbortSignal
 }
 
+export const TOO_SLOW = 'A layer took more than 30 minutes to read, and is tried again later'
+
 const LAYER_MS = 30 * 60_000
-/** Each layer that is being read may hold one package database in memory. */
 const AT_ONCE = 2
 const MOST_WAITING = 1000
 
 export class LayerStore {
   readonly #parts: LayerStoreParts
   readonly #queue = new ParallelQueue(AT_ONCE)
+  /** Stored contents are parsed in one piece, so requests are served between two of them. */
+  readonly #loading = new SerialQueue()
   /** The keys are digests of layers. */
   readonly #wanted = new Map<string, Promise<LayerContents>>()
 
@@ -31,7 +35,7 @@ export class LayerStore {
 
   /**
    * The caller has made sure that its repository has the layer. The reading goes on if the caller gives up, so that a second request finds
-   * the result. Throws what `open` throws, `throttled`, and `too_large` after the deadline; none of that is kept.
+   * the result. Throws what `open` throws, `throttled`, and `unavailable` with the code `layer_too_slow` after the deadline; none of that is kept.
    */
   async contentsOf(digest: string, open: () => Promise<Bytes>): Promise<LayerContents> {
     const wanted = this.#wanted.get(digest)
@@ -55,11 +59,14 @@ export class LayerStore {
   async #find(digest: string, open: () => Promise<Bytes>): Promise<LayerContents> {
     const { pool, formats } = this.#parts
     const readers = readersOf(formats)
-    const { rows } = await pool.query<{ contents: string }>(
-      'select contents from layer_contents where digest = $1 and readers = $2',
-      [digest, readers],
-    )
-    if (rows[0]) return JSON.parse(rows[0].contents) as LayerContents
+    const stored = await this.#loading.run(async () => {
+      const { rows } = await pool.query<{ contents: string }>(
+        'select contents from layer_contents where digest = $1 and readers = $2',
+        [digest, readers],
+      )
+      return rows[0] && (JSON.parse(rows[0].contents) as LayerContents)
+    })
+    if (stored) return stored
     const contents = await this.#queue.run(() => this.#read(open))
     await pool.query(
       `insert into layer_contents (digest, contents, readers) values ($1, $2, $3)
@@ -75,7 +82,7 @@ export class LayerStore {
     const limit = deadline(LAYER_MS, ending)
     return readLayer(await open(), formats, limit).catch((cause: unknown) => {
       const isLate = limit.aborted && !ending.aborted
-      throw isLate ? new RegistryError('too_large', 'A layer takes too long to read', { cause }) : cause
+      throw isLate ? new RegistryError('unavailable', TOO_SLOW, { cause, code: 'layer_too_slow' }) : cause
     })
   }
 }

@@ -14,7 +14,7 @@ import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { UpstreamClientOptions } from '../packages/upstream/client.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import type { BlockParts } from './blocks.js'
-import { readImages } from './images.js'
+import { readImages, retrySlowImages } from './images.js'
 import { Ingredients } from './ingredients.js'
 import { LayerStore } from './layer-store.js'
 import { SavedLockFiles } from './lock-files.js'
@@ -39,6 +39,7 @@ export interface WhoUsesParts {
 }
 
 const FOLLOW_MS = 5_000
+const RETRY_MS = 3_600_000
 const FORGET_MS = 6 * 3_600_000
 
 export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): WhoUses {
@@ -87,6 +88,11 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     'the dependencies of new versions were not noted',
   )
   if (settings.readImages !== false) life.regularly(unlessEnding(read), FOLLOW_MS, 'the layers of images were not read')
+  life.regularly(
+    async () => (await retrySlowImages(pool)) && onLayers(),
+    RETRY_MS,
+    'slow images were not put back in line',
+  )
   life.regularly(() => warnings.tell(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
   life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
   const { holdings, nodes } = fleet

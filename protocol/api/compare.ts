@@ -2,11 +2,13 @@
  * Compares two versions of a package, file by file. Archives are read to their ends, so the work is limited: few archives, each for a limited
  * time. Only files that this principal may download are opened.
  */
+
 import { z } from 'zod'
 import { refuseStale } from '../access/refusal.js'
 import type { ShownVersion } from '../catalogue/reader.js'
 import { CatalogueView } from '../catalogue/view.js'
 import type { Principal } from '../ports.js'
+import { pace } from '../reading/pace.js'
 import type { HeldFile, RepositoryRecord } from '../records.js'
 import { requireFile } from './artifacts.js'
 import { pairsOf, SAME_FILE, SAME_PATH } from './compare/pairs.js'
@@ -22,6 +24,8 @@ type Place = NonNullable<Changes['items'][number]['from']>
 
 /** Pairs of archives that are opened. Others count as changed files. */
 const MAX_ARCHIVES = 4
+/** No further archive is opened after this many changes. */
+const MAX_CHANGES = 20_000
 const MAX_BYTES = 512 * 1024 * 1024
 
 const name = z.string().min(1).max(1024)
@@ -48,6 +52,7 @@ export function compareEndpoint(reads: ReadOptions): ApiEndpoint {
       const [from, to] = [await versionOf(query.from), await versionOf(query.to)]
       const reader = { view, repository, principal, signal: request.signal, client: clientOf(principal, request) }
       const changes = await compare(reads, reader, from, to)
+      if (pace.isDue) await pace.rest()
       const sorted = changes.items.sort((a, b) => (a.name < b.name ? -1 : 1))
       return {
         repository: repository.key,
@@ -93,10 +98,11 @@ async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, t
       changes.unchanged++
       continue
     }
-    const listings = isHeld && opened < MAX_ARCHIVES ? await listBoth(reads, reader, old, recent) : undefined
+    const hasRoom = opened < MAX_ARCHIVES && changes.items.length < MAX_CHANGES
+    const listings = isHeld && hasRoom ? await listBoth(reads, reader, old, recent) : undefined
     if (listings) {
       opened++
-      addEntries(changes, listings, [old?.path ?? '', recent?.path ?? ''], [from.label, to.label])
+      await addEntries(changes, listings, [old?.path ?? '', recent?.path ?? ''], [from.label, to.label])
       continue
     }
     const placeOf = (file: typeof old): Place | null =>
@@ -127,12 +133,13 @@ async function listBoth(
   return before && after && [before, after]
 }
 
-function addEntries(
+async function addEntries(
   changes: Changes,
   [before, after]: [ArchiveListing, ArchiveListing],
   [oldPath, path]: [string, string],
   [oldVersion, version]: [string, string],
-): void {
+): Promise<void> {
+  if (pace.isDue) await pace.rest()
   const isComplete = before.isComplete && after.isComplete
   if (!isComplete) changes.is_complete = false
   const named = ({ entries }: ArchiveListing) => entries.map((entry) => ({ name: entry.path, entry }))
@@ -140,6 +147,7 @@ function addEntries(
   const placeIn = (file: string, entry: ArchiveEntry | undefined): Place | null =>
     entry ? { path: file, entry: entry.path, size: entry.size } : null
   for (const [one, other] of pairs) {
+    if (pace.isDue) await pace.rest()
     const change = changeOf(one?.entry, other?.entry)
     if (change === 'none') changes.unchanged++
     // What a cut list lacks may be in the archive.

@@ -2,11 +2,13 @@
  * Looks into a file of a repository: what an archive contains, one folder at a time, and the text of a file or an entry. Clients need the
  * right to download the file.
  */
+
 import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Bytes, Principal } from '../ports.js'
+import { pace } from '../reading/pace.js'
 import type { Digest, FileRecord } from '../records.js'
 import type { Repository } from '../repository.js'
 import { requireFile } from './artifacts.js'
@@ -83,11 +85,13 @@ export function contentsEndpoint({ open, contents }: ReadOptions): ApiEndpoint {
       const about = { path, entry: query.entry }
       if (query.entry === '' || query.entry.endsWith('/')) {
         const listing = await contents?.list(file, signal)
+        if (pace.isDue) await pace.rest()
         if (listing) return { ...about, ...folderOf(listing, query) }
         if (query.entry === '')
           return { ...about, ...fileOf(record.size, await beginningOf(await file.open(), signal)) }
       }
       const found = await contents?.read(file, query.entry, MAX_TEXT, signal)
+      if (pace.isDue) await pace.rest()
       if (!found) throw noEntry(path, query.entry)
       return { ...about, ...fileOf(found.size, found.bytes) }
     },
@@ -108,23 +112,22 @@ export function folderOf(
   { entries, isComplete }: ArchiveListing,
   query: { entry: string; after?: string | undefined; limit: number },
 ): Omit<Contents, 'path' | 'entry'> {
-  const items = new Map<string, Contents['items'][number]>()
-  for (const { path, size, modified, isFile } of entries) {
+  /** The first entry for each name. The name of a folder ends with a slash. */
+  const byName = new Map<string, ArchiveEntry>()
+  for (const entry of entries) {
+    const { path } = entry
     if (!path.startsWith(query.entry)) continue
-    const slash = path.indexOf('/', query.entry.length)
-    const end = slash < 0 ? path.length : slash + 1
-    const name = path.slice(query.entry.length, end)
-    if (items.has(name)) continue
-    items.set(
-      name,
-      slash < 0
-        ? { name, path, kind: isFile ? 'file' : 'link', size: isFile ? size : null, modified_at: timeOf(modified) }
-        : { name, path: path.slice(0, end), kind: 'folder', size: null, modified_at: null },
-    )
+    const name = path.slice(query.entry.length, path.indexOf('/', query.entry.length) + 1 || path.length)
+    if (!byName.has(name)) byName.set(name, entry)
   }
-  if (items.size === 0 && query.entry !== '') throw noEntry('the archive', query.entry)
-  const sorted = [...items.values()].sort(byName).filter(({ name }) => query.after === undefined || name > query.after)
-  const shown = sorted.slice(0, query.limit)
+  if (byName.size === 0 && query.entry !== '') throw noEntry('the archive', query.entry)
+  const sorted = [...byName.keys()].filter((name) => query.after === undefined || name > query.after).sort()
+  const shown = sorted.slice(0, query.limit).map((name): Contents['items'][number] => {
+    const [path, entry] = [query.entry + name, byName.get(name)]
+    if (!entry || name.endsWith('/')) return { name, path, kind: 'folder', size: null, modified_at: null }
+    const { isFile, size, modified } = entry
+    return { name, path, kind: isFile ? 'file' : 'link', size: isFile ? size : null, modified_at: timeOf(modified) }
+  })
   const next = sorted.length > shown.length ? (shown.at(-1)?.name ?? null) : null
   return { kind: 'folder', size: null, items: shown, next, text: null, is_complete: isComplete }
 }
@@ -163,8 +166,4 @@ function noEntry(path: string, entry: string): RegistryError {
 
 function timeOf(seconds: number): string | null {
   return seconds > 0 && seconds < 253_402_300_800 ? new Date(seconds * 1000).toISOString() : null
-}
-
-function byName(a: { name: string }, b: { name: string }): number {
-  return a.name < b.name ? -1 : 1
 }

@@ -13,8 +13,20 @@ export interface InstalledPackage extends VersionKey {
   isUnidentified?: true
 }
 
-/** Called with the end of a sentence that begins with the file, such as "is damaged", when packages may have been missed. */
-export type ReportGap = (how: string) => void
+/**
+ * Called with the end of a sentence that begins with the file, such as "is damaged", when packages may have been missed. A file that is
+ * over a limit makes the whole image count as unread.
+ */
+export type ReportGap = (how: string, cause?: 'limit') => void
+
+/**
+ * Readers run on the thread that serves requests, which are served between two items. So a reader of long files is a generator, and yields
+ * undefined for each record that names no package. Every item counts against the budget of the image.
+ */
+export type InstalledItems = Iterable<InstalledPackage | undefined> | AsyncIterable<InstalledPackage | undefined>
+
+/** Called before a reader unpacks bytes. It counts them, and resolves when there is memory for them. Throws `too_large`. */
+export type BeforeUnpacking = (bytes: number) => Promise<void>
 
 /** A kind of file that names installed packages. */
 export interface InstalledFile {
@@ -27,7 +39,7 @@ export interface InstalledFile {
   /** The file installs nothing. It names the licences of packages that another file names. */
   readonly isNotice?: true
   /** A file that is not of this kind names no package. Throwing reports the file as damaged. */
-  read(content: Buffer, path: string, report: ReportGap): InstalledPackage[]
+  read(content: Buffer, path: string, report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems
 }
 
 /** A kind of compiled program that names the packages which it was built from. Programs can have any path and size. */
@@ -41,5 +53,5 @@ export interface ProgramScanner {
   /** Called with all bytes in order. They are valid only during the call. */
   write(chunk: Buffer): void
   /** Throwing reports the file as damaged. */
-  end(report: ReportGap): InstalledPackage[]
+  end(report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems
 }

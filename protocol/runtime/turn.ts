@@ -7,4 +7,21 @@ export class SerialQueue {
     this.#last = done.catch(() => undefined)
     return done
   }
+
+  /** Takes a place in line for work that is not one function. */
+  reserve(): ReservedTurn {
+    let end = () => {}
+    const ended = new Promise<void>((resolve) => {
+      end = resolve
+    })
+    const begun = this.run(async () => undefined)
+    void this.run(() => ended)
+    return { begun, end }
+  }
+}
+
+export interface ReservedTurn {
+  begun: Promise<void>
+  /** Must be called, and may be called before the turn has begun. */
+  end(): void
 }

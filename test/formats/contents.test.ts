@@ -119,6 +119,13 @@ describe('an archive', () => {
     await assert.rejects(archiveReader().read(fileOf('a.tar', many), 'none', 10, signal), { kind: 'too_large' })
   })
 
+  it('the list of an archive also ends after eight million characters of paths', async () => {
+    const one = tar([{ name: 'x', type: 'L', content: 'a'.repeat(4000) }, { name: 'a' }], Buffer.alloc(0))
+    const many = Buffer.concat([...Array.from({ length: 2001 }, () => one), Buffer.alloc(1024)])
+    const { entries, isComplete } = (await archiveReader().list(fileOf('a.tar', many), signal)) ?? assert.fail()
+    assert.deepEqual([entries.length, isComplete], [2000, false])
+  })
+
   it('a client that looks into many archives does not keep others waiting', async () => {
     const reader = archiveReader()
     const stuck = { ...fileOf('a.tar', tar(FILES)), client: 'greedy', open: () => new Promise<Bytes>(() => {}) }

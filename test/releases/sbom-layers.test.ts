@@ -1,5 +1,6 @@
 /** What is found in layers, compared with what syft finds in the same files; and how gaps and licences are told. */
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -9,7 +10,9 @@ import { ecosystemsOf } from '../../formats/ecosystems.js'
 import { formats } from '../../formats/index.js'
 import { identityOf } from '../../primary/sbom/identity.js'
 import { spdxExpression } from '../../primary/sbom/licence.js'
-import { packagesIn, readLayer } from '../../primary/who-uses/layers.js'
+import { imageBudget } from '../../primary/who-uses/image-budget.js'
+import { inventoryOf } from '../../primary/who-uses/image-inventory.js'
+import { type LayerContents, readLayer } from '../../primary/who-uses/layers.js'
 import type { Bytes } from '../../protocol/ports.js'
 import { built, missing, newHome, program, succeeds } from '../clients/client.js'
 import {
@@ -20,7 +23,8 @@ import {
   sqliteStatements,
   storedHeader,
 } from '../support/installed-files.js'
-import { type Entry, tar } from '../support/tar-writer.js'
+import { zstd } from '../support/packing.js'
+import { type Entry, tar, tgz } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 
 const [syft, sqlite, oras] = [built('syft'), program('sqlite3'), built('oras')]
@@ -67,14 +71,18 @@ function read(layer: Buffer, step = 65_536) {
   return readLayer(bytes, ecosystems, new AbortController().signal)
 }
 
+function stacked(layers: LayerContents[], budget = imageBudget()) {
+  return inventoryOf(Object.keys(layers), async (place) => layers[Number(place)], budget)
+}
+
 async function found(layers: Entry[][], step?: number) {
   const contents = await Promise.all(layers.map((entries) => read(tar(entries), step)))
-  const { packages, gaps } = packagesIn(contents)
+  const { packages, gaps, problem } = await stacked(contents)
   const urls = packages.map((one) => {
     const format = ecosystems.find(({ name }) => name === one.format) ?? assert.fail(one.format)
     return identityOf(format, one, contents[0]?.system).purl ?? `${one.package} ${one.version}`
   })
-  return { urls: [...new Set(urls)].sort(), packages, gaps }
+  return { urls: [...new Set(urls)].sort(), packages, gaps, problem }
 }
 
 describe('packages in layers', () => {
@@ -210,6 +218,84 @@ describe('packages in layers', () => {
       [1, 'The archive ends inside an entry', undefined, 'It is no archive'],
     )
   })
+})
+
+describe('the budget of an image', () => {
+  const APK = 'lib/apk/db/installed'
+  const apkOf = (count: number) => Array.from({ length: count }, (_, i) => `P:p${i}\nV:1\n\n`).join('')
+
+  it('counts paragraphs that name no package, and lets other work run while it reads them', async () => {
+    let turns = 0
+    const timer = setInterval(() => turns++, 1)
+    const layer = await read(tgz([{ name: APK, content: Buffer.alloc(20_000_100, '\n') }])).finally(() =>
+      clearInterval(timer),
+    )
+    assert.equal(layer.problem, 'The layer has more than 10,000,000 entries, which is the limit')
+    assert.ok(turns > 20, String(turns))
+  })
+
+  it('is shared by the layers of an image and by the images of an index', async () => {
+    const layer = await read(tar([{ name: APK, content: apkOf(30_000) }]))
+    const beside = { ...layer, deleted: [] }
+    const sentence = 'The image has more than 50,000 packages, which is the limit'
+    const both = await stacked([layer, beside])
+    assert.deepEqual([both.packages.length, both.problem, both.gaps], [30_000, sentence, [sentence]])
+    const budget = imageBudget()
+    assert.equal((await stacked([layer], budget)).problem, undefined)
+    assert.equal((await stacked([layer], budget)).problem, sentence)
+  })
+
+  it('does not count a database that an upper layer replaces, nor a layer that is named again', async () => {
+    const layer = await read(tar([{ name: APK, content: apkOf(1000) }]))
+    assert.equal((await stacked(Array(120).fill(layer))).problem, undefined)
+    let loads = 0
+    const load = async () => (++loads ? layer : undefined)
+    const { packages, problem } = await inventoryOf(Array(500).fill('one'), load, imageBudget())
+    assert.deepEqual([packages.length, problem, loads], [1000, undefined, 1])
+  })
+
+  it('stops unpacking a layer in zstd once the layer is over its budget', async () => {
+    const layer = await read(
+      zstd(
+        tar([
+          { name: APK, content: apkOf(50_001) },
+          { name: 'rest', content: Buffer.alloc(8_000_000) },
+        ]),
+      ),
+    )
+    assert.match(layer.problem ?? '', /more than 50,000 packages/)
+  })
+
+  it('counts a long path once for each package that the file names', async () => {
+    const libraries = Object.fromEntries(Array.from({ length: 7000 }, (_, i) => [`p${i}/1`, { type: 'package' }]))
+    const layer = await read(tar([{ name: 'a.deps.json', content: JSON.stringify({ libraries }) }]))
+    const files = layer.files.map((file) => ({ ...file, path: 'a'.repeat(4000) }))
+    assert.match((await stacked([{ ...layer, files }])).problem ?? '', /16,000,000 characters of names and paths/)
+  })
+
+  it('reads a long database of paragraphs and a large jar inside a jar', async () => {
+    const inner = jarOf('inner', [{ name: 'data', content: randomBytes(400_000) }])
+    const { urls, gaps } = await found([
+      [
+        { name: APK, content: `P:long\nV:1\n${'R:file\n'.repeat(400_000)}\nP:next\nV:2\n` },
+        { name: 'outer-1.5.war', content: jarOf('outer', [{ name: 'inner-1.5.jar', content: inner }]) },
+      ],
+    ])
+    const names = urls.map((url) => url.replace(/^.*\//, ''))
+    assert.deepEqual([names, gaps], [['long@1', 'next@2', 'inner@1.5', 'outer@1.5'], []])
+  })
+
+  const nested = (depth: number): Buffer =>
+    jarOf('a', depth === 0 ? [] : [{ name: 'a.jar', content: nested(depth - 1) }])
+  for (const [name, content, problem] of [
+    ['package.json', ' '.repeat(1024 * 1024 + 1), /is larger than 1 MiB/],
+    ['a.deps.json', `[${'{},'.repeat(200_000)}1]`, /more than 100,000 values/],
+    ['a.jar', nested(4), /nested too deeply/],
+    [APK, `${'x'.repeat(2_000_000)}\nP:hidden\nV:1\n`, /paragraph of more than 1 MiB/],
+  ] as const)
+    it(`makes an image unread if ${name} is over a limit of its own`, async () => {
+      assert.match((await found([[{ name, content }]])).problem ?? '', problem)
+    })
 })
 
 it('tells SPDX expressions from other names of licences', () => {

@@ -1,6 +1,8 @@
-/** What earlier readers have found in layers is not trusted after an upgrade. */
+/** What earlier readers have found in layers is not trusted after an upgrade, and an image over its budget is not read again. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
+import { retrySlowImages } from '../../primary/who-uses/images.js'
+import { TOO_SLOW } from '../../primary/who-uses/layer-store.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { digestOf, IMAGE } from '../support/oci-registry.js'
@@ -26,8 +28,9 @@ async function send(method: string, path: string, body: Buffer, mediaType: strin
   return { mediaType, digest: digestOf(body), size: body.length }
 }
 
+const blob = (bytes: Buffer, type: string) => send('POST', `blobs/uploads/?digest=${digestOf(bytes)}`, bytes, type)
+
 it('takes the contents of a layer from the store, and reads layers and images again when the readers have changed', async () => {
-  const blob = (bytes: Buffer, type: string) => send('POST', `blobs/uploads/?digest=${digestOf(bytes)}`, bytes, type)
   await fleet.api('POST', '/api/v1/repositories', { key: 'images', format: 'oci' })
   const layer = tgz([{ name: 'lib/apk/db/installed', content: 'P:musl\nV:1.2.5-r0\n' }])
   const manifest = {
@@ -53,4 +56,31 @@ it('takes the contents of a layer from the store, and reads layers and images ag
   await fleet.startPrimary()
   await until(async () => (await uses()).images.length === 1)
   assert.match(await bill(), /musl/)
+})
+
+it('notes an image with too many packages as unreadable, and puts only slow images back in line', async () => {
+  const content = Array.from({ length: 190_000 }, (_, i) => `P:p${i}\nV:1\n\n`).join('')
+  const layer = await blob(
+    tgz([{ name: 'lib/apk/db/installed', content }]),
+    'application/vnd.oci.image.layer.v1.tar+gzip',
+  )
+  const config = await blob(Buffer.from('{}'), 'application/vnd.oci.image.config.v1+json')
+  for (const count of [500, 1000]) {
+    const manifest = { schemaVersion: 2, config, layers: Array(count).fill(layer) }
+    await send('PUT', `manifests/${count}`, Buffer.from(JSON.stringify(manifest)), IMAGE)
+  }
+  const problems = async () => {
+    const { rows } = await database.pool.query('select problem from unread_image where problem is not null order by 1')
+    return rows.map(({ problem }) => problem)
+  }
+  await until(async () => (await problems()).length === 2)
+  const expected = ['The image has more than 999 layers', 'The layer has more than 50,000 packages, which is the limit']
+  assert.deepEqual(await problems(), expected)
+  assert.equal(whoUsesShape.parse(await fleet.api('GET', '/api/v1/who-uses?q=p1')).unread_images, 2)
+  const bill = await fleet.api('GET', '/api/v1/repositories/images/version/sbom?package=shop&version=500')
+  assert.match(JSON.stringify(bill), /"cairn:incomplete","value":"The layer [^"]* more than 50,000 packages/)
+
+  await database.pool.query('update unread_image set problem = $1 where problem = $2', [TOO_SLOW, expected[0]])
+  assert.equal(await retrySlowImages(database.pool), true)
+  assert.deepEqual(await problems(), expected.slice(1))
 })
