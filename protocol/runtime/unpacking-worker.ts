@@ -37,13 +37,17 @@ try {
   let part = Buffer.allocUnsafeSlow(PART_BYTES)
   let filled = 0
   for await (const piece of unpackers[workerData as Packing](arriving())) {
-    if (filled + piece.length > PART_BYTES) {
-      await send(part.subarray(0, filled))
-      part = Buffer.allocUnsafeSlow(PART_BYTES)
-      filled = 0
+    for (let at = 0; at < piece.length; ) {
+      if (filled === PART_BYTES) {
+        await send(part)
+        part = Buffer.allocUnsafeSlow(PART_BYTES)
+        filled = 0
+      }
+      const fitting = piece.subarray(at, at + PART_BYTES - filled)
+      part.set(fitting, filled)
+      filled += fitting.length
+      at += fitting.length
     }
-    part.set(piece, filled)
-    filled += piece.length
   }
   await send(part.subarray(0, filled))
   say('complete')
@@ -62,17 +66,19 @@ async function send(part: Buffer<ArrayBuffer>): Promise<void> {
 
 /** Returns a function that tells how many bytes the decoder has reserved. Neither library tells, or takes a limit. */
 function watchMemory(): () => number {
-  type Instantiated = { instance: { exports: { memory: { buffer: ArrayBuffer } } } }
+  type Instantiated = { instance?: { exports: { memory: { buffer: ArrayBuffer } } } }
   const { WebAssembly: wasm } = globalThis as unknown as {
     WebAssembly: { instantiate(...given: unknown[]): Promise<Instantiated> }
   }
   const instantiate = wasm.instantiate.bind(wasm)
   let made: Instantiated | undefined
   wasm.instantiate = async (...given) => {
-    made = await instantiate(...given)
-    return made
+    const result = await instantiate(...given)
+    // Node's own HTTP parser is loaded in any thread that uses `Response`. It passes a compiled module, and gets a bare instance.
+    if (result.instance) made = result
+    return result
   }
-  return () => made?.instance.exports.memory.buffer.byteLength ?? Number.POSITIVE_INFINITY
+  return () => made?.instance?.exports.memory.buffer.byteLength ?? Number.POSITIVE_INFINITY
 }
 
 function say(message: UnpackingMessage, moved: ArrayBuffer[] = []): void {
