@@ -114,7 +114,7 @@ export function* chartsIn(index: Uint8Array): Generator<readonly [name: string, 
   const entries = end < 0 ? rest : rest.slice(0, end)
   const [indent = ''] = /^ +(?=[^\s#-])/m.exec(entries) ?? []
   if (indent === '') return
-  const heads = [...entries.matchAll(new RegExp(`^${indent}(?=[^\\s#-])(.+?):(?=\\s).*\\r?\\n?`, 'gm'))]
+  const heads = [...entries.matchAll(new RegExp(`^ {${indent.length}}(?=[^\\s#-])(.+?):(?=\\s).*\\r?\\n?`, 'gm'))]
   for (const [i, head] of heads.entries()) {
     const part = entries.slice(head.index + head[0].length, heads[i + 1]?.index)
     yield [(head[1] ?? '').replace(/^(['"])(.*)\1$/, '$2'), Buffer.from(part)]
@@ -130,7 +130,7 @@ export function* versionsIn(part: Uint8Array): Generator<YamlValue> {
     return
   }
   const [dash = ''] = /^ *- /m.exec(text) ?? []
-  const items = dash === '' ? [] : text.split(new RegExp(`^${dash}`, 'm')).slice(1)
+  const items = dash === '' ? [] : text.split(new RegExp(`^ {${dash.length - 2}}- `, 'm')).slice(1)
   for (const item of items) {
     try {
       yield parseYaml(' '.repeat(dash.length) + item, 'A version in the index')

@@ -18,13 +18,14 @@ const ignore = async () => undefined
 
 function file(path: string, ...samples: FuzzTarget['samples']): FuzzTarget {
   const kind = KINDS.filter((one) => 'path' in one).find((one) => one.path.test(path)) ?? assert.fail(path)
-  return { name: path, samples, throwsAnything: true, read: (input) => kind.read(input, path, ignore) }
+  return { name: path, samples, throwsAnything: true, read: (input) => kind.read(input, path, ignore, ignore) }
 }
 
 async function scan(input: Buffer): Promise<void> {
   for (const kind of KINDS) {
     const scanner = 'scan' in kind && kind.scan(input.subarray(0, 4), input.length)
-    if (scanner) await writeAll({ write: (chunk) => scanner.write(chunk), end: () => scanner.end(ignore) }, input)
+    if (scanner)
+      await writeAll({ write: (chunk) => scanner.write(chunk), end: () => scanner.end(ignore, ignore) }, input)
   }
 }
 
