@@ -76,13 +76,29 @@ it('formats touch neither disk nor network', () => {
 })
 
 it('a page of the console has no way to anything but REST, and describes no reply itself', () => {
-  const own = ['console-accounts', 'copy', 'fields', 'form', 'html', 'markdown', 'rest', 'table', 'units'].map(
-    (name) => `admin/${name}.ts`,
-  )
-  const pure = ['access/path', 'amount', 'api/shapes', 'errors', 'rules/tag-range', 'runtime/shell-command'].map(
-    (name) => `protocol/${name}.ts`,
-  )
-  const allowed = new Set([...own, ...pure, 'diff'])
+  const own = [
+    'changed-lines.reader',
+    'console-accounts',
+    'copy',
+    'fields',
+    'form',
+    'html',
+    'markdown',
+    'rest',
+    'table',
+    'units',
+  ].map((name) => `admin/${name}.ts`)
+  const pure = [
+    'access/path',
+    'amount',
+    'api/shapes',
+    'errors',
+    'reading/checked',
+    'reading/json-budget',
+    'rules/tag-range',
+    'runtime/shell-command',
+  ].map((name) => `protocol/${name}.ts`)
+  const allowed = new Set([...own, ...pure])
   const isReply = (target: string) => target.startsWith('protocol/api/shapes/')
   // This page parses a file of an image, which is no reply of REST.
   const parsesFile = (path: string, target: string) => path.endsWith('/image-configuration.ts') && target === 'zod'

@@ -1,7 +1,7 @@
 /** The comparison of two texts. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { readChangedLines } from '../../admin/pages/packages/changed-lines.reader.js'
+import { readChangedLines } from '../../admin/changed-lines.reader.js'
 
 async function changed(old: string, recent: string) {
   const lines = await readChangedLines(

@@ -2,12 +2,12 @@
 
 import type { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
+import type { ChangedLine } from '../../changed-lines.reader.js'
 import { type Html, html } from '../../html.js'
 import { apiBelow } from '../../rest.js'
 import { count } from '../../units.js'
 import { address, type FilePlace } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
-import type { ChangedLine } from './changed-lines.reader.js'
 import { withinPackageOf } from './head.js'
 import { shortened } from './version.js'
 
@@ -50,7 +50,7 @@ async function changesIn(
   if (old.text === null || recent.text === null)
     return html`<p class="empty">These files are no texts, so their lines cannot be compared.</p>`
   // The library is loaded with the first comparison.
-  const { readChangedLines } = await import('./changed-lines.reader.js')
+  const { readChangedLines } = await import('../../changed-lines.reader.js')
   const options = { oldBytes: Buffer.byteLength(old.text), lineLength: LINE + 1 }
   const lines = await readChangedLines(Buffer.from(old.text + recent.text), options, client)
   if (!lines) return html`<p class="empty">The texts differ in too many lines to be compared.</p>`
