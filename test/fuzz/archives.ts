@@ -25,6 +25,7 @@ import { zip } from '../support/zip-writer.js'
 import { drain, type FuzzTarget, NEVER, ofBytes, streamOf, writeAll } from './target.js'
 
 const VISITOR = { entry: () => 100, file: () => 100, member: () => true, content() {}, begin() {}, end() {} }
+const CLIENT = { client: 'test', signal: NEVER }
 const ZIP_LIMITS = { directory: 1e6, entries: 1000, name: 1000, bytes: 1e7, ratio: 100, ratioFrom: 1e6 }
 const FILES = [
   { name: 'a/', content: '' },
@@ -121,12 +122,12 @@ export const ARCHIVES: FuzzTarget[] = [
   ofBytes('RPM headers', (input) => readPackage(new RpmReader(streamOf(assembled(input)))), RPM_HEADER),
   ofBytes(
     'gems',
-    (input) => new GemReader(() => undefined).watch(streamOf(summed(input))),
+    (input) => new GemReader(() => undefined, CLIENT).watch(streamOf(summed(input))),
     gemOf({ name: 'leaf', version: '1.0' }),
   ),
   ofBytes(
     'crates',
-    (input) => new CrateReader('leaf', '1.0.0').watch(streamOf(gzipSync(summed(input)))),
+    (input) => new CrateReader('leaf', '1.0.0').watch(streamOf(gzipSync(summed(input))), CLIENT),
     gunzipSync(crateOf({ name: 'leaf', vers: '1.0.0' })),
   ),
   ofBytes(
