@@ -14,8 +14,9 @@ function burst() {
     () => server.answers,
   )
   for (let i = 0; i < 20; i++)
-    connect({ hostname: '127.0.0.1', protocol: 'https:', port: '1' }, (error) =>
-      void results.push(error ? 'failed' : 'open'),
+    connect(
+      { hostname: '127.0.0.1', protocol: 'https:', port: '1' },
+      (...[error]) => void results.push(error ? 'failed' : 'open'),
     )
   return { handshakes, results, server }
 }
