@@ -5,94 +5,82 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { pace } from '../../protocol/reading/pace.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { Package, Step, VersionRecord } from '../../protocol/records.js'
-import { isObject, type JsonObject, own } from '../text/json.js'
+import { readEdit, type SentEdit } from './edit.reader.js'
 import { orderEntry, readEntry } from './entry.js'
 import { allVersions, knownPackage } from './known.js'
 import { checkRevision, revisionOf } from './name.js'
-import { type PackageNotes, parseMaintainers, readNotes, writeNotes } from './notes.js'
+import { type PackageNotes, readNotes, writeNotes } from './notes.js'
 import { removalSteps } from './removal.js'
 
 type PackageCall = RouteCall<{ package: string }>
 
-const MAX_DEPRECATION = 4096
+type SentVersions = NonNullable<SentEdit['versions']>
 
-export async function edit(call: PackageCall, document: JsonObject, options: { mayRemove: boolean }): Promise<Reply> {
+/** `revision`: the one in the path, if there is one. Only such a request can remove versions. */
+export async function edit(call: PackageCall, document: Uint8Array, revision?: string): Promise<Reply> {
   const { package: name } = call.params
   const target = call.target()
+  const sent = await readEdit(document, call.principal.name, clientOf(call.request, call.principal))
   const entry = await knownPackage(call.repository, name)
-  if (document._rev !== undefined) checkRevision(entry, document._rev)
-  const steps = await changes(call, entry, document, options.mayRemove)
+  if (revision !== undefined || sent.revision !== undefined) checkRevision(entry, revision ?? sent.revision)
+  const steps = await changes(call, entry, sent, revision !== undefined)
   const last = entry.last
   const number =
     steps.length === 0 ? last : (await target.commit(steps, call.principal, { package: name, last })).number
   return json({ ok: true, id: name, rev: revisionOf(number) }, 201)
 }
 
-async function changes(call: PackageCall, entry: Package, document: JsonObject, mayRemove: boolean): Promise<Step[]> {
+async function changes(call: PackageCall, entry: Package, sent: SentEdit, mayRemove: boolean): Promise<Step[]> {
   const steps: Step[] = []
-  if (document.versions !== undefined) {
-    if (!isObject(document.versions)) throw new RegistryError('invalid', '"versions" is not an object')
+  if (sent.versions !== undefined) {
     const present = await allVersions(call.repository, entry.name)
-    steps.push(...deprecations(entry.name, present, document.versions))
-    if (mayRemove) steps.push(...(await removalsIn(call, entry.name, present, document.versions)))
+    steps.push(...(await deprecations(entry.name, present, sent.versions)))
+    if (mayRemove) steps.push(...(await removalsIn(call, entry.name, present, sent.versions)))
   }
   const before = readNotes(entry)
-  const after = writeNotes(changeNotes(call, before, document))
+  const after = writeNotes(changeNotes(call, before, sent))
   if (after !== writeNotes(before)) steps.push({ kind: 'amend', package: entry.name, version: null, meta: after })
   return steps
 }
 
-function deprecations(name: string, present: Map<string, VersionRecord>, sent: JsonObject): Step[] {
-  return Object.entries(sent).flatMap(([version, changed]): Step[] => {
+async function deprecations(name: string, present: Map<string, VersionRecord>, sent: SentVersions): Promise<Step[]> {
+  const steps: Step[] = []
+  for (const [version, message] of sent) {
+    if (pace.isDue) await pace.rest()
     const stored = present.get(version)
     if (!stored)
       throw new RegistryError(
         'invalid',
         `${name}@${version} is not there, and without its tarball it cannot be published`,
       )
-    const message = isObject(changed) ? deprecation(changed.deprecated) : undefined
-    if (message === undefined && !stored.meta.includes('"deprecated":')) return []
+    if (message === undefined && !stored.meta.includes('"deprecated":')) continue
     const { deprecated, ...rest } = readEntry(stored.meta)
-    if (message === deprecated) return []
-    return [
-      {
-        kind: 'amend',
-        package: name,
-        version,
-        meta: orderEntry(message === undefined ? rest : { ...rest, deprecated: message }),
-      },
-    ]
-  })
-}
-
-/** An empty message removes the deprecation. */
-function deprecation(message: unknown): string | undefined {
-  if (message === undefined || message === '' || message === false || message === null) return undefined
-  if (typeof message !== 'string' || message.length > MAX_DEPRECATION)
-    throw new RegistryError('invalid', `A deprecation is a text of at most ${MAX_DEPRECATION} characters`)
-  return message
+    if (message === deprecated) continue
+    const meta = orderEntry(message === undefined ? rest : { ...rest, deprecated: message })
+    steps.push({ kind: 'amend', package: name, version, meta })
+  }
+  return steps
 }
 
 async function removalsIn(
   call: PackageCall,
   name: string,
   present: Map<string, VersionRecord>,
-  sent: JsonObject,
+  sent: SentVersions,
 ): Promise<Step[]> {
-  const gone = [...present.keys()].filter((version) => !Object.hasOwn(sent, version))
+  const kept = new Map(sent)
+  const gone = [...present.keys()].filter((version) => !kept.has(version))
   if (gone.length === 0) return []
   if (!call.may('delete', name)) throw new RegistryError('forbidden', `You may not remove versions of ${name}`)
   return removalSteps(name, gone, present.keys(), await call.repository.tags(name))
 }
 
-function changeNotes({ principal }: PackageCall, before: PackageNotes, document: JsonObject): PackageNotes {
-  const maintainers = document.maintainers === undefined ? before.maintainers : parseMaintainers(document.maintainers)
-  if (!isObject(document.users)) return { ...before, maintainers }
+function changeNotes({ principal }: PackageCall, before: PackageNotes, sent: SentEdit): PackageNotes {
+  const { maintainers = before.maintainers, isStarred } = sent
+  if (isStarred === undefined) return { ...before, maintainers }
   const others = before.users.filter((user) => user !== principal.name)
-  return {
-    ...before,
-    maintainers,
-    users: own(document.users, principal.name) === true ? [...others, principal.name] : others,
-  }
+  return { ...before, maintainers, users: isStarred ? [...others, principal.name] : others }
 }

@@ -17,6 +17,7 @@ import { isObject, type JsonObject, own, parseJson } from '../text/json.js'
 import { scanJson } from '../text/json-stream.js'
 import { refusePrivacy } from './access.js'
 import { edit } from './edit.js'
+import { DOCUMENT_LIMIT } from './edit.reader.js'
 import { checkFields, writeEntry } from './entry.js'
 import {
   bundlePath,
@@ -37,8 +38,6 @@ import { type Inspected, Inspection, MANIFEST_VALUES } from './tarball.js'
 
 type PackageCall = RouteCall<{ package: string }>
 
-/** The document without its tarball. */
-const DOCUMENT_LIMIT = 16 * 1024 * 1024
 const TARBALL_LIMIT = 4 * 1024 ** 3
 const HASHES = ['sha1', 'sha512'] as const
 
@@ -57,11 +56,12 @@ export async function putPackage(call: PackageCall): Promise<Reply> {
       tarballs.push(await receive(call, target, file, data))
     },
   })
+  const [tarball] = tarballs
+  if (!tarball) return edit(call, text)
   if (pace.isDue) await pace.rest()
   const document = parseJson(text, 'The body', MANIFEST_VALUES)
   if (!isObject(document)) throw new RegistryError('invalid', 'The body is not an object')
-  const [tarball] = tarballs
-  return tarball ? publish(call, target, document, tarball) : edit(call, document, { mayRemove: false })
+  return publish(call, target, document, tarball)
 }
 
 interface Tarball extends ReceivedTarball {

@@ -8,22 +8,16 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { readBody } from '../text/body.js'
-import { isObject, parseJson } from '../text/json.js'
 import { edit } from './edit.js'
+import { DOCUMENT_LIMIT } from './edit.reader.js'
 import { allVersions, knownPackage } from './known.js'
 import { checkRevision, revisionOf, tarballPath, versionOfFile } from './name.js'
 import { removalSteps } from './removal.js'
-import { MANIFEST_VALUES } from './tarball.js'
 
 type RevisionCall = RouteCall<{ package: string; rev: string }>
 
-const DOCUMENT_LIMIT = 16 * 1024 * 1024
-
 export async function putRevision(call: RevisionCall): Promise<Reply> {
-  const document = parseJson(await readBody(call.request, DOCUMENT_LIMIT), 'The body', MANIFEST_VALUES)
-  if (!isObject(document)) throw new RegistryError('invalid', 'The body is not an object')
-  checkRevision(await knownPackage(call.repository, call.params.package), call.params.rev)
-  return edit(call, { ...document, _rev: call.params.rev }, { mayRemove: true })
+  return edit(call, await readBody(call.request, DOCUMENT_LIMIT), call.params.rev)
 }
 
 export async function removePackage(call: RevisionCall): Promise<Reply> {

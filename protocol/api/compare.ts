@@ -9,10 +9,11 @@ import type { ShownVersion } from '../catalogue/reader.js'
 import { CatalogueView } from '../catalogue/view.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
+import { clientOf } from '../reading/reader.js'
 import type { HeldFile, RepositoryRecord } from '../records.js'
 import { requireFile } from './artifacts.js'
 import { pairsOf, SAME_FILE, SAME_PATH } from './compare/pairs.js'
-import { type ArchiveEntry, type ArchiveListing, archiveOf, clientOf } from './contents.js'
+import { type ArchiveEntry, type ArchiveListing, archiveOf } from './contents.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { filesOf, noPackage } from './packages.js'
 import { after, limit, pageFrom } from './page.js'
@@ -50,7 +51,13 @@ export function compareEndpoint(reads: ReadOptions): ApiEndpoint {
         return found
       }
       const [from, to] = [await versionOf(query.from), await versionOf(query.to)]
-      const reader = { view, repository, principal, signal: request.signal, client: clientOf(principal, request) }
+      const reader = {
+        view,
+        repository,
+        principal,
+        signal: request.signal,
+        client: clientOf(request, principal).client,
+      }
       const changes = await compare(reads, reader, from, to)
       if (pace.isDue) await pace.rest()
       const sorted = changes.items.sort((a, b) => (a.name < b.name ? -1 : 1))

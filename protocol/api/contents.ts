@@ -6,9 +6,9 @@
 import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
-import type { HttpRequest } from '../http/request.js'
-import type { Bytes, Principal } from '../ports.js'
+import type { Bytes } from '../ports.js'
 import { pace } from '../reading/pace.js'
+import { clientOf } from '../reading/reader.js'
 import type { Digest, FileRecord } from '../records.js'
 import type { Repository } from '../repository.js'
 import { requireFile } from './artifacts.js'
@@ -81,7 +81,7 @@ export function contentsEndpoint({ open, contents }: ReadOptions): ApiEndpoint {
       const { signal } = request
       const opened = open(repository, principal)
       const record = await requireFile(opened, path)
-      const file = archiveOf(opened, record, clientOf(principal, request))
+      const file = archiveOf(opened, record, clientOf(request, principal).client)
       const about = { path, entry: query.entry }
       if (query.entry === '' || query.entry.endsWith('/')) {
         const listing = await contents?.list(file, signal)
@@ -100,11 +100,6 @@ export function contentsEndpoint({ open, contents }: ReadOptions): ApiEndpoint {
 
 export function archiveOf(repository: Repository, file: FileRecord, client: string): ArchiveFile {
   return { digest: file.digest, name: file.path.split('/').at(-1) ?? '', client, open: () => repository.open(file) }
-}
-
-/** Tells clients apart that share the work of this machine: by name, or by address if they are anonymous. */
-export function clientOf({ user, name }: Principal, { remote }: Pick<HttpRequest, 'remote'>): string {
-  return user ? `user ${name}` : remote
 }
 
 /** One folder of an archive. Throws `missing` if it is not there. */

@@ -86,7 +86,7 @@ export function clientOf(
   { remote, signal }: Pick<HttpRequest, 'remote' | 'signal'>,
   principal?: Principal,
 ): ReadingClient {
-  return { client: principal?.user ? principal.name : remote, signal }
+  return { client: principal?.user ? `user ${principal.name}` : remote, signal }
 }
 
 async function* limited(

@@ -83,6 +83,23 @@ export const COSTLY_PACKAGES: CostlyRequest[] = [
     says: /2,000 fields/,
   },
   {
+    what: 'an npm publish with 290,000 keys in one field',
+    ...to('PUT', 'npm', 'keyed'),
+    body() {
+      const config = Object.fromEntries(many(290_000, (at) => [`k${at}`, 1]))
+      return JSON.stringify({ ...publishDocument({ name: 'keyed', version: '1.0.0' }), config, name: 'other' })
+    },
+    status: 400,
+    says: /not about keyed/,
+  },
+  {
+    what: 'a packument with a million values that npm sends back unchanged',
+    ...to('PUT', 'npm', 'left'),
+    body: () => JSON.stringify({ versions: { '1.0.0': { files: many(500_000, (at) => [at]) } } }),
+    status: 201,
+    says: /"ok":true/,
+  },
+  {
     what: 'a Chart.yaml with 100,000 keywords',
     ...to('POST', 'helm', 'api/charts'),
     body: () => chart({ name: 'wordy', version: '1.0.0', more: `keywords: [${'a,'.repeat(100_000)}]\n` }),
