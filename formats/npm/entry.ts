@@ -24,6 +24,8 @@ export interface Facts {
 }
 
 const MOST_FIELDS = 2000
+/** Every node applies an entry, and every packument and page of the package reads it. */
+const MOST_BYTES = 256 * 1024
 
 /** For objects from outside that are copied field by field, which takes seconds for very many. Throws `too_large`. */
 export function checkFields(what: string, ...values: unknown[]): void {
@@ -31,7 +33,10 @@ export function checkFields(what: string, ...values: unknown[]): void {
     throw pastLimit(what, MOST_FIELDS, 'fields')
 }
 
-/** Returns the manifest as it is stored. Its name and version must have been checked. Signatures of another registry are left out. */
+/**
+ * Returns the manifest as it is stored. Its name and version must have been checked. Signatures of another registry are left out.
+ * Throws `too_large`.
+ */
 export function writeEntry(entry: JsonObject, facts: Facts): string {
   const { tarball, shasum, integrity, fileCount, unpackedSize, attestations } = facts
   const sent = isObject(entry.dist) ? entry.dist : {}
@@ -47,7 +52,22 @@ export function writeEntry(entry: JsonObject, facts: Facts): string {
     fileCount,
     unpackedSize,
   }
-  return orderEntry({ ...entry, dist })
+  return orderEntry(withoutBulk({ ...entry, dist }))
+}
+
+/** Leaves out the largest fields until the entry fits. The `exports` of a package of icons can have megabytes, and no installer reads them. */
+function withoutBulk(entry: JsonObject): JsonObject {
+  const sizes = Object.keys(entry).map((field) => ({ field, size: JSON.stringify([field, entry[field]]).length }))
+  let total = sizes.reduce((sum, { size }) => sum + size, 0)
+  const kept = { ...entry }
+  for (const { field, size } of sizes.sort((a, b) => b.size - a.size)) {
+    if (total <= MOST_BYTES) break
+    if (NEEDED.has(field) || size < 1024) continue
+    delete kept[field]
+    total -= size
+  }
+  if (total > MOST_BYTES) throw pastLimit('The manifest of the version', MOST_BYTES, 'bytes')
+  return kept
 }
 
 /** Returns a manifest as text, with its fields in the order for storage. */
@@ -119,6 +139,8 @@ const SHORT = [
   'funding',
 ]
 const SHORT_SET = new Set(SHORT)
+/** What installers and rules read. */
+const NEEDED = new Set([...SHORT, 'dist', 'scripts', 'license', 'licenses'])
 const OPENING = '{"dist":{"tarball":"'
 const ATTESTATIONS = ',"attestations":{"url":"'
 

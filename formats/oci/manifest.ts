@@ -4,7 +4,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import { isOverBudget } from '../../protocol/reading/budget.js'
+import { isOverBudget, pastLimit } from '../../protocol/reading/budget.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isDigest } from './digest.js'
 import { platformOf } from './facts.js'
@@ -42,6 +42,7 @@ export const MANIFESTS = [...IMAGES, ...INDEXES]
 const FOREIGN = /^application\/vnd\.(?:oci\.image\.layer\.nondistributable\.|docker\.image\.rootfs\.foreign\.)/
 export const MAX_REFERENCES = 10_000
 const MAX_ANNOTATIONS = 10_000
+const LISTED_ANNOTATION_BYTES = 256 * 1024
 /** Enough for the most references, each with a platform. Parsing cannot be interrupted, and many different keys make it slow. */
 export const MANIFEST_VALUES = 80_000
 
@@ -53,6 +54,12 @@ export function parseManifest(bytes: Uint8Array, contentType: string | undefined
   const mediaType = mediaTypeOf(document, contentType)
   const common = { mediaType, annotations: annotationsOf(document), subject: optional(document.subject, 'subject') }
   return IMAGES.includes(mediaType) ? image(document, common) : index(document, common)
+}
+
+/** The annotations of a manifest with a subject are repeated in every list of that subject's referrers. Throws MANIFEST_INVALID. */
+export function checkListedAnnotations({ subject, annotations = {} }: ParsedManifest): void {
+  if (subject && JSON.stringify(annotations).length > LISTED_ANNOTATION_BYTES)
+    throw invalid(pastLimit('A manifest with a subject', LISTED_ANNOTATION_BYTES, 'annotation bytes').message)
 }
 
 function parsed(bytes: Uint8Array): unknown {

@@ -12,7 +12,14 @@ import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { checkDigest, checkStored, digestOf, hashesFor, mismatch } from './digest.js'
 import { entryOf } from './entry.js'
 import { failure, VERSION_HEADER } from './failure.js'
-import { type Descriptor, MANIFEST_LIMIT, MANIFEST_VALUES, type ParsedManifest, parseManifest } from './manifest.js'
+import {
+  checkListedAnnotations,
+  type Descriptor,
+  MANIFEST_LIMIT,
+  MANIFEST_VALUES,
+  type ParsedManifest,
+  parseManifest,
+} from './manifest.js'
 import { blobPath, blobsOf, checkName, checkTag, manifestPath } from './name.js'
 import { RestoredContent } from './restored.js'
 import { manifestLocation } from './view.js'
@@ -61,6 +68,7 @@ async function changeFor(call: ManifestCall, pushed: PushedManifest): Promise<Pa
     const steps = await tagSteps(call, pushed)
     return steps.length === 0 ? undefined : { steps, isLocked: false }
   }
+  checkListedAnnotations(document)
   const files = [await storeManifest(call, pushed)]
   const meta = entryOf(document, bytes.length, await readConfig(call, name, document))
   const manifest = { package: name, version: digest, files, meta, publishedAt: call.target().now() }

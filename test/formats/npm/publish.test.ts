@@ -49,6 +49,27 @@ async function refused(reply: Response, status: number, sentence: RegExp): Promi
   assert.equal(reply.status, status)
 }
 
+describe('npm publish: a very large manifest', () => {
+  const names = (count: number) => Array.from({ length: count }, (_, at) => [`icon-with-a-long-name-${at}`, '1.0.0'])
+
+  it('loses the fields that no installer reads, and keeps the others', async () => {
+    const manifest = {
+      ...a1,
+      description: 'Icons',
+      dependencies: { b: '1' },
+      exports: Object.fromEntries(names(20_000)),
+    }
+    assert.equal((await publish(manifest)).status, 201)
+    const { description, dependencies, exports } = await json('/a/1.0.0')
+    assert.deepEqual([description, dependencies, exports], ['Icons', { b: '1' }, undefined])
+  })
+
+  it('is refused if what installers read is too large', async () => {
+    const reply = await publish({ ...a1, dependencies: Object.fromEntries(names(9000)) })
+    await refused(reply, 413, /more than 256 KiB/)
+  })
+})
+
 describe('npm publish: invalid requests', () => {
   const renamed = (document: Document, to: string) => {
     const [key = '', attachment] = Object.entries(document._attachments)[0] ?? []

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { digestOf } from '../../../formats/oci/digest.js'
 import { readImageArchive } from '../../../formats/oci/image-archive.js'
-import { INDEX, parseManifest } from '../../../formats/oci/manifest.js'
+import { checkListedAnnotations, INDEX, parseManifest } from '../../../formats/oci/manifest.js'
 import { signingKeyOf } from '../../../primary/packages/openpgp/verify.js'
 import { readEnvelope } from '../../../primary/packages/signatures/notation-envelope.js'
 import { verifySigstore } from '../../../primary/packages/signatures/sigstore.js'
@@ -28,6 +28,14 @@ it('a manifest with too many values or annotations is refused, naming the limit'
       code: 'MANIFEST_INVALID',
       message,
     })
+})
+
+it('only a manifest with a subject is refused for the size of its annotations', () => {
+  const document = { schemaVersion: 2, manifests: [], annotations: { note: 'a'.repeat(300_000) } }
+  const subject = { mediaType: INDEX, digest: digestOf(json({})), size: 2 }
+  const check = (more: object) => () => checkListedAnnotations(parseManifest(json({ ...document, ...more }), INDEX))
+  assert.doesNotThrow(check({}))
+  assert.throws(check({ subject }), { code: 'MANIFEST_INVALID', message: /256 KiB of annotation bytes/ })
 })
 
 it('an image archive whose indexes list each other many times over is refused', async () => {
