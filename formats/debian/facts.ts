@@ -1,8 +1,8 @@
 /** What the control file of a package says about it. A version may have packages for several architectures, which mostly agree. */
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records.js'
-import { factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
-import { isObject } from '../text/json.js'
+import { factsOf, fieldsIn, KEPT_DEPENDENCIES, linksOf, textOr } from '../text/facts.js'
+import { isObject, type JsonObject } from '../text/json.js'
 import { canonicalName } from './name.js'
 
 const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
@@ -15,7 +15,7 @@ const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
 
 export function facts({ meta }: Manifest): VersionFacts {
   const { artifacts } = fieldsIn(meta)
-  const texts = isObject(artifacts) ? Object.entries(artifacts).flatMap(textIn) : []
+  const texts = isObject(artifacts) ? textsIn(artifacts) : []
   const [first, ...others] = texts.map(fieldsOf)
   if (!first) return {}
   const [summary, ...lines] = first.get('description')?.split('\n') ?? []
@@ -36,9 +36,12 @@ export function facts({ meta }: Manifest): VersionFacts {
 }
 
 /** Binary packages come before the source package, which describes how they are built. */
-function textIn([file, one]: [string, unknown], _: number, all: [string, unknown][]): string[] {
-  const isAlone = all.every(([name]) => name.endsWith('.dsc'))
-  return isObject(one) && typeof one.text === 'string' && (isAlone || !file.endsWith('.dsc')) ? [one.text] : []
+function textsIn(artifacts: JsonObject): string[] {
+  const all = Object.entries(artifacts)
+  const binaries = all.filter(([file]) => !file.endsWith('.dsc'))
+  return (binaries.length > 0 ? binaries : all).flatMap(([, one]) =>
+    isObject(one) && typeof one.text === 'string' ? [one.text] : [],
+  )
 }
 
 /** By lowercase name. */
@@ -52,7 +55,7 @@ function fieldsOf(text: string): Map<string, string> {
 
 /** Of alternatives, the first one counts: `a (>= 1) | b, c:any [amd64]`. */
 function relationsIn(value: string | undefined, kind: VersionDependencyKind): VersionDependency[] {
-  return (value ?? '').split(',').flatMap((relation) => {
+  return (value ?? '').split(',', KEPT_DEPENDENCIES).flatMap((relation) => {
     const [, name, range = ''] = /^\s*([A-Za-z0-9][A-Za-z0-9.+-]*)(?::[\w-]+)?\s*(?:\(([^)]*)\))?/.exec(relation) ?? []
     return name === undefined ? [] : [{ name: canonicalName(name), range: range.trim(), kind }]
   })

@@ -1,7 +1,7 @@
 /** What the header of a package says about it. */
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records.js'
-import { factsOf, fieldsIn, linksOf, objectsIn, textOr } from '../text/facts.js'
+import { factsOf, fieldsIn, KEPT_DEPENDENCIES, linksOf, objectsIn, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 
 const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
@@ -21,7 +21,11 @@ export function facts({ meta }: Manifest): VersionFacts {
     licence: textOr(licence),
     authors: author === undefined ? [] : [author],
     links: linksOf({ homepage: url }),
-    dependencies: KINDS.flatMap(([field, kind]) => objectsIn(needed[field]).flatMap((one) => dependencyOf(one, kind))),
+    dependencies: KINDS.flatMap(([field, kind]) =>
+      objectsIn(needed[field])
+        .slice(0, KEPT_DEPENDENCIES)
+        .flatMap((one) => dependencyOf(one, kind)),
+    ),
     platforms: platform === undefined || platform === 'noarch' ? [] : [platform],
     readme: textOr(description),
   })

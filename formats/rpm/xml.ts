@@ -7,10 +7,11 @@ export function element(
   attributes: Readonly<Record<string, string | number | undefined>>,
   content = '',
 ): string {
-  const list = Object.entries(attributes).map(([key, value]) =>
-    value === undefined ? '' : ` ${key}="${xmlText(String(value))}"`,
-  )
-  return content === '' ? `<${name}${list.join('')}/>` : `<${name}${list.join('')}>${content}</${name}>`
+  // A package can have a hundred thousand elements, so no lists are made here.
+  let opening = name
+  for (const key in attributes)
+    if (attributes[key] !== undefined) opening += ` ${key}="${xmlText(String(attributes[key]))}"`
+  return content === '' ? `<${opening}/>` : `<${opening}>${content}</${name}>`
 }
 
 /** Characters that XML cannot contain are dropped. */

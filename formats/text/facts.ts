@@ -96,7 +96,7 @@ export function linksOf(links: { [K in keyof VersionLinks]: unknown }): VersionL
 
 const KEPT_TEXT = 2000
 const KEPT_WORDS = 50
-const KEPT_DEPENDENCIES = 1000
+export const KEPT_DEPENDENCIES = 1000
 export const KEPT_LAYERS = 1000
 
 /**

@@ -12,6 +12,7 @@ import {
 } from '../../../protocol/format/index-set.js'
 import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { HashName, HeldFile, RepositoryRecord, StoredBlob, VersionRecord } from '../../../protocol/records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Keyring } from '../openpgp/keyring.js'
@@ -166,7 +167,10 @@ export class RepositoryIndex {
       // A list that has lost its last entry stays, since clients are configured for it.
       if (!this.#merging) for (const path of Object.keys(notesOf(meta).lists)) this.#list(path)
     }
-    for await (const { name, versions } of packages.all()) this.#set(name, versions)
+    for await (const { name, versions } of packages.all()) {
+      if (pace.isDue) await pace.rest()
+      this.#set(name, versions)
+    }
   }
 
   #set(name: string, versions: VersionRecord[]): void {
