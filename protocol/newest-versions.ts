@@ -8,6 +8,8 @@ export interface VersionOrder {
   grammar: Grammar | undefined
   /** When a tag was last moved to each version, in milliseconds since 1970. */
   lastTags: ReadonlyMap<string, number>
+  /** Versions that clients cannot get. They may be among the newest, but do not use up the count. */
+  refused?: ReadonlySet<LabelledVersion>
 }
 
 /**
@@ -18,8 +20,18 @@ export interface VersionOrder {
 export function newestVersions(
   versions: readonly LabelledVersion[],
   most: number,
-  { grammar, lastTags }: VersionOrder,
+  order: VersionOrder,
 ): Set<LabelledVersion> {
+  const usable = versions.filter((version) => !order.refused?.has(version))
+  const candidates = usable.length < versions.length ? [versions, usable] : [versions]
+  return new Set(candidates.flatMap((some) => newestAmong(some, most, order)))
+}
+
+function newestAmong(
+  versions: readonly LabelledVersion[],
+  most: number,
+  { grammar, lastTags }: VersionOrder,
+): LabelledVersion[] {
   const releases: [LabelledVersion, ...LabelledVersion[]][] = []
   for (const version of grammar ? highestFirst(versions, grammar) : versions.toReversed()) {
     const release = releases.at(-1)
@@ -36,5 +48,5 @@ export function newestVersions(
   const tagged = last(({ record }) => lastTags.get(record.version))
   const newest = grammar && newestOf(versions, grammar)
   const shown = releases.filter((release) => release.some((version) => version === newest))
-  return new Set([releases, published, tagged, shown].flatMap((order) => order.slice(0, most).flat()))
+  return [releases, published, tagged, shown].flatMap((order) => order.slice(0, most).flat())
 }

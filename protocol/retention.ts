@@ -88,6 +88,8 @@ export interface RetentionInput {
   /** The time when a tag was last moved to each version, in milliseconds since 1970. Versions that never had a tag are left out. */
   lastTags: () => Promise<ReadonlyMap<string, number>>
   nowMs: number
+  /** Whether clients are refused the version, for example because of an advisory. Default: they get every one. */
+  isRefused?: (version: LabelledVersion) => boolean
 }
 
 interface ReadyRule {
@@ -130,12 +132,13 @@ export class Retention {
   async victims(
     name: string,
     versions: readonly LabelledVersion[],
-    { lastUses, lastTags, nowMs }: RetentionInput,
+    { lastUses, lastTags, nowMs, isRefused = () => false }: RetentionInput,
   ): Promise<Map<LabelledVersion, RetentionRule>> {
     const victims = new Map<LabelledVersion, RetentionRule>()
     const isFree = new Set(versions.filter((version) => !this.#alwaysStays(name, version)))
     if (isFree.size === 0) return victims
-    const order = { grammar: this.#grammar.release?.(name) ? undefined : this.#grammar, lastTags: await lastTags() }
+    const grammar = this.#grammar.release?.(name) ? undefined : this.#grammar
+    const order = { grammar, lastTags: await lastTags(), refused: new Set(versions.filter(isRefused)) }
     const chosen = this.#rules
       .filter(({ rule }) => this.#isOf(rule, name))
       .map((ready) => ({ rule: ready.rule, versions: this.#chosenBy(ready, versions, order, nowMs) }))

@@ -39,6 +39,7 @@ export function openRetentions(
     blobs,
     formats,
     open,
+    refuses: (record, version) => registry.members(record).some(({ repository }) => repository.judge?.(version)),
     uses,
     keptIn,
     restoreDays,

@@ -3,7 +3,7 @@
 import type pg from 'pg'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord, RetentionPolicy, Step, VersionKey } from '../../../protocol/records.js'
+import type { RepositoryRecord, RetentionPolicy, Step, VersionKey, VersionRecord } from '../../../protocol/records.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { heldFiles, type LabelledVersion, Retention, retainable } from '../../../protocol/retention.js'
 import { withholds } from '../../../protocol/rules/review.js'
@@ -17,6 +17,8 @@ export interface VictimsParts {
   metadata: Pick<Metadata, 'repositories' | 'access' | 'version'>
   formats: readonly Format[]
   open: (record: RepositoryRecord) => Repository
+  /** Whether a rule or an advisory refuses the version to clients. Default: none does. */
+  refuses?: (repository: RepositoryRecord, version: VersionRecord) => boolean
   uses: Uses
   removals: Pick<Removals, 'of'>
   nowMs: () => number
@@ -118,13 +120,14 @@ export class Victims {
     const last = (await this.#repository.package(name))?.last ?? 0
     const found = await retainable(this.#format, this.#repository, name)
     if (!found) return nothing
-    const { pool, nowMs, removals } = this.#parts
+    const { pool, nowMs, removals, refuses } = this.#parts
     // A version that nobody can use yet must not displace one that is in use.
     const usable = found.versions.filter(({ record }) => !withholds(record.review))
     const chosen = await this.#retention.victims(name, usable, {
       lastUses: (versions) => this.#lastUses(versions),
       lastTags: () => lastTags(pool, this.#record.scope, name),
       nowMs: nowMs(),
+      isRefused: ({ record }) => refuses?.(this.#record, record) === true,
     })
     if (chosen.size === 0) return nothing
     // What somebody restored stays: the rules would choose it again every day.
