@@ -8,8 +8,9 @@ import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { collectGarbage } from '../../primary/packages/repositories/garbage.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
+import { markOf } from '../../protocol/metadata/review-mark.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import { type Digest, FLEET, type HeldFile, type Step, type StoredBlob } from '../../protocol/records.js'
+import { type Digest, FLEET, type HeldFile, type Manifest, type Step, type StoredBlob } from '../../protocol/records.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 
@@ -123,15 +124,27 @@ describe('a blob is deleted only when it is unreferenced, in no running transfer
     assert.equal(await blobs.has(second.digest), true)
   })
 
+  it('garbage collection keeps what a rejection brings back as long as the removed version can be restored', async () => {
+    const [released, waiting] = [await write('released'), await write('waiting')]
+    const before = manifestOf('g', '1', 'g-1', released)
+    const held = manifestOf('g', '1', 'g-1', waiting)
+    const mark = markOf({ state: 'held', reasons: [], since: before.publishedAt, by: 'x', arrived: [], before })
+    await commit({ kind: 'publish', manifest: before })
+    await commit({ kind: 'publish', manifest: { ...held, files: [...held.files, mark] } })
+    await commit({ kind: 'remove', package: 'g', version: '1' })
+    assert.equal(await run(531), 0)
+    assert.equal(await run(533), 2)
+  })
+
   it('garbage collection deletes the files of a deleted repository once it cannot be restored', async () => {
     const bytes = await write('in a repository that goes')
     const record = repositoryRecord('going')
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'going', record }], by: 'admin' })
     await ledger.commit({ scope: record.scope, steps: [publish('f', '1', 'f-1', bytes)], by: 'x' })
-    assert.equal(await run(510), 0)
+    assert.equal(await run(540), 0)
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'going', record: null }], by: 'admin' })
-    assert.equal(await run(539), 0)
-    assert.equal(await run(541), 1)
+    assert.equal(await run(569), 0)
+    assert.equal(await run(571), 1)
     assert.equal(await blobs.has(bytes.digest), false)
   })
 
@@ -152,13 +165,13 @@ describe('a blob is deleted only when it is unreferenced, in no running transfer
   })
 })
 
-function publish(name: string, version: string, path: string, stored: StoredBlob): Step {
+function manifestOf(name: string, version: string, path: string, stored: StoredBlob): Manifest {
   const files: HeldFile[] = [{ path, ...stored }]
-  return {
-    kind: 'publish',
-    manifest: { package: name, version, files, meta: '{}', publishedAt: '2026-01-01T00:00:00.000Z' },
-    tags: [],
-  }
+  return { package: name, version, files, meta: '{}', publishedAt: '2026-01-01T00:00:00.000Z' }
+}
+
+function publish(name: string, version: string, path: string, stored: StoredBlob): Step {
+  return { kind: 'publish', manifest: manifestOf(name, version, path, stored), tags: [] }
 }
 
 async function* once(text: string): AsyncGenerator<Uint8Array> {

@@ -17,19 +17,24 @@ export function filesOfReview({ files, review }: VersionRecord): HeldFile[] {
   return [...storedFiles(review.before?.files ?? []), ...review.arrived].filter((file) => !includesFile(files, file))
 }
 
-/** `scopes`: of the repositories that count. Default: all that ever existed. */
+/**
+ * `scopes`: of the repositories that count. Default: all that ever existed. `removedSince`: versions count, too, that were removed after
+ * this time (ISO 8601). No index finds those, so it reads every version.
+ */
 export async function* blobsOfReviews(
   database: Queryable,
   scopes?: readonly string[],
+  removedSince?: string,
 ): AsyncGenerator<{ stored: HeldFile; scope: string }, void, undefined> {
+  const orRemoved = removedSince === undefined ? '' : `or substring(value from '"removedAt":"([^"]+)"') > $5`
   for (let after = ['', '', '']; ; ) {
     const { rows } = await database.query<Record<'scope' | 'name' | 'sub' | 'value', string>>(
       // The conditions repeat those of the index `record_review`, so that the query uses it.
       `select scope, name, sub, value from record
-       where kind = 'version' and until is null and value like '%"review":{"state":%' and value not like '%"removedAt":%'
+       where kind = 'version' and until is null and value like '%"review":{"state":%' and (value not like '%"removedAt":%' ${orRemoved})
          and substring(value from '"review":\\{"state":"([a-z]+)"') = 'held' and ($4::text[] is null or scope = any($4))
          and (scope, name, sub) > ($1, $2, $3) order by scope, name, sub limit ${PAGE}`,
-      [...after, scopes ?? null],
+      [...after, scopes ?? null, ...(removedSince === undefined ? [] : [removedSince])],
     )
     for (const { scope, name, sub, value } of rows) {
       for (const stored of filesOfReview(unmarked(JSON.parse(value) as VersionRecord))) yield { stored, scope }
@@ -40,8 +45,12 @@ export async function* blobsOfReviews(
 }
 
 /** The sizes of these blobs, by digest. */
-export async function keptForReviews(database: Queryable, scopes?: readonly string[]): Promise<Map<Digest, number>> {
+export async function keptForReviews(
+  database: Queryable,
+  scopes?: readonly string[],
+  removedSince?: string,
+): Promise<Map<Digest, number>> {
   const sizes = new Map<Digest, number>()
-  for await (const { stored } of blobsOfReviews(database, scopes)) sizes.set(stored.digest, stored.size)
+  for await (const { stored } of blobsOfReviews(database, scopes, removedSince)) sizes.set(stored.digest, stored.size)
   return sizes
 }

@@ -2,10 +2,10 @@
  * Deletes blobs that no record has referred to for the grace period: uploads that were refused, files that were replaced, files whose time
  * for being restored is over, and those of deleted repositories. Nobody restores old generations of an index set (protocol/format/index-set.ts).
  *
- * The files of a snapshot stay for as long as it exists, and those that a held version would replace stay until the decision.
- * Uploads go on meanwhile. Whoever refers to a blob has either just written it,
- * which makes it new, or has seen a record that keeps it for at least another grace period. The grace period is longer than anything takes
- * from there to its commit.
+ * The files of a snapshot stay for as long as it exists, and those that a held version would replace stay until the decision, or
+ * until that version can no longer be restored. Uploads go on meanwhile. Whoever refers to a blob has either just written it, which makes it
+ * new, or has seen a record that keeps it for at least another grace period. The grace period is longer than anything takes from there to
+ * its commit.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
@@ -61,7 +61,7 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
   }
   const scopes = await scopesWithFiles(options)
   const isInSnapshot = await options.metadata.snapshots.keeper()
-  const reviewed = await keptForReviews(options.pool, scopes)
+  const reviewed = await keptForReviews(options.pool, scopes, new Date(nowMs() - options.restoreMs).toISOString())
   let batch: Candidate[] = []
   const examine = async () => {
     signal?.throwIfAborted()
