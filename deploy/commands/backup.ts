@@ -106,7 +106,7 @@ async function create(
         [
           `${isFull ? 'Full' : 'Incremental'} backup ${id}: ${changes} changes; ${added} new blobs, ${size(addedBytes)} read.`,
           ...(own ? [`The key is in ${vault.place}, too: keep that folder as safe as the primary.`] : []),
-          ...(absent > 0 ? [`${absent} recorded blobs are not at the primary and were left out.`] : []),
+          ...(absent > 0 ? [leftOutSentence(absent)] : []),
           ...(damaged.length > 0 ? [`Damaged at the primary, and left out: ${damaged.join(', ')}.`] : []),
         ].join('\n'),
       )
@@ -120,6 +120,10 @@ async function create(
   } finally {
     await stopped?.release()
   }
+}
+
+function leftOutSentence(count: number): string {
+  return `${count} recorded blobs were not at the primary and were left out. Those of replaced and removed files are deleted in time; the job scrub names those that are lost.`
 }
 
 async function list(folder: string | undefined, flags: Flags, terminal: Terminal): Promise<void> {
@@ -159,10 +163,15 @@ async function verify(
       onProgress: (files) => files % 1000 === 0 && progress(terminal, `${files} files`),
     })
     const count = without.includes('blobs') ? null : blobs.count
-    print(terminal, flags, { ...report, fleet, at, changes, keys: !without.includes('keys'), blobs: count }, () =>
-      report.damaged.length === 0
-        ? `The backup ${report.backup} is whole: ${report.files} files, ${changes} changes, ${count ?? 'no'} blobs`
-        : `Missing or damaged in the backup ${report.backup}:\n${report.damaged.join('\n')}`,
+    const { leftOut = 0 } = blobs
+    const found = { ...report, fleet, at, changes, keys: !without.includes('keys'), blobs: count, leftOut }
+    print(terminal, flags, found, () =>
+      [
+        report.damaged.length === 0
+          ? `The backup ${report.backup} is whole: ${report.files} files, ${changes} changes, ${count ?? 'no'} blobs`
+          : `Missing or damaged in the backup ${report.backup}:\n${report.damaged.join('\n')}`,
+        ...(leftOut > 0 ? [leftOutSentence(leftOut)] : []),
+      ].join('\n'),
     )
     if (report.damaged.length > 0) ended(EXIT.mismatch)
   })

@@ -57,6 +57,7 @@ function planText({ at, changes, published, nodes }: DowngradePlan, isDryRun: bo
     ...(rows.length > 0 ? [table(['REPOSITORY', 'PUBLISHED SINCE', 'VERSION'], rows), ''] : []),
     `The primary ${is} as it was at ${at}; ${changes} later changes ${are} taken back.`,
     'Passwords, rights and tokens go back, too: revoke again what was revoked since.',
+    'So do rules and advisories: block and import again what was blocked and imported since.',
     ...(nodes === 'rejoin'
       ? [
           'The registry had no recovery key, so nodes must be joined again, and other primaries need empty data folders.',

@@ -118,7 +118,12 @@ function restoredText(
   return [
     `${data} has the primary of the backup ${backup}; ${copied} blobs were copied.${epoch === null ? '' : ` Epoch ${epoch} begins.`}`,
     momentText(report, target),
-    ...(report.lost ? ['Rights, users and tokens are as they were then: revoke again what was revoked since.'] : []),
+    ...(report.lost
+      ? [
+          'Rights, users and tokens are as they were then: revoke again what was revoked since.',
+          'So are rules and advisories: block and import again what was blocked and imported since.',
+        ]
+      : []),
     ...(again > 0 ? [`${again} blobs are fetched from upstreams when they are asked for.`] : []),
     ...(lost(report) > 0 ? [`${lost(report)} blobs are missing; nodes are asked for them once the primary runs.`] : []),
     ...(epoch === null

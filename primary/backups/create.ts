@@ -82,16 +82,18 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
     const blobs = await addBlobs(vault, { content, key, sealing, recorded, isFull: !base, signal, onProgress })
     checkLock()
     const before = base?.blobs ?? { count: 0, bytes: 0, lists: [] }
+    const { added, absent, damaged } = blobs
+    const leftOut = (base?.blobs.leftOut ?? 0) + absent + damaged.length
     const id = await vault.add({
       ...{ layout: 2, cairn, fleet, at, reason, ...database, keys: keys.digest },
       blobs: {
         count: before.count + (base ? blobs.added : blobs.count),
         bytes: before.bytes + (base ? blobs.addedBytes : blobs.bytes),
         lists: [...before.lists, ...blobs.lists],
+        ...(leftOut > 0 && { leftOut }),
       },
     })
     if (without.length === 0) await vault.removeCopy()
-    const { added, absent, damaged } = blobs
     const addedBytes = blobs.addedBytes + bytes + keys.bytes
     return { id, isFull: !base, changes: database.number, added, addedBytes, absent, damaged }
   })
@@ -173,6 +175,7 @@ async function positionOf(
      left join (select epoch, number from checkpoint order by epoch desc, number desc limit 1) c on true`,
   )
   const [row] = rows
+  const audit = Number(row?.audit ?? 0)
   return {
     ...(row?.begun ? { begunAt: row.begun.toISOString() } : {}),
     epoch: Number(row?.epoch ?? 1),
@@ -180,9 +183,16 @@ async function positionOf(
     leaf: row?.leaf ?? '',
     reached: {
       checkpoint: { epoch: Number(row?.c_epoch ?? 0), number: Number(row?.c_number ?? 0) },
-      audit: Number(row?.audit ?? 0),
+      audit,
+      auditAt: await timeOfAudit(client, audit),
     },
   }
+}
+
+/** '' if the audit trail has no such entry. */
+async function timeOfAudit(client: pg.Client, id: number): Promise<string> {
+  const { rows } = await client.query<{ at: Date }>('select at from audit where id = $1', [id])
+  return rows[0]?.at.toISOString() ?? ''
 }
 
 /** The newest backup of which the database is a continuation. Throws `conflict` if the place belongs to another primary. */
@@ -201,6 +211,8 @@ async function newestFitting(
     const isOld = Date.parse(at) - Date.parse(manifest.fullAt) > FULL_EVERY_MS
     if (manifest.key !== key || isOld || manifest.without.includes('blobs')) continue
     if (JSON.stringify(manifest.migrations) !== migrations) continue
+    // A rescue continues the log, but begins the audit trail again.
+    if (manifest.reached.auditAt !== (await timeOfAudit(client, manifest.reached.audit))) continue
     // After a restore, the same numbers stand for other changes.
     const { rows } = await client.query<{ leaf: string }>(
       "select encode(leaf, 'base64') as leaf from log where number = $1",

@@ -162,6 +162,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
   describe('after a rescue from one eager node', () => {
     let stopRescued: () => Promise<void>
     let packages: string
+    let environment: Record<string, string>
 
     before(async () => {
       await replaceWhileHeld('third')
@@ -204,6 +205,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
       await fleet.stopPrimary()
 
       const rescued = { ...settings, data: join(fleet.dir, 'rescued'), databaseUrl: await newDatabase() }
+      environment = { CAIRN_DATA: rescued.data, CAIRN_DATABASE_URL: rescued.databaseUrl ?? '', CAIRN_BACKUP: 'backups' }
       const program = { root: packageRoot(), version: '0.0.0-test' }
       const recovery = parseRecoveryKey(await readFile(join(fleet.dir, 'key'), 'utf8'))
       const asked = { recovery, nodes: fleet.nodeUrls, restored: false, waitMs: 120_000, onProgress: () => undefined }
@@ -221,6 +223,11 @@ describe('a registry with advisories, held versions, snapshots and retention rul
 
     it('the primary blocks malware from its first request on', async () => {
       assert.ok(await isBlocked('evil'))
+    })
+
+    it('the next backup is a full one, because the audit trail has begun again', async () => {
+      const { out, err } = await cairn(['backup', 'create'], { folder: fleet.dir, environment })
+      assert.match(out, /^Full backup/, err)
     })
 
     it('paused jobs stay paused, and no schedule is overdue', async () => {

@@ -153,6 +153,7 @@ describe('backups at a place', () => {
     for (const more of [[], ['--recovery-key-file', 'recovery.key']]) {
       const whole = await run('verify', ...more)
       assert.deepEqual([whole.code, /is whole/.test(whole.out)], [0, true], whole.err)
+      assert.match(whole.out, /^1 recorded blobs were not at the primary/m)
     }
     const all = (await readdir(join(dir, 'place'), { recursive: true })).filter((path) =>
       /(rows|blobs)\/..\/\w+/.test(path),

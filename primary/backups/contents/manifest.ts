@@ -39,14 +39,21 @@ const shape = z.object({
   number: whole,
   /** Hash of the last entry of the log, base64; '' for an empty log. */
   leaf: z.string(),
-  /** Where the next incremental backup goes on. */
-  reached: z.object({ checkpoint: z.object({ epoch: whole, number: whole }), audit: whole }),
+  /** Where the next incremental backup goes on. `auditAt`: the time of that entry of the audit trail. Earlier releases left it out. */
+  reached: z.object({
+    checkpoint: z.object({ epoch: whole, number: whole }),
+    audit: whole,
+    auditAt: z.string().optional(),
+  }),
   migrations: migrationsShape,
   /** Chunks of rows in Postgres' text format, by digest. */
   tables: z.array(z.object({ name: z.string(), columns: z.array(z.string()), chunks: z.array(digestShape) })),
   keys: digestShape,
-  /** `lists`: files with a line for each blob, with its digest and size. A blob can be in several of them. */
-  blobs: z.object({ count: whole, bytes: whole, lists: z.array(digestShape) }),
+  /**
+   * `lists`: files with a line for each blob, with its digest and size. A blob can be in several of them. `leftOut`: how many recorded blobs
+   * were absent or damaged at the primary, if any. Earlier releases did not say so.
+   */
+  blobs: z.object({ count: whole, bytes: whole, lists: z.array(digestShape), leftOut: whole.optional() }),
 })
 
 export type VaultManifest = z.infer<typeof shape>
