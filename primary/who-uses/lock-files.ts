@@ -7,6 +7,7 @@ import { packageKey } from '../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../protocol/advisories/affects.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
+import { pastLimit } from '../../protocol/reading/budget.js'
 import type { VersionKey } from '../../protocol/records.js'
 import { inTransaction } from '../database/postgres/transaction.js'
 import { isStorable } from './ingredient-table.js'
@@ -43,7 +44,7 @@ export class SavedLockFiles {
     format: Format,
     locked: readonly VersionKey[],
   ): Promise<SavedLockFile> {
-    if (locked.length > MOST_VERSIONS) throw new RegistryError('too_large', 'The lock file names too many versions')
+    if (locked.length > MOST_VERSIONS) throw pastLimit('The lock file', MOST_VERSIONS, 'versions')
     const entries = locked
       .map((one) => ({ key: packageKey(format.name, canonicalName(format, one.package)), version: one.version }))
       .filter(({ key, version }) => isStorable(key) && isStorable(version))

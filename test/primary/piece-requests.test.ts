@@ -30,7 +30,8 @@ describe('requesting lost pieces from nodes', () => {
     requests.listen(() => false)
     requests.listen((wanted) => told.push(wanted) > 0)
     const asked = ask(requests)
-    assert.deepEqual(told, [{ scope: 'scope', digest: stored.digest, first: 1, count: 1 }])
+    const { digest, size, root } = stored
+    assert.deepEqual(told, [{ scope: 'scope', digest, size, root, first: 1, count: 1 }])
     const spoiled = { ...second, bytes: second.bytes.map((byte, at) => (at === 0 ? byte ^ 1 : byte)) }
     for (const [first, piece] of [
       [1, spoiled] as const,
