@@ -64,7 +64,7 @@ export async function inspect(
   waive?: (reason: string) => void,
 ): Promise<Inspection['result']> {
   const inspection = new Inspection(waive)
-  for await (const _ of inspection.watch(bytes.read(undefined, signal)));
+  for await (const _ of inspection.watch(bytes.read(undefined, signal), { client: 'uploaded files', signal }));
   return inspection.result
 }
 

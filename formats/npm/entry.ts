@@ -25,7 +25,7 @@ export interface Facts {
 
 const MOST_FIELDS = 2000
 /** Every node applies an entry, and every packument and page of the package reads it. */
-const MOST_BYTES = 256 * 1024
+export const ENTRY_BYTES = 256 * 1024
 
 /** For objects from outside that are copied field by field, which takes seconds for very many. Throws `too_large`. */
 export function checkFields(what: string, ...values: unknown[]): void {
@@ -55,18 +55,21 @@ export function writeEntry(entry: JsonObject, facts: Facts): string {
   return orderEntry(withoutBulk({ ...entry, dist }))
 }
 
-/** Leaves out the largest fields until the entry fits. The `exports` of a package of icons can have megabytes, and no installer reads them. */
-function withoutBulk(entry: JsonObject): JsonObject {
+/**
+ * Leaves out the largest fields until the entry fits. The `exports` of a package of icons can have megabytes, and installers read them from
+ * the tarball. Throws `too_large`.
+ */
+export function withoutBulk(entry: JsonObject): JsonObject {
   const sizes = Object.keys(entry).map((field) => ({ field, size: JSON.stringify([field, entry[field]]).length }))
   let total = sizes.reduce((sum, { size }) => sum + size, 0)
   const kept = { ...entry }
   for (const { field, size } of sizes.sort((a, b) => b.size - a.size)) {
-    if (total <= MOST_BYTES) break
+    if (total <= ENTRY_BYTES) break
     if (NEEDED.has(field) || size < 1024) continue
     delete kept[field]
     total -= size
   }
-  if (total > MOST_BYTES) throw pastLimit('The manifest of the version', MOST_BYTES, 'bytes')
+  if (total > ENTRY_BYTES) throw pastLimit('The manifest of the version', ENTRY_BYTES, 'bytes')
   return kept
 }
 
@@ -139,8 +142,8 @@ const SHORT = [
   'funding',
 ]
 const SHORT_SET = new Set(SHORT)
-/** What installers and rules read. */
-const NEEDED = new Set([...SHORT, 'dist', 'scripts', 'license', 'licenses'])
+/** What installers and the registry itself read. */
+const NEEDED = new Set([...SHORT, 'dist', 'scripts', 'license', 'licenses', 'publishConfig'])
 const OPENING = '{"dist":{"tarball":"'
 const ATTESTATIONS = ',"attestations":{"url":"'
 

@@ -11,11 +11,11 @@ import { membersOf } from '../text/json-members.js'
 import { isoTime } from '../text/time.js'
 import { checkFields, orderEntry } from './entry.js'
 import { promisedBy } from './integrity.js'
+import { MANIFEST_VALUES } from './manifest.reader.js'
 import { tarballPath } from './name.js'
 import { notesOf, readNotes, text, writeNotes } from './notes.js'
 import { attestationsPath } from './provenance.js'
 import { hasInstallScript } from './published-entry.js'
-import { MANIFEST_VALUES } from './tarball.js'
 
 const MAX_VERSION = 256
 const VERSIONS = 'versions'

@@ -9,16 +9,18 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import { pace } from '../../protocol/reading/pace.js'
+import { clientOf } from '../../protocol/reading/reader.js'
 import type { HeldFile, Package, Position, Step } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { decodeBase64 } from '../text/base64-stream.js'
-import { isObject, type JsonObject, own, parseJson } from '../text/json.js'
+import { type JsonObject, own } from '../text/json.js'
 import { scanJson } from '../text/json-stream.js'
 import { refusePrivacy } from './access.js'
 import { edit } from './edit.js'
 import { DOCUMENT_LIMIT } from './edit.reader.js'
-import { checkFields, writeEntry } from './entry.js'
+import { writeEntry } from './entry.js'
+import { readPublishDocument } from './manifest.reader.js'
 import {
   bundlePath,
   checkFileName,
@@ -34,7 +36,7 @@ import { attestationsPath, type Provenance, parseBundle } from './provenance.js'
 import { checkPublish, type PublishedVersion, type ReceivedTarball } from './publish-body.js'
 import { entryFor, hasInstallScript } from './published-entry.js'
 import { isPublished, PUBLISHED_TAGS } from './republish.js'
-import { type Inspected, Inspection, MANIFEST_VALUES } from './tarball.js'
+import { type Inspected, Inspection } from './tarball.js'
 
 type PackageCall = RouteCall<{ package: string }>
 
@@ -58,9 +60,7 @@ export async function putPackage(call: PackageCall): Promise<Reply> {
   })
   const [tarball] = tarballs
   if (!tarball) return edit(call, text)
-  if (pace.isDue) await pace.rest()
-  const document = parseJson(text, 'The body', MANIFEST_VALUES)
-  if (!isObject(document)) throw new RegistryError('invalid', 'The body is not an object')
+  const document = await readPublishDocument(text, undefined, clientOf(call.request, call.principal))
   return publish(call, target, document, tarball)
 }
 
@@ -89,7 +89,7 @@ async function receive(
   const known = await call.repository.package(name)
   if (!known) await checkNew(call)
   const inspection = new Inspection(call.request.imported?.waive)
-  const stored = await target.receive(inspection.watch(decodeBase64(data)), {
+  const stored = await target.receive(inspection.watch(decodeBase64(data), clientOf(call.request, call.principal)), {
     hashes: HASHES,
     limit: TARBALL_LIMIT,
     signal: call.request.signal,
@@ -117,7 +117,6 @@ async function publish(
   tarball: Tarball,
 ): Promise<Reply> {
   const { package: name } = call.params
-  checkFields('A list of tags or attachments', document['dist-tags'], document._attachments)
   if (await isPublished(call, target, document, tarball)) return acceptedReply(name, tarball.known?.last ?? 0)
   if (pace.isDue) await pace.rest()
   const published = checkPublish(document, name, tarball, call.request.imported ? [] : ['latest'])

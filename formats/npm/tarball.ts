@@ -4,10 +4,11 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import { pace } from '../../protocol/reading/pace.js'
+import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { watchTgz } from '../archive/gunzip.js'
 import type { TarFile } from '../archive/tar.js'
-import { isObject, type JsonObject, parseJson } from '../text/json.js'
+import type { JsonObject } from '../text/json.js'
+import { MANIFEST_BYTES, readPackageJson } from './manifest.reader.js'
 
 export interface Inspected {
   /** The package.json in the tarball. */
@@ -19,9 +20,6 @@ export interface Inspected {
   unpackedSize: number
 }
 
-const MANIFEST_BYTES = 4 * 1024 * 1024
-/** Packages of icons have tens of thousands of `exports`. */
-export const MANIFEST_VALUES = 300_000
 const README_BYTES = 64 * 1024
 const README = /^readme(?:\.[a-z]{1,10})?$/i
 
@@ -42,14 +40,13 @@ export class Inspection {
   }
 
   /** Yields the same bytes. The stream only ends normally when the tarball is complete and valid. Throws `invalid`. */
-  async *watch(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  async *watch(body: AsyncIterable<Uint8Array>, client: ReadingClient): AsyncGenerator<Uint8Array, void, undefined> {
     yield* watchTgz(body, {
       file: (file) => this.#file(file),
       content: (file, bytes) => this.#content(file, bytes),
       link: (path) => this.#link(path),
     })
-    if (pace.isDue) await pace.rest()
-    this.#result = this.#conclude()
+    this.#result = await this.#conclude(client)
   }
 
   /** Available after `watch` has finished. */
@@ -58,14 +55,10 @@ export class Inspection {
     return this.#result
   }
 
-  #conclude(): Inspected {
+  async #conclude(client: ReadingClient): Promise<Inspected> {
     if (!this.#manifest) throw invalid('The tarball has no package.json in its top folder')
-    // npm's own parser accepts a byte order mark.
-    const bytes = this.#manifest.subarray(this.#manifest.indexOf('\ufeff') === 0 ? 3 : 0)
-    const manifest = parseJson(bytes, "The tarball's package.json", MANIFEST_VALUES)
-    if (!isObject(manifest)) throw invalid("The tarball's package.json is not an object")
     return {
-      manifest,
+      manifest: await readPackageJson(this.#manifest, undefined, client),
       readme: this.#readme && { filename: this.#readme.filename, text: this.#readme.bytes.toString('utf8') },
       hasShrinkwrap: this.#hasShrinkwrap,
       hasBindingGyp: this.#hasBindingGyp,

@@ -70,7 +70,7 @@ export const COSTLY_PACKAGES: CostlyRequest[] = [
       return JSON.stringify(publishDocument({ name: 'needy', version: '1.0.0', dependencies }))
     },
     status: 413,
-    says: /10,000 dependencies/,
+    says: /256 KiB/,
   },
   {
     what: 'an npm package with 100,000 fields',
