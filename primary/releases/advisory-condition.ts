@@ -70,7 +70,8 @@ export async function advisoryCondition(
         uncovered.add(`Cairn reads no advisories about the ${format.name} packages in ${own}`)
         continue
       }
-      if (parts.lists.coverage(format.name) === 'none') doubts.add(`No source of advisories covers ${format.name}`)
+      if (parts.lists.coverage(format.name) === 'none')
+        doubts.add(`No source of advisories covers ${format.name}, or its list cannot be read`)
       for (const { advisory, blocks, isCertain } of advisorOf(repository, format).findingsOn(name, subject, least)) {
         const line = `${label}: ${advisory.id} (${advisory.severity})`
         if (blocks) affected.add(line)

@@ -120,7 +120,8 @@ class LayerStack {
   #isGone(path: string): boolean {
     const gone = this.#gone
     for (let end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
-      this.#budget.spend('entries')
+      // Looking a path up takes as long as the path is.
+      this.#budget.spend('entries', Math.ceil(end / 64))
       if (gone.has(path.slice(0, end)) || gone.has(path.slice(0, end + 1))) return true
     }
     return gone.has(path) || gone.has('')

@@ -41,7 +41,8 @@ export function parseQuestion(
 ): UseQuestion {
   const advisories = withId(text)
   if (advisories.length > 0) return { suspects: suspectsOf(advisories, formats), advisories, versions: undefined }
-  if (ADVISORY_ID.test(text)) throw new RegistryError('missing', `No source of advisories here has ${text}`)
+  if (ADVISORY_ID.test(text))
+    throw new RegistryError('missing', `No list of advisories that can be read here has ${text}`)
   const [, name, versions] = /^(@?[^@\s=<>*\0]+)(?:(?:@|==|\s+(?!\s)|(?=[<>]))([^\0]+))?$/.exec(text) ?? []
   if (name === undefined)
     throw new RegistryError('invalid', 'Name an advisory, or one package as NAME or NAME@VERSIONS', { code: 'usage' })

@@ -226,6 +226,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     })
 
     it('the next backup is a full one, because the audit trail has begun again', async () => {
+      await writeFile(join(fleet.dir, 'rescued/version'), 'cairn primary 1\n')
       const { out, err } = await cairn(['backup', 'create'], { folder: fleet.dir, environment })
       assert.match(out, /^Full backup/, err)
     })

@@ -164,6 +164,15 @@ describe('packages in layers', () => {
     assert.deepEqual((await found([lower, upper])).urls, [])
   })
 
+  it('says that it has stopped at packages that lie in too many folders', async () => {
+    const content = '{"name":"x","version":"1.0.0"}'
+    const entries = Array.from({ length: 200 }, (_, at) => [
+      { name: 'x', type: 'L', content: `${at}/${'a/'.repeat(1900)}node_modules/x/package.json` },
+      { name: 'long', content },
+    ])
+    assert.match((await found([entries.flat()])).gaps.join(), /more than 10,000,000 entries/)
+  })
+
   it('takes licences from the packages themselves, and from the copyright files of Debian', async () => {
     const { packages } = await found([
       Object.entries({
