@@ -79,6 +79,8 @@ describe('nothing in a reply depends on what the reader may not see', () => {
       ...['eve', 'anonymous'].flatMap((name) => [
         ...(name === 'eve' ? [grant(name, 'rpms'), grant(name, 'npms')] : []),
         grant(name, 'rpms', { path: 'hush/', ...denied }),
+        // The signed index of a repository lists all its packages.
+        grant(name, 'rpms', { path: 'repodata/', ...denied }),
         grant(name, 'npms', { path: 'hush-', ...denied }),
       ]),
       ...['bob', 'eve', 'anonymous'].flatMap((name) => [
@@ -90,6 +92,7 @@ describe('nothing in a reply depends on what the reader may not see', () => {
     await publishVisible()
     for (const one of await everything()) first.set(...one)
     await publishHidden()
+    await fleet.indexer.settled()
   })
   after(() => fleet.close())
 

@@ -1,6 +1,7 @@
 /** HTTPS with certificates from files that are renewed while clients are connected. */
 import assert from 'node:assert/strict'
-import { copyFile, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
+import { renameSync } from 'node:fs'
+import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { Agent, type RequestOptions, request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,14 +26,10 @@ describe('https', () => {
   after(() => rm(dir, { recursive: true }))
 
   const use = async (name: string) => {
-    // Writes new files and renames them, as renewal tools do.
-    for (const [from, to] of [
-      [`${name}.key`, files.keyFile],
-      [`${name}.crt`, files.certFile],
-    ] as const) {
-      await copyFile(join(dir, from), `${to}.new`)
-      await rename(`${to}.new`, to)
-    }
+    // Writes new files and renames them, as renewal tools do. No pause between the two may last longer than two looks of the server.
+    await copyFile(join(dir, `${name}.key`), `${files.keyFile}.new`)
+    await copyFile(join(dir, `${name}.crt`), `${files.certFile}.new`)
+    for (const file of [files.keyFile, files.certFile]) renameSync(`${file}.new`, file)
   }
 
   withEachEngine('a renewed certificate is used for new connections, and open ones continue', async (t) => {
