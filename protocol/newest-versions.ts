@@ -8,8 +8,8 @@ export interface VersionOrder {
   grammar: Grammar | undefined
   /** When a tag was last moved to each version, in milliseconds since 1970. */
   lastTags: ReadonlyMap<string, number>
-  /** Versions that clients cannot get. They may be among the newest, but do not use up the count. */
-  refused?: ReadonlySet<LabelledVersion>
+  /** Versions that clients do not install. They may be among the newest, but do not use up the count. Default: none. */
+  unusable?: ReadonlySet<LabelledVersion> | undefined
 }
 
 /**
@@ -22,7 +22,7 @@ export function newestVersions(
   most: number,
   order: VersionOrder,
 ): Set<LabelledVersion> {
-  const usable = versions.filter((version) => !order.refused?.has(version))
+  const usable = versions.filter((version) => !order.unusable?.has(version))
   const candidates = usable.length < versions.length ? [versions, usable] : [versions]
   return new Set(candidates.flatMap((some) => newestAmong(some, most, order)))
 }

@@ -88,8 +88,8 @@ export interface RetentionInput {
   /** The time when a tag was last moved to each version, in milliseconds since 1970. Versions that never had a tag are left out. */
   lastTags: () => Promise<ReadonlyMap<string, number>>
   nowMs: number
-  /** Whether clients are refused the version, for example because of an advisory. Default: they get every one. */
-  isRefused?: (version: LabelledVersion) => boolean
+  /** See `VersionOrder`. */
+  unusable?: VersionOrder['unusable']
 }
 
 interface ReadyRule {
@@ -132,13 +132,13 @@ export class Retention {
   async victims(
     name: string,
     versions: readonly LabelledVersion[],
-    { lastUses, lastTags, nowMs, isRefused = () => false }: RetentionInput,
+    { lastUses, lastTags, nowMs, unusable }: RetentionInput,
   ): Promise<Map<LabelledVersion, RetentionRule>> {
     const victims = new Map<LabelledVersion, RetentionRule>()
     const isFree = new Set(versions.filter((version) => !this.#alwaysStays(name, version)))
     if (isFree.size === 0) return victims
     const grammar = this.#grammar.release?.(name) ? undefined : this.#grammar
-    const order = { grammar, lastTags: await lastTags(), refused: new Set(versions.filter(isRefused)) }
+    const order = { grammar, lastTags: await lastTags(), unusable }
     const chosen = this.#rules
       .filter(({ rule }) => this.#isOf(rule, name))
       .map((ready) => ({ rule: ready.rule, versions: this.#chosenBy(ready, versions, order, nowMs) }))

@@ -61,7 +61,13 @@ export function backupCommand(terminal: Terminal, ended: (code: number) => void)
     .option('--keys <folder>', 'folder with the primary’s keys, for a backup without keys')
     .action(async (folder: string | undefined, flags: RestoreFlags) => {
       const { repository, recoveryKeyFile, inPlace, as } = flags
-      if (repository === undefined ? as !== undefined : folder !== undefined || inPlace || !recoveryKeyFile)
+      if (repository !== undefined && (folder !== undefined || inPlace))
+        throw new RegistryError(
+          'invalid',
+          '--repository uses the running primary’s backups: leave out the folder and --in-place',
+          { code: 'usage' },
+        )
+      if (repository === undefined ? as !== undefined : !recoveryKeyFile)
         throw new RegistryError('invalid', '--repository needs --recovery-key-file, --as needs --repository', {
           code: 'usage',
         })

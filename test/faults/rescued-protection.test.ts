@@ -94,6 +94,17 @@ describe('a registry with advisories, held versions, snapshots and retention rul
   })
   after(() => Promise.allSettled([database?.end(), fleet?.close(), upstream?.close()]))
 
+  it('retention keeps the last version that can be installed beside a newer one that is malware', async () => {
+    await run('repo create hijacked --format npm --public')
+    await publishNpm(fleet, 'hijacked', 'evil', '0.8.0', '0.9.0', '1.0.0')
+    await run('retention add hijacked old --newest 1')
+    const { items } = await api('POST', 'repositories/hijacked/retention/preview', {})
+    assert.deepEqual(
+      items.map(({ version }: { version: string }) => version),
+      ['0.8.0'],
+    )
+  })
+
   it('the files that held versions need stay through garbage collection, a backup and a restore', async () => {
     await replaceWhileHeld('first')
     await remote('waiting')

@@ -110,6 +110,23 @@ describe('retention', () => {
   const victims = async (record: RepositoryRecord) =>
     (await retentions.preview(record, { limit: 100 })).items.map(({ label, rule, bytes }) => [label, rule, bytes])
 
+  for (const [what, format, usual, newest] of [
+    ['yanked', 'pypi', {}, { yanked: 'broken' }],
+    ['only partly deployed', 'maven', { base: '1', packaging: 'jar' }, { base: '1' }],
+  ] as const)
+    it(`keeps the last usable version beside a newer one that is ${what}`, async () => {
+      const record = await create(format, [{ newest: 1 }], { format })
+      for (const [version, meta] of Object.entries({ '1.0': usual, '1.1': usual, '1.2': newest })) {
+        const files = [{ path: `a/${version}/a.jar`, ...(await blobs.write(once(version), { limit: 9 })) }]
+        const manifest = { package: 'a', version, files, meta: JSON.stringify(meta), publishedAt: now() }
+        await ledger.commit({ scope: record.scope, steps: [{ kind: 'publish', manifest }], by: 'ann' })
+      }
+      assert.deepEqual(
+        (await victims(record)).map(([label]) => label),
+        ['1.0'],
+      )
+    })
+
   it('removes exactly what the preview lists, with the rule and the bytes, and brings it back for good', async () => {
     const record = await create('first', [{ newest: 2 }])
     for (const version of ['1.0.0', '1.1.0', '1.2.0', '1.3.0']) await publish(record, 'left', version)

@@ -172,8 +172,8 @@ describe('retention', () => {
   it('keeps the newest version that clients can get, beside a newer one that they are refused', async () => {
     const versions = ['0.7.0 9', '0.8.0 8', '0.9.0 7', '1.0.0 6'].map(versionOf)
     const retention = new Retention([{ keepTags: [], keepPackages: [], rules: [rule({ newest: 1 })] }], npm.grammar)
-    const isRefused = ({ label }: LabelledVersion) => ['0.7.0', '1.0.0'].includes(label)
-    const victims = await retention.victims('p', versions, { ...UNUSED, nowMs: NOW_MS, isRefused })
+    const unusable = new Set(versions.filter(({ label }) => ['0.7.0', '1.0.0'].includes(label)))
+    const victims = await retention.victims('p', versions, { ...UNUSED, nowMs: NOW_MS, unusable })
     assert.deepEqual(
       [...victims.keys()].map(({ label }) => label),
       ['0.7.0', '0.8.0'],

@@ -3,7 +3,15 @@
 import type pg from 'pg'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord, RetentionPolicy, Step, VersionKey, VersionRecord } from '../../../protocol/records.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import type {
+  Package,
+  RepositoryRecord,
+  RetentionPolicy,
+  Step,
+  VersionKey,
+  VersionRecord,
+} from '../../../protocol/records.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { heldFiles, type LabelledVersion, Retention, retainable } from '../../../protocol/retention.js'
 import { withholds } from '../../../protocol/rules/review.js'
@@ -117,17 +125,18 @@ export class Victims {
   async of(name: string): Promise<PackageVictims> {
     const nothing = { package: name, last: 0, victims: [] }
     if (!this.#retention.concerns(name)) return nothing
-    const last = (await this.#repository.package(name))?.last ?? 0
+    const entry = await this.#repository.package(name)
+    const last = entry?.last ?? 0
     const found = await retainable(this.#format, this.#repository, name)
     if (!found) return nothing
-    const { pool, nowMs, removals, refuses } = this.#parts
+    const { pool, nowMs, removals } = this.#parts
     // A version that nobody can use yet must not displace one that is in use.
-    const usable = found.versions.filter(({ record }) => !withholds(record.review))
-    const chosen = await this.#retention.victims(name, usable, {
+    const unheld = found.versions.filter(({ record }) => !withholds(record.review))
+    const chosen = await this.#retention.victims(name, unheld, {
       lastUses: (versions) => this.#lastUses(versions),
       lastTags: () => lastTags(pool, this.#record.scope, name),
       nowMs: nowMs(),
-      isRefused: ({ record }) => refuses?.(this.#record, record) === true,
+      unusable: await this.#unusable(unheld, entry),
     })
     if (chosen.size === 0) return nothing
     // What somebody restored stays: the rules would choose it again every day.
@@ -154,6 +163,20 @@ export class Victims {
       }
     })
     return { package: name, last, victims }
+  }
+
+  /** The versions that clients are refused, do not choose by themselves, or cannot use because their publish has not ended. */
+  async #unusable(versions: readonly LabelledVersion[], entry: Package | undefined): Promise<Set<LabelledVersion>> {
+    const format = this.#format
+    const unusable = new Set<LabelledVersion>()
+    for (const version of versions) {
+      const { record } = version
+      const isWithdrawn = format.facts?.(record, entry).withdrawn !== undefined
+      if (isWithdrawn || format.isComplete?.(record) === false || this.#parts.refuses?.(this.#record, record))
+        unusable.add(version)
+      if (pace.isDue) await pace.rest()
+    }
+    return unusable
   }
 
   async #lastUses(versions: readonly LabelledVersion[]): Promise<Map<LabelledVersion, number>> {
