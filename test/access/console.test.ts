@@ -78,7 +78,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   },
   '/browse/{repository}/rules': {
     shows: 'sees a repository',
-    does: all('administers a repository', 'create unblock allow cooldown hold names'),
+    does: all('administers a repository', 'create unblock allow cooldown hold merging names'),
   },
   '/browse/{repository}/review': { shows: 'audits a repository', does: { decide: 'administers a repository' } },
   '/browse/{repository}/withheld': {

@@ -253,6 +253,9 @@ describe('R packages through a format module', missing(R), () => {
   })
 
   it('a primary without the module says so, removes nothing, and serves the packages once it has it again', async () => {
+    // Beside a blocked version, retention would keep the one before it.
+    await api('PATCH', `${API}/lab`, { blocked: [] })
+    await until(async () => (await index(node)).includes('1.10'))
     const listed = await index(primary)
     await api('PATCH', '/api/v1/job-schedules/retention', { is_paused: true })
     await api('PUT', `${API}/lab/retention`, { rules: [{ name: 'old', keep_newest: 1 }] })
@@ -266,7 +269,7 @@ describe('R packages through a format module', missing(R), () => {
     const removal = await send(primary, 'DELETE', `${API}/lab/artifacts/pebble/pebble_1.9.tar.gz`)
     assert.match(await removal.text(), LACKS_MODULE)
     await api('PATCH', `${API}/lab`, { description: 'Settings that need no format can be changed' })
-    await installs(node, 'pebble', '1.9')
+    await installs(node, 'pebble', '1.10')
     await api('PUT', `${API}/lab/retention`, { rules: [] })
     await primary.start(module)
     assert.equal(await index(primary), listed)
