@@ -93,7 +93,7 @@ describe('the console in a browser', missing(CHROMIUM), () => {
     const key = ((await page.locator('.secret').textContent()) ?? '').replaceAll(' ', '')
     const code = (steps: number) =>
       TOTP.generate({ secret: Secret.fromBase32(key), timestamp: Date.now() + steps * 30_000 })
-    await page.getByLabel('Code').fill(code(-1))
+    await page.getByLabel('Code').fill(code(0))
     await press(page, 'Turn on')
     assert.equal(((await page.locator('pre').textContent()) ?? '').trim().split('\n').length, 10)
     await press(page, 'Log out')
