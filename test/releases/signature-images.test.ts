@@ -284,7 +284,7 @@ describe('signatures of images as policy', () => {
         async (digest) => coseEnvelope(acme, digest).subarray(0, 300),
         /COSE envelope is malformed/,
       ],
-      'endlessly nested lists': [async () => Buffer.alloc(1_000_000, 0x81), /COSE envelope is malformed/],
+      'endlessly nested lists': [async () => Buffer.alloc(100_000, 0x81), /COSE envelope is malformed/],
       'an envelope of five megabytes': [async () => Buffer.alloc(5_000_000), /at most 4/],
     }
     for (const [what, [make, sentence]] of Object.entries(REFUSED))

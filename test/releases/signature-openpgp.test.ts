@@ -55,7 +55,8 @@ describe('OpenPGP keys as policy', missing(GPG), () => {
       [await sign('ann', 'classes', '--armor', '--digest-algo', 'SHA1', '--detach-sign'), /needs SHA-256/],
       [(await sign('ann', 'classes', '--detach-sign')).subarray(0, 40), /incomplete/],
       [Buffer.from([0x88, 2, 4, 0]), /incomplete/],
-      ['-----BEGIN PGP SIGNATURE-----\n'.repeat(100_000), /no PGP signature/],
+      ['-----BEGIN PGP SIGNATURE-----\n'.repeat(2000), /no PGP signature/],
+      ['-----BEGIN PGP SIGNATURE-----\n'.repeat(100_000), /more than 64 KiB/],
       ['x'.repeat(5_000_000), /at most 4/],
     ] as const) {
       const reply = await put(`${JAR}.asc`, signature)
