@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
 import { json, text } from '../../../protocol/http/reply.js'
+import { until } from '../../support/fleet.js'
 import { pattern, patternBytes } from './bytes.js'
 import { curl, withCurl } from './curl.js'
 import { engineOf, withEachEngine } from './engines.js'
@@ -251,6 +252,8 @@ withEachEngine('clients that stop reading or sending are disconnected', async (t
   const sender = await RawClient.open(port)
   await sender.send('PUT /up HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\nhello')
   assert.equal(await sender.untilClosed(), '')
+  // The kernel takes a few more bytes for the reader now and then, so it may be disconnected later than the sender.
+  await until(async () => statuses.length === 2)
   reader.socket.resume()
   assert.ok((await reader.untilClosed()).length < 64 * MIB)
   assert.deepEqual(statuses, [499, 499])
