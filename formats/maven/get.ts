@@ -9,6 +9,7 @@ import type { FileRecord } from '../../protocol/records.js'
 import { listing } from '../generic/listing.js'
 import { checksumOfChecksum, checksumOfFile, checksumOfText } from './checksum.js'
 import { artifactAt, checksumOf, isMoving, metadataFolder, PREFIXES } from './layout.js'
+import { mergedSnapshot } from './merged-snapshot.js'
 import { metadataOf } from './metadata.js'
 import { newestPath } from './snapshot.js'
 
@@ -21,7 +22,7 @@ export async function get(call: FileCall): Promise<Reply> {
   const { path } = call.params
   if (path === '' || path.endsWith('/')) return listing(call)
   if (isPartial(call)) throw missing(call)
-  const reply = await call.send(path)
+  const reply = (await mergedReply(call, path)) ?? (await call.send(path))
   if (reply) return reply
   const folder = metadataFolder(path)
   if (folder !== undefined) return metadata(call, folder)
@@ -38,6 +39,19 @@ function missing({ params, repository }: FileCall): RegistryError {
 /** In a virtual repository, the prefixes file of one member would hide the content of the other members from Maven 4. */
 function isPartial({ params, repository }: FileCall): boolean {
   return repository.record.type === 'virtual' && (checksumOf(params.path)?.path ?? params.path) === PREFIXES
+}
+
+/** The metadata of a snapshot that several upstreams have, or its checksum. */
+async function mergedReply({ repository }: FileCall, path: string): Promise<Reply | undefined> {
+  const sum = checksumOf(path)
+  const merged = await mergedSnapshot(repository, sum?.path ?? path)
+  if (!merged) return undefined
+  const headers = {
+    'content-type': sum ? 'text/plain' : merged.contentType,
+    'last-modified': new Date(merged.modified).toUTCString(),
+    'cache-control': `${repository.record.public ? 'public' : 'private'}, no-cache`,
+  }
+  return { status: 200, headers, body: sum ? checksumOfText(merged.body, sum.algorithm) : merged.body }
 }
 
 async function metadata(call: FileCall, folder: string): Promise<Reply> {

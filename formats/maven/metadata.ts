@@ -12,6 +12,8 @@ import { buildVersion, isSnapshot, packageAt, snapshotAt, splitRest } from './la
 import { buildsOf, fileSuffixes, type SnapshotBuild } from './snapshot.js'
 import { sortVersions } from './version-order.js'
 
+export type MetadataDocument = RenderedIndex & { body: string }
+
 export interface MetadataOf {
   /** The package whose changes make the document outdated. */
   package: string
@@ -142,20 +144,20 @@ function pluginList(plugins: PluginEntry[]): string {
   return `<plugins>${rows.join('')}</plugins>`
 }
 
-function coordinates(name: string): string {
+export function coordinates(name: string): string {
   const colon = name.indexOf(':')
   return element('groupId', name.slice(0, colon)) + element('artifactId', name.slice(colon + 1))
 }
 
-function element(name: string, text: string): string {
+export function element(name: string, text: string): string {
   return `<${name}>${escapeXml(text)}</${name}>`
 }
 
-function optional(name: string, text: string | undefined): string {
+export function optional(name: string, text: string | undefined): string {
   return text === undefined ? '' : element(name, text)
 }
 
-function renderDocument(parts: string[], { modified }: Package): RenderedIndex {
+export function renderDocument(parts: string[], { modified }: Pick<Package, 'modified'>): MetadataDocument {
   // One element per line is easier to read, and costs almost nothing after compression.
   const lines = parts.join('').replace(/(<\/[^<>]+>|<[a-z]\w*>(?=<))/gi, '$1\n')
   const body = `<?xml version="1.0" encoding="UTF-8"?>\n<metadata modelVersion="1.1.0">\n${lines}</metadata>\n`

@@ -1,5 +1,6 @@
 /** Virtual repositories with several remote members: while one of them is down, when they are merged, and links between mirrors. */
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { MemoryCatalogueStore } from '../../../../protocol/catalogue/store.js'
 import { Absences } from '../../../../protocol/kinds/absences.js'
@@ -144,6 +145,29 @@ describe('a virtual repository that merges its remote members', () => {
           assert.equal((await get(side, `all/${path}`)).status, 200, `${side} ${path}`)
       }
     })
+
+  it('lists the newest build of each file of a Maven snapshot that several of them have', async () => {
+    await members('maven', { mergesUpstreams: true })
+    const path = 'org/rope/1.2-SNAPSHOT/maven-metadata.xml'
+    const deploy = (at: ScriptedUpstream, day: string, build: number, classifiers: string[]) => {
+      const rows = classifiers.map(
+        (classifier) =>
+          `<snapshotVersion><classifier>${classifier}</classifier><extension>jar</extension><value>1.2-${day}.120000-${build}</value><updated>${day}120000</updated></snapshotVersion>`,
+      )
+      const newest = `<snapshot><timestamp>${day}.120000</timestamp><buildNumber>${build}</buildNumber></snapshot>`
+      const versioning = `${newest}<snapshotVersions>${rows.join('')}</snapshotVersions>`
+      offer(at, path, `<metadata><versioning>${versioning}</versioning></metadata>`)
+    }
+    deploy(vendor, '20250101', 7, ['', 'linux'])
+    deploy(open, '20250202', 2, ['', 'win'])
+    for (const side of SIDES) {
+      const { text } = await get(side, `all/${path}`)
+      const named = [...text.matchAll(/<(?:timestamp|buildNumber|classifier|value)>([^<]*)/g)].map(([, one]) => one)
+      const [older, newer] = ['1.2-20250101.120000-7', '1.2-20250202.120000-2']
+      assert.deepEqual(named, ['20250202.120000', '2', newer, 'win', newer, 'linux', older])
+      assert.equal((await get(side, `all/${path}.sha1`)).text, createHash('sha1').update(text).digest('hex'))
+    }
+  })
 
   it('never asks them for a name that a local member has', async () => {
     await members('maven', { mergesUpstreams: true })
