@@ -25,6 +25,8 @@ export interface UpstreamFreshness {
   stale: boolean
   /** Seconds since the upstream last confirmed the data; undefined: not since this process started. */
   ageSeconds?: number
+  /** Says what a stale index lacks. It is sent in a header, so it contains no text from outside. */
+  warning?: string
 }
 
 export interface Repository {

@@ -12,6 +12,7 @@ import { readBeginning } from '../archive/beginning.js'
 import { signedText } from '../text/clear-signed.js'
 import { sourceEntry } from './advisories.js'
 import { DebReader } from './deb.js'
+import { filesInStanza } from './listed-files.js'
 import { FLAT_SET, lastingPath } from './lists.js'
 import { canonicalName } from './name.js'
 import { readOffer } from './offer.js'
@@ -53,10 +54,14 @@ const indexSets: UpstreamIndexSupport = {
     isList: (path) => /(?:^|\/)Packages(?:\.(?:gz|xz|zst))?$/.test(path) && !path.includes('/debian-installer/'),
     entries: { end: '\n\n' },
     read: readOffer,
-    pathOf: (list, file) => {
+    namesFiles: (path) => /(?:^|\/)(?:Packages|Sources)(?:\.(?:gz|xz|zst))?$/.test(path),
+    filesIn: (list, stanza) => {
       // Clients of a flat repository may have its folder in their address, and then the list names files without it.
       const folder = list.startsWith('dists/') ? '' : list.slice(0, list.lastIndexOf('/') + 1)
-      return file.startsWith(folder) ? file : folder + file
+      return filesInStanza(Buffer.from(stanza)).map(({ path, digests: { sha256 } = {} }) => ({
+        path: path.startsWith(folder) ? path : folder + path,
+        promised: sha256 ? { sha256 } : {},
+      }))
     },
   },
   merging: {

@@ -7,6 +7,7 @@ import type { ListedChart } from './entry.js'
 import { listedCharts } from './index-set.js'
 import { mirroredLinks } from './mirrored.js'
 import type { ChartKey } from './name.js'
+import { staleHeaders } from './read.js'
 
 const [PAGE, READ_AT_ONCE] = [10_000, 500]
 
@@ -23,7 +24,7 @@ export async function listCharts(call: RouteCall<unknown>): Promise<Reply> {
       const charts = call.may('read', name) ? await listedCharts(call.repository.versions(name)) : []
       if (charts.length > 0 && seen++ >= offset) found.push([name, linked(charts)])
     }
-  return reply(Object.fromEntries(found))
+  return reply(Object.fromEntries(found), staleHeaders(call.repository))
 }
 
 export async function listVersions(call: RouteCall<{ name: string }>): Promise<Reply> {
@@ -46,8 +47,8 @@ export async function describeChart(call: RouteCall<ChartKey>): Promise<Reply> {
   return reply(chart)
 }
 
-function reply(value: unknown): Reply {
-  return json(value, 200, { 'cache-control': 'no-store' })
+function reply(value: unknown, headers: Record<string, string> = {}): Reply {
+  return json(value, 200, { 'cache-control': 'no-store', ...headers })
 }
 
 function count(query: URLSearchParams, name: string, without: number): number {

@@ -2,8 +2,10 @@
 import { setImmediate } from 'node:timers/promises'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
+import { ageHeaders } from '../../protocol/http/age.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { usableVersions } from '../../protocol/kinds/usable.js'
+import type { Repository } from '../../protocol/repository.js'
 import { packagesWithin } from '../search/packages.js'
 import { FRAME, INDEX, listedCharts, renderCharts } from './index-set.js'
 import { mirroredLinks } from './mirrored.js'
@@ -20,15 +22,25 @@ export async function readIndex(call: RouteCall<unknown>): Promise<Reply> {
   const { public: isPublic, type } = repository.record
   const headers = { 'cache-control': `${isPublic ? 'public' : 'private'}, no-cache` }
   if (type === 'remote' || repository.hasRemoteMember) {
-    // Throws here if the upstream has never been reached, and not in the middle of the reply.
+    // An upstream that has never been reached is noticed here, and not in the middle of the reply.
     await repository.packages({ limit: 1 })
     // Links depend on the mirrors that the client may read.
     const own = call.principal.user || call.principal.token ? { 'cache-control': 'private, no-cache' } : headers
-    return { status: 200, headers: { ...own, 'content-type': 'application/yaml' }, body: renderIndex(call) }
+    return {
+      status: 200,
+      headers: { ...own, ...staleHeaders(repository), 'content-type': 'application/yaml' },
+      body: renderIndex(call),
+    }
   }
   const reply = await call.send(INDEX, () => headers)
   if (!reply) throw new RegistryError('missing', `${repository.key} has no ${INDEX}`)
   return reply
+}
+
+/** For a list of all charts, after it was read: says if an upstream could not be asked. */
+export function staleHeaders(repository: Repository): Record<string, string> {
+  const freshness = repository.freshness?.(INDEX)
+  return freshness?.stale ? ageHeaders(freshness) : {}
 }
 
 async function* renderIndex(call: RouteCall<unknown>): AsyncGenerator<Uint8Array, void, undefined> {

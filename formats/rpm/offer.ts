@@ -40,6 +40,14 @@ export function readOffer(entry: Uint8Array): (OfferedVersion & { name: string }
   }
 }
 
+/** Like the files of `readOffer`, but faster: the dependencies, which come last and are most of an entry, are not parsed. */
+export function fileInEntry(entry: Uint8Array): OfferedVersion['files'] {
+  const text = Buffer.from(entry)
+  const end = text.indexOf('<format>')
+  const head = end < 0 ? undefined : readOffer(Buffer.concat([text.subarray(0, end), Buffer.from('</package>')]))
+  return (head ?? readOffer(entry))?.files ?? []
+}
+
 function needsIn(requires: XmlNode | undefined) {
   return (requires?.children ?? []).map(({ attributes }) => {
     const [epoch, version, release] = ['epoch', 'ver', 'rel'].map((name) => attributes.get(name))

@@ -9,7 +9,7 @@ import type { Digest, HashName } from '../../protocol/records.js'
 import { readBeginning } from '../archive/beginning.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import { isMutable, parseFileName } from './name.js'
-import { readOffer } from './offer.js'
+import { fileInEntry, readOffer } from './offer.js'
 import { RpmReader } from './reader.js'
 import type { RepomdFile } from './repomd.js'
 import { versionOf } from './version.js'
@@ -47,7 +47,8 @@ const indexSets: UpstreamIndexSupport = {
     isList: (path) => /(?:^|\/)repodata\/primary\.xml(?:\.\w+)?$/.test(path),
     entries: { begin: '<package ', end: '</package>' },
     read: readOffer,
-    pathOf: (list, file) => list.slice(0, list.lastIndexOf('repodata/')) + file,
+    filesIn: (list, entry) =>
+      fileInEntry(entry).map((file) => ({ ...file, path: list.slice(0, list.lastIndexOf('repodata/')) + file.path })),
   },
   merging: {
     setOf: () => undefined,

@@ -1,7 +1,7 @@
 /**
- * Lets a node's clients find their own changes in the next index. The first read after a change asks the primary to finish the build that
- * is due, and waits until its result has arrived here. Readers share that question. It is asked once for each change, whatever comes of it,
- * and not at all while the node is cut off.
+ * Lets a node's clients find their own changes, and those of upstreams, in the next index. The first read after a change asks the primary to
+ * finish the build that is due, and waits until its result has arrived here. Readers share that question. It is asked once for each change,
+ * whatever comes of it, and not at all while the node is cut off.
  */
 import { z } from 'zod'
 import { RegistryError } from '../../protocol/errors.js'
@@ -60,10 +60,11 @@ export class LinkIndexProgress implements IndexProgress {
     parts.state.onChange((change) => {
       const name = changedPackage(change)
       if (change.kind === 'repository' && change.record) this.#note(change.record.scope)
-      else if (name !== undefined && !isIndexSet(name)) this.#note(change.scope)
+      // Builds follow the index sets of remote repositories, and the packages of all others.
+      else if (name !== undefined && isIndexSet(name) === this.#isRemote(change.scope)) this.#note(change.scope)
     })
     parts.state.onTouched((scope) => {
-      this.#note(scope)
+      if (!this.#isRemote(scope)) this.#note(scope)
       this.#touched.beat()
     })
   }
@@ -88,8 +89,11 @@ export class LinkIndexProgress implements IndexProgress {
 
   #note(scope: string): void {
     const record = this.#parts.state.scope(scope)
-    if (record && record.type !== 'remote' && this.#indexedFormats.has(record.format))
-      this.#changed.set(scope, ++this.#noted)
+    if (record && this.#indexedFormats.has(record.format)) this.#changed.set(scope, ++this.#noted)
+  }
+
+  #isRemote(scope: string): boolean {
+    return this.#parts.state.scope(scope)?.type === 'remote'
   }
 
   /** 0: nothing has changed recently. */
@@ -98,6 +102,8 @@ export class LinkIndexProgress implements IndexProgress {
   }
 
   #scopesOf(record: RepositoryRecord): string[] {
+    // A remote repository passes on its upstream's indexes, so nothing is built for it.
+    if (record.type === 'remote') return []
     const members = record.type === 'virtual' ? this.#parts.members(record) : []
     return [record.scope, ...members.map((member) => member.record.scope)]
   }

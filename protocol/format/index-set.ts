@@ -9,11 +9,22 @@
  * read the whole repository.
  */
 import type { OfferedVersion } from '../kinds/listing.js'
-import type { Digest, HashName, RepositoryRecord, StoredBlob, VersionRecord } from '../records.js'
+import type { Digest, HashName, PromisedHashes, RepositoryRecord, StoredBlob, VersionRecord } from '../records.js'
 
 /** A set is recorded as a package with this name, and a single version ''. No ecosystem has packages whose names end with a slash. */
 export function isIndexSet(packageName: string): boolean {
   return packageName.endsWith('/')
+}
+
+/** What a client is told when the build that is due has failed or takes too long. */
+export const OUTDATED_INDEX = 'This index may lack the latest changes'
+
+/** What the record of a virtual repository's set says about the remote members that add nothing to it. */
+export interface MemberNotes {
+  /** Scopes of the members whose upstreams have no such set. */
+  absent?: readonly string[]
+  /** Scopes of the members whose upstreams could not be read, and of those that must wait for them. */
+  leftOut?: readonly string[]
 }
 
 /** What one version adds to a list. */
@@ -136,8 +147,10 @@ export interface OfferSupport {
   entries: Pick<EntryShape, 'begin' | 'end'>
   /** The version, with the entry that `Format.facts` reads. undefined: it describes no package. */
   read(entry: Uint8Array): (OfferedVersion & { name: string }) | undefined
-  /** The path in the repository of a file that a list names. Default: as it is named. */
-  pathOf?(list: string, file: string): string
+  /** Whether a list names files, so that `filesIn` understands its entries. Default: `isList`. */
+  namesFiles?(path: string): boolean
+  /** The files that an entry names, with their paths in the repository. Default: those of `read`. */
+  filesIn?(list: string, entry: Uint8Array): readonly { path: string; promised?: PromisedHashes }[]
 }
 
 /** How the lists of upstreams become part of those of a virtual repository, which the primary signs. */

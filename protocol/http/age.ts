@@ -6,11 +6,11 @@ import type { UpstreamFreshness } from '../repository.js'
  * one.
  */
 export function ageHeaders(
-  { stale, ageSeconds }: UpstreamFreshness = { stale: false },
+  { stale, ageSeconds, warning }: UpstreamFreshness = { stale: false },
   code = 110,
 ): Record<string, string> {
   return {
     ...(ageSeconds === undefined ? {} : { age: String(ageSeconds) }),
-    ...(stale ? { warning: `${code} - "Response is Stale"` } : {}),
+    ...(stale ? { warning: warning ? `299 - "${warning}"` : `${code} - "Response is Stale"` } : {}),
   }
 }

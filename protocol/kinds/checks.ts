@@ -121,20 +121,14 @@ export class OriginChecks {
       answer.catch(() => undefined)
       return AWAY
     }
-    let timer: NodeJS.Timeout | undefined
-    const late = new Promise<typeof AWAY>((resolve) => {
-      timer = setTimeout(resolve, patienceMs, AWAY).unref()
-    })
     try {
-      const first = await Promise.race([answer, late])
+      const first = await unlessLate(answer, patienceMs)
       if (first === AWAY) this.#trouble()
       return first
     } catch (error) {
       if (!isOutage(error)) throw error
       if (error.kind === 'unavailable') this.#trouble()
       return AWAY
-    } finally {
-      clearTimeout(timer)
     }
   }
 
@@ -243,6 +237,15 @@ export class OriginChecks {
   #trouble(): void {
     this.#troubleUntilMs = this.#now + TROUBLE_MS
   }
+}
+
+/** Waits for an origin's answer as long as a client who can do without it. The request goes on. */
+export function unlessLate<T>(answer: Promise<T>, patienceMs = PATIENCE_MS): Promise<T | typeof AWAY> {
+  let timer: NodeJS.Timeout | undefined
+  const late = new Promise<typeof AWAY>((resolve) => {
+    timer = setTimeout(resolve, patienceMs, AWAY).unref()
+  })
+  return Promise.race([answer, late]).finally(() => clearTimeout(timer))
 }
 
 /** Whether the origin gave no answer, or none that can be understood, as opposed to a refusal of the object by Cairn's rules. */

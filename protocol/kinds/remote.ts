@@ -146,7 +146,12 @@ export class RemoteRepository extends RecordedRepository {
   override async packages(page: PageRequest): Promise<Package[]> {
     if (!this.#parts?.upstream.listing?.parts) return super.packages(page)
     const { limit, prefix = '', after = '', anyCase } = page
-    const names = Object.keys((await this.#listing(ALL_PACKAGES))?.tags ?? {})
+    const all = await this.#listing(ALL_PACKAGES).catch((error: unknown) => {
+      // A virtual repository goes on without this list, so the failure would not be logged otherwise.
+      this.#parts?.onFault?.(error, this.record, ALL_PACKAGES)
+      throw error
+    })
+    const names = Object.keys(all?.tags ?? {})
       .filter((name) => name.startsWith(prefix) && (after === '' || inByteOrder(after, name) < 0))
       .filter((name) => anyCase === undefined || name.toLowerCase() === anyCase.toLowerCase())
       .sort(inByteOrder)
@@ -481,7 +486,9 @@ export class RemoteRepository extends RecordedRepository {
   async #owner(name: string, path: string): Promise<OwningVersion | undefined> {
     if (!this.#lists) return { version: '', promised: undefined }
     const unlisted = this.#parts?.upstream.listing?.unlisted?.(path)
-    if (unlisted !== undefined) return { version: unlisted, promised: undefined }
+    // An upstream that lists all its packages in one document has no files of other packages.
+    const isPossible = unlisted !== undefined && (!this.#parts?.upstream.listing?.parts || (await this.#listing(name)))
+    if (isPossible) return { version: unlisted, promised: undefined }
     const listing = await this.#listing(name)
     const named = listing ? undefined : this.#parts?.upstream.listing?.withoutListing?.(path)
     if (named) return { version: named.version, promised: undefined }

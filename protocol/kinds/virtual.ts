@@ -6,12 +6,13 @@
  */
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
-import { isIndexSet, type UpstreamIndexSupport } from '../format/index-set.js'
+import { isIndexSet } from '../format/index-set.js'
 import type { Bytes, PageRequest } from '../ports.js'
 import type { FileRecord, HeldFile, Package, RepositoryRecord, VersionRecord } from '../records.js'
 import type { Repository, UpstreamFreshness } from '../repository.js'
 import type { Arrival } from './arrival.js'
-import { isOutage } from './checks.js'
+import { AWAY, isOutage, unlessLate } from './checks.js'
+import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import { UNKNOWN } from './recorded.js'
 
 type Find<T> = (member: Repository) => Promise<T | undefined>
@@ -32,14 +33,8 @@ export interface VirtualParts {
   /** The virtual repository's own index sets, for formats that have any. They list the packages of all members. */
   indexes?: Repository | undefined
   /** For index sets that contain those of upstreams. */
-  merging?: IndexMerging | undefined
+  merging?: MergedSetsParts | undefined
   release?: Grammar['release'] | undefined
-}
-
-export interface IndexMerging {
-  support: UpstreamIndexSupport
-  /** Builds a set that nobody has read before. Its record is here when this resolves. False: no member has such a set. */
-  build: (set: string) => Promise<boolean>
 }
 
 export class VirtualRepository implements Repository {
@@ -49,6 +44,9 @@ export class VirtualRepository implements Repository {
   readonly #parts: VirtualParts
   readonly #local: readonly Repository[]
   readonly #remote: readonly Repository[]
+  readonly #sets: MergedSets | undefined
+  /** The remote members that `packages` has left out. */
+  #leftOut: readonly Repository[] = []
   /** The member that returned a file, so that the file is opened there. */
   readonly #found = new WeakMap<object, Repository>()
 
@@ -56,9 +54,10 @@ export class VirtualRepository implements Repository {
     this.key = record.key
     this.record = record
     this.#parts = parts
-    const { members } = parts
+    const { members, indexes, merging } = parts
     this.#local = members.filter((member) => member.record.type === 'local')
     this.#remote = members.filter((member) => member.record.type !== 'local')
+    this.#sets = indexes && merging && new MergedSets(merging, indexes, this.#remote)
   }
 
   get hasRemoteMember(): boolean {
@@ -108,6 +107,8 @@ export class VirtualRepository implements Repository {
   }
 
   freshness(name: string, reference?: string): UpstreamFreshness | undefined {
+    const warning = this.#leftOut.length > 0 ? leftOutWarning(this.#leftOut) : this.#sets?.warning
+    if (warning !== undefined) return { stale: true, warning }
     return this.#remote.map((member) => member.freshness?.(name, reference)).find((one) => one?.stale)
   }
 
@@ -127,12 +128,26 @@ export class VirtualRepository implements Repository {
     }
   }
 
-  packages(page: PageRequest): Promise<Package[]> {
-    return this.#merge(
-      page,
-      (member) => member.packages(page),
-      (entry) => entry.name,
-    )
+  /**
+   * A remote member that has never given its list is left out together with those after it, whose packages it might hide. `freshness` then
+   * says so. If nothing else is left, its error is thrown.
+   */
+  async packages(page: PageRequest): Promise<Package[]> {
+    const failures = new Map<Repository, RegistryError>()
+    const read = (member: Repository) =>
+      member.packages(page).catch((error: unknown) => {
+        if (member.record.type === 'local' || !isOutage(error)) throw error
+        failures.set(member, error)
+        return []
+      })
+    const members = this.#parts.members.filter((member) => !this.#leftOut.includes(member))
+    const pages = await Promise.all(members.map(async (member) => ({ member, entries: await read(member) })))
+    const failed = this.#remote.find((member) => failures.has(member))
+    if (failed) this.#leftOut = this.#remote.slice(this.#remote.indexOf(failed))
+    const listed = pages.flatMap(({ member, entries }) => (this.#leftOut.includes(member) ? [] : [entries]))
+    const packages = mergePages(page, listed, (entry) => entry.name)
+    if (failed && packages.length === 0) throw failures.get(failed)
+    return packages
   }
 
   async *versions(name: string): AsyncIterable<VersionRecord> {
@@ -175,12 +190,9 @@ export class VirtualRepository implements Repository {
     )?.file
   }
 
-  files(page: PageRequest): Promise<FileRecord[]> {
-    return this.#merge(
-      page,
-      (member) => member.files(page),
-      (entry) => entry.path,
-    )
+  async files(page: PageRequest): Promise<FileRecord[]> {
+    const pages = await Promise.all(this.#parts.members.map((member) => member.files(page)))
+    return mergePages(page, pages, (entry) => entry.path)
   }
 
   async open(file: HeldFile): Promise<Bytes> {
@@ -227,8 +239,7 @@ export class VirtualRepository implements Repository {
 
   async #search<T extends FileRecord | Arrival>(path: string, find: Find<T>): Promise<FoundFile<T> | undefined> {
     const { indexes } = this.#parts
-    const set = this.#documentIn(path)
-    const isMerged = set !== undefined && (await this.#refresh(set, path))
+    const isMerged = await this.#sets?.refresh(path)
     const index = await (indexes && find(indexes))
     if (indexes && index) return { member: indexes, file: index }
     // What an upstream signed names its lists alone.
@@ -245,7 +256,7 @@ export class VirtualRepository implements Repository {
       const isTaken = async (name: string) =>
         !isIndexSet(name) && ((await this.#isOurs(name)) || (await this.#isHidden(name)))
       if (await isTaken(name)) return undefined
-      const file = await find(member)
+      const file = await this.#unlessListedLater(member, path, find(member))
       const identity = file && (await member.identify?.(file))
       if (file) return (await isTaken(identity?.package ?? name)) ? undefined : { member, file }
       // The first remote member that has the package provides all of it.
@@ -255,25 +266,16 @@ export class VirtualRepository implements Repository {
     return undefined
   }
 
-  /** The set of upstreams and local members that a document with this path would describe. */
-  #documentIn(path: string): string | undefined {
-    const { support } = this.#parts.merging ?? {}
-    const set = support?.setOf(path)
-    return set !== undefined && support?.documents(set).includes(path) ? set : support?.merging?.setOf(path)
-  }
-
-  /**
-   * The upstreams are asked as often as when clients read them directly. When one has replaced its indexes, the set is built again. Returns
-   * whether there is such a set.
-   */
-  async #refresh(set: string, path: string): Promise<boolean> {
-    const { indexes, merging } = this.#parts
-    const [first = path] = merging?.support.documents(set) ?? []
-    const isKnown = (await indexes?.version(set, '')) !== undefined
-    const asked = this.#remote.map((member) => member.file(first).catch(ignoreAbsent))
-    if (isKnown) await Promise.allSettled(asked)
-    else await Promise.all(asked)
-    return isKnown || (await merging?.build(set)) === true
+  /** A member that fails or hangs is passed over if its indexes say that it lacks the file. */
+  async #unlessListedLater<T>(member: Repository, path: string, answer: Promise<T>): Promise<T | undefined> {
+    if (!this.#sets || member === this.#remote.at(-1)) return answer
+    const soon = await unlessLate(answer).catch((error: unknown): typeof AWAY => {
+      if (isOutage(error)) return AWAY
+      throw error
+    })
+    if (soon !== AWAY) return soon
+    // Lists that cannot be read say nothing, and the client gets the member's own answer.
+    return (await this.#sets.isListedLater(member, path).catch(() => false)) ? undefined : answer
   }
 
   /** Like `#knowing`, but a remote member that has the requested item is not asked separately whether it has the package. */
@@ -323,20 +325,16 @@ export class VirtualRepository implements Repository {
     const found = await known(members, name)
     return found.length > 0 || released === undefined ? found : known(members, released)
   }
+}
 
-  async #merge<T>(
-    page: PageRequest,
-    read: (member: Repository) => Promise<T[]>,
-    name: (entry: T) => string,
-  ): Promise<T[]> {
-    const merged = new Map<string, T>()
-    for (const entries of await Promise.all(this.#parts.members.map(read)))
-      for (const entry of entries) if (!merged.has(name(entry))) merged.set(name(entry), entry)
-    return [...merged.entries()]
-      .sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
-      .slice(0, page.limit)
-      .map(([, entry]) => entry)
-  }
+/** The first member that has a name provides its entry. */
+function mergePages<T>({ limit }: PageRequest, pages: readonly T[][], name: (entry: T) => string): T[] {
+  const merged = new Map<string, T>()
+  for (const entries of pages) for (const entry of entries) if (!merged.has(name(entry))) merged.set(name(entry), entry)
+  return [...merged.entries()]
+    .sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
+    .slice(0, limit)
+    .map(([, entry]) => entry)
 }
 
 /** Returns the first result. If one member refuses the request, another may still have a result; if none has, throws the first refusal. */
@@ -361,11 +359,6 @@ async function first<T>(
 function refusalIn(error: unknown): RegistryError {
   if (error instanceof RegistryError && error.kind === 'forbidden') return error
   throw error
-}
-
-/** An upstream that has no such index set, or none that can be understood, does not stop the others. */
-function ignoreAbsent(error: unknown): undefined {
-  if (!(error instanceof RegistryError) || !['missing', 'upstream'].includes(error.kind)) throw error
 }
 
 function isIndexFile(found: unknown): boolean {

@@ -1,8 +1,9 @@
 /**
- * Makes sure that an acknowledged change is in the next index that a client reads. Index sets are built after their changes, so that many
- * uploads share one build. It is therefore the reader who waits, and only while a build is due. The primary knows that from its indexer
- * (primary/packages/index-sets/indexer.ts), and a node asks the primary (node/link/index-progress.ts).
+ * Makes sure that an acknowledged change, or an upstream's new index, is in the next index that a client reads. Index sets are built after
+ * their changes, so that many uploads share one build. It is therefore the reader who waits, and only while a build is due. The primary knows
+ * that from its indexer (primary/packages/index-sets/indexer.ts), and a node asks the primary (node/link/index-progress.ts).
  */
+import { OUTDATED_INDEX } from '../format/index-set.js'
 import type { Reply } from '../http/reply.js'
 import type { RepositoryRecord } from '../records.js'
 
@@ -25,5 +26,5 @@ export interface IndexProgress {
 }
 
 export function asOutdated(reply: Reply): Reply {
-  return { ...reply, headers: { ...reply.headers, warning: '299 - "This index may lack the latest changes"' } }
+  return { ...reply, headers: { ...reply.headers, warning: `299 - "${OUTDATED_INDEX}"` } }
 }

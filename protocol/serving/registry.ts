@@ -62,7 +62,7 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   indexed?: (scope: string) => Promise<void>
   /** Lets the readers of index sets wait for recent changes. Default: they do not wait. */
   indexProgress?: IndexProgress
-  /** Builds an index set of a virtual repository over upstreams, as in `IndexMerging`. */
+  /** Builds an index set of a virtual repository over upstreams, as in `MergedSetsParts`. */
   buildIndexes?: (record: RepositoryRecord, set: string) => Promise<boolean>
   cacheBytes: number
   /** The clock by which cooldowns are reckoned. Default: the machine's. */
@@ -98,6 +98,10 @@ export class Registry {
       mergedIndexes: ({ format }) => {
         const { indexSets } = this.#resolver.format(format)?.upstream ?? {}
         return indexSets?.merging && indexSets
+      },
+      listed: async (record, path) => {
+        const progress = this.#progressFor(this.#resolver.format(record.format), path)
+        return !progress?.isBehind(record) || progress.listed(record)
       },
       nowMs: options.nowMs ?? Date.now,
     })
@@ -243,7 +247,7 @@ export class Registry {
     // Artifactory's clients offer a checksum in place of the body first, and send the body after a 404.
     if (route?.writes && !route.takesChecksum && request.headers.get('x-checksum-deploy')?.toLowerCase() === 'true')
       throw new RegistryError('missing', 'A checksum is not enough here; send the bytes')
-    const progress = this.#progressFor(target)
+    const progress = route?.whole && !route.writes ? this.#progressFor(format, path.slice(1)) : undefined
     const isCurrent = !progress?.isBehind(record) || (await progress.listed(record))
     const call = this.#call(request, address, target, principal)
     const { configured } = metadata
@@ -268,9 +272,9 @@ export class Registry {
     return reply
   }
 
-  /** undefined: the request reads no index that it would have to wait for. */
-  #progressFor({ route, format: { indexSets }, path }: RequestTarget): IndexProgress | undefined {
-    const isIndex = route?.whole && !route.writes && indexSets && !indexSets.followsDocument?.(path.slice(1))
+  /** `path`: that of an index. undefined: its readers do not wait for builds. */
+  #progressFor(format: Format | undefined, path: string): IndexProgress | undefined {
+    const isIndex = format?.indexSets && !format.indexSets.followsDocument?.(path)
     return isIndex ? this.#options.indexProgress : undefined
   }
 

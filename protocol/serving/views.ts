@@ -8,6 +8,7 @@ import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { UpstreamIndexSupport } from '../format/index-set.js'
 import { formatMissingError } from '../format.js'
+import { ListedFiles } from '../kinds/listed-files.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
 import { ScreenedRepository } from '../kinds/screened.js'
 import { VirtualRepository } from '../kinds/virtual.js'
@@ -27,7 +28,7 @@ export interface RepositoryMember {
 }
 
 export interface ViewOptions {
-  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'access' | 'snapshots'>
+  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots'>
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
   /** Whether the format comes from a module that is not loaded. Default: all formats are known. */
@@ -46,8 +47,10 @@ export interface ViewOptions {
   hasIndexSets: (record: RepositoryRecord) => boolean
   /** How the indexes of upstreams are read that become part of those of a virtual repository. */
   mergedIndexes: (record: RepositoryRecord) => UpstreamIndexSupport | undefined
-  /** The same as in `IndexMerging`. */
+  /** The same as in `MergedSetsParts`. */
   buildIndexes?: (record: RepositoryRecord, set: string) => Promise<boolean>
+  /** The same as in `MergedSetsParts`. */
+  listed: (record: RepositoryRecord, path: string) => Promise<boolean>
   /** At a node: does it hold the repository. Default: it holds all. */
   holds?: (record: RepositoryRecord) => boolean
   /** Where a digest is recorded, visible files only. */
@@ -71,9 +74,11 @@ export class RepositoryViews {
   readonly #ruleSets = new WeakMap<RepositoryRules, RuleSet>()
   readonly #frozen = new WeakMap<RepositoryRecord, ReasonSource[]>()
   readonly #safeguarded = new WeakMap<RepositoryRecord, { safeguards: SafeguardsRecord; sources: ReasonSource[] }>()
+  readonly #listedFiles: ListedFiles
 
   constructor(options: ViewOptions) {
     this.#options = options
+    this.#listedFiles = new ListedFiles(options.metadata)
   }
 
   /** Throws `unavailable` without the format, since rules and rights could then not be applied. */
@@ -96,7 +101,10 @@ export class RepositoryViews {
     const { buildIndexes } = this.#options
     const support = all.some(({ record: { type } }) => type === 'remote') && this.#options.mergedIndexes(record)
     const build = async (set: string) => !record.snapshot && (await buildIndexes?.(record, set)) === true
-    const merging = support && buildIndexes ? { support, build } : undefined
+    const listed = (path: string) => this.#options.listed(record, path)
+    const generations = () => this.#options.metadata.allVersions(record.scope)
+    const merging =
+      support && buildIndexes ? { support, build, listed, generations, files: this.#listedFiles } : undefined
     return new VirtualRepository(record, { members, hidden, merges, release, indexes, merging })
   }
 

@@ -2,18 +2,17 @@
  * The record of an index set. Each generation replaces the one before, but files that are named by their digests stay readable for some
  * generations: a client that read the documents of a set some time ago still finds the lists that they name.
  */
+import type { MemberNotes } from '../../../protocol/format/index-set.js'
 import type { HeldFile, Manifest, PackageFile } from '../../../protocol/records.js'
 
 /** What a generation was made from. */
-export interface GenerationNotes {
+export interface GenerationNotes extends MemberNotes {
   /** Digests of the lists by path: before compression for lists that are built here. */
   lists: Record<string, string>
   /** Fingerprints of the keys that signed the set here. */
   signedBy?: readonly string[]
   /** Digests of the upstreams' documents, in a virtual repository. */
   upstreams?: string
-  /** Scopes of the members whose upstreams have no such set. */
-  absent?: readonly string[]
 }
 
 /** Kept in the record. */
@@ -42,11 +41,14 @@ export function notesOf(meta: string | undefined): SetNotes {
 }
 
 /** Whether another generation would have the same contents and signatures. */
-export function isMadeFrom({ meta }: { meta: string }, { lists, signedBy = [], upstreams }: GenerationNotes): boolean {
+export function isMadeFrom({ meta }: { meta: string }, notes: GenerationNotes): boolean {
+  const { lists, signedBy = [], upstreams } = notes
   const before = notesOf(meta)
   // Records from before the first rotation of any key do not say who signed them.
   const isSigned = before.signedBy ? before.signedBy.join() === signedBy.join() : signedBy.length <= 1
-  return isSigned && before.upstreams === upstreams && JSON.stringify(before.lists) === JSON.stringify(lists)
+  const members = ({ absent = [], leftOut = [] }: MemberNotes) => `${absent} ${leftOut}`
+  const hasSameSources = before.upstreams === upstreams && members(before) === members(notes)
+  return isSigned && hasSameSources && JSON.stringify(before.lists) === JSON.stringify(lists)
 }
 
 /** Without the files that only older generations name. */

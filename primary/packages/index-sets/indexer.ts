@@ -92,13 +92,13 @@ export class Indexer implements IndexProgress {
     const name = changedPackage(change)
     if (name === undefined || name === REPLACED_FILES) return
     const records = isIndexSet(name) ? merging(change.scope) : covering(change.scope)
-    // Readers do not wait for files that were only fetched from an upstream.
-    const isPublished = records.some(({ scope, type }) => scope === change.scope && type === 'local')
+    // Readers wait for publishes and for the indexes of upstreams, but not for files that were only fetched from there.
+    const isAwaited = isIndexSet(name) || records.some(({ scope, type }) => scope === change.scope && type === 'local')
     for (const record of records) {
       const indexed = this.#indexed.get(record.scope) ?? this.#open(record)
       if (!indexed) continue
       indexed.changed.add(name)
-      if (isPublished) indexed.noted++
+      if (isAwaited) indexed.noted++
       this.#build(indexed)
     }
   }
@@ -150,7 +150,7 @@ export class Indexer implements IndexProgress {
     await this.built(scope)
   }
 
-  /** Builds an index set that is not recorded yet. Rejects if a member cannot be read at the moment. False: no member has it. */
+  /** Builds an index set that is not recorded yet, or leaves out members. Rejects if nothing can be listed at the moment. False: no member has it. */
   async include(record: RepositoryRecord, set: string): Promise<boolean> {
     const indexed = this.#indexed.get(record.scope) ?? this.#open(record)
     if (!indexed || this.#stop.signal.aborted) return false

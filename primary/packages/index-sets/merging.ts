@@ -1,6 +1,13 @@
 /** The part of upstreams in the index sets of a virtual repository: which packages they add, and which of them are hidden here. */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { IndexSetSupport, MergeSupport, UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
+import type {
+  IndexSetSupport,
+  MemberNotes,
+  MergeSupport,
+  UpstreamIndexSupport,
+} from '../../../protocol/format/index-set.js'
+import { AWAY, isOutage, unlessLate } from '../../../protocol/kinds/checks.js'
+import { addsNothing } from '../../../protocol/kinds/merged-sets.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
@@ -25,8 +32,7 @@ export interface IndexMergingParts {
 }
 
 export interface SetPlan extends MergePlan {
-  /** Scopes of the members whose upstreams have no such set. */
-  absent: string[]
+  members: MemberNotes
 }
 
 export class IndexMerging {
@@ -67,32 +73,50 @@ export class IndexMerging {
   }
 
   /**
-   * `own`: the lists of local packages in the set. `absentBefore`: scopes of members whose upstreams had no such set, which counts while they
-   * cannot be asked. undefined: neither an upstream nor a local member has the set.
+   * `own`: the lists of local packages in the set. `before`: the notes of the previous generation. undefined: neither an upstream nor a local
+   * member has the set.
+   *
+   * An upstream's answer that it has no such set stands while it cannot be asked. One that has never answered is left out together with the
+   * members after it, whose packages it might hide. If nothing else is left, its error is thrown.
    */
-  async plan(
-    set: string,
-    own: ReadonlyMap<string, ListText>,
-    absentBefore: readonly string[],
-  ): Promise<SetPlan | undefined> {
-    const { members, upstream: support, merging, metadata, onFault } = this.#parts
+  async plan(set: string, own: ReadonlyMap<string, ListText>, before: MemberNotes): Promise<SetPlan | undefined> {
+    const { members, onFault } = this.#parts
     const sets: RecordedSet[] = []
     const absent: string[] = []
-    for (const member of members) {
+    const leftOut: string[] = []
+    for (const [at, member] of members.entries()) {
       const { scope } = member.record
-      const wasAbsent = absentBefore.includes(scope)
-      const found = await readUpstreamSet(member, set, { metadata, support, merging }).catch((error: unknown) => {
+      try {
+        const found = await this.#read(member, set, before)
+        if (found) sets.push(found)
+        else absent.push(scope)
+      } catch (error) {
+        if (!isOutage(error)) throw error
         // An upstream that cannot be understood does not stop the others.
-        const isWrong = error instanceof RegistryError && error.kind === 'upstream'
-        if (!wasAbsent && !isWrong) throw error
+        const isWrong = error.kind === 'upstream'
         if (isWrong) onFault(error)
-        return undefined
-      })
-      if (found) sets.push(found)
-      else absent.push(scope)
+        if (before.absent?.includes(scope)) absent.push(scope)
+        else if (isWrong) leftOut.push(scope)
+        else {
+          if (sets.length === 0 && ![...own.values()].some(({ entries }) => entries > 0)) throw error
+          const rest = members.slice(at)
+          const sentence = `The indexes ${set} leave out ${rest.map(({ key }) => key).join(', ')} until the upstream of ${member.key} answers`
+          onFault(new RegistryError('unavailable', `${sentence}: ${error.message}`, { cause: error }))
+          leftOut.push(...rest.map(({ record }) => record.scope))
+          break
+        }
+      }
     }
     if (sets.length === 0 && own.size === 0) return undefined
-    return { ...(await this.#lists.plan(own, sets)), absent }
+    return { ...(await this.#lists.plan(own, sets)), members: { absent, ...(leftOut.length > 0 && { leftOut }) } }
+  }
+
+  async #read(member: SingleRepository, set: string, before: MemberNotes): Promise<RecordedSet | undefined> {
+    const { upstream: support, merging, metadata } = this.#parts
+    const reading = readUpstreamSet(member, set, { metadata, support, merging })
+    const found = await (addsNothing(before, member) ? unlessLate(reading) : reading)
+    if (found === AWAY) throw new RegistryError('unavailable', 'The upstream has not answered yet', { retryAfter: 2 })
+    return found
   }
 }
 

@@ -7,6 +7,7 @@ import {
   type IndexFile,
   type IndexSetSupport,
   isIndexSet,
+  type MemberNotes,
   type StoredList,
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
@@ -88,16 +89,17 @@ export class RepositoryIndex {
     })
   }
 
-  /** Builds a set that is not recorded yet. False: neither an upstream nor a local member has it. */
+  /** Builds a set that is not recorded yet, or leaves out members. False: neither an upstream nor a local member has it. */
   include(set: string): Promise<boolean> {
     return this.#turn.run(async () => {
       await this.#read([])
-      if (this.#recorded.has(set)) return true
+      const { record, metadata } = this.#parts
+      const { leftOut } = notesOf((await metadata.version(record.scope, set, ''))?.meta)
+      if (this.#recorded.has(set) && !leftOut) return true
       this.#recorded.add(set)
       try {
         await this.#publish(set)
       } finally {
-        const { record, metadata } = this.#parts
         if (!(await metadata.version(record.scope, set, ''))) this.#recorded.delete(set)
       }
       return this.#recorded.has(set)
@@ -212,9 +214,7 @@ export class RepositoryIndex {
     // Sets with packages of upstreams are built only if somebody reads them.
     const recorded = await metadata.version(record.scope, set, '')
     const contents =
-      this.#merging && !this.#recorded.has(set)
-        ? undefined
-        : await this.#contentsOf(set, notesOf(recorded?.meta).absent)
+      this.#merging && !this.#recorded.has(set) ? undefined : await this.#contentsOf(set, notesOf(recorded?.meta))
     const keys = await this.#parts.keys()
     const notes = contents && { ...contents.notes, signedBy: keys.fingerprints }
     if (!notes || (recorded && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded)))) return undefined
@@ -229,14 +229,18 @@ export class RepositoryIndex {
   }
 
   /** undefined: there is nothing to list. */
-  async #contentsOf(set: string, absentBefore: readonly string[] = []): Promise<SetContents | undefined> {
+  async #contentsOf(set: string, before: MemberNotes): Promise<SetContents | undefined> {
     const paths = [...this.#lists.keys()].filter((path) => this.#parts.support.setOf(path) === set).sort()
     if (this.#merging) {
       const own = new Map([...this.#lists].flatMap(([path, { text }]) => (paths.includes(path) ? [[path, text]] : [])))
-      const plan = await this.#merging.plan(set, own, absentBefore)
+      const plan = await this.#merging.plan(set, own, before)
       if (!plan) return undefined
-      const { inputs, upstreams, absent, store } = plan
-      return { notes: { lists: inputs, upstreams: upstreams.map(digestOfDocuments).join(), absent }, upstreams, store }
+      const { inputs, upstreams, members, store } = plan
+      return {
+        notes: { lists: inputs, upstreams: upstreams.map(digestOfDocuments).join(), ...members },
+        upstreams,
+        store,
+      }
     }
     const lists: StoredList[] = []
     for (const path of paths) lists.push(await this.#store(path))

@@ -146,7 +146,8 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     registry,
     keys: signingKeys,
     now: parts.now,
-    onError: (error, { key }) => log.warn({ repository: key, ...errorFields(error) }, 'indexes were not built'),
+    onError: (error, { key }) =>
+      log.warn({ repository: key, ...errorFields(error) }, 'indexes were not built, or not completely'),
   })
   indexer.start()
   life.onClose(() => indexer.close())

@@ -2,11 +2,9 @@
  * Compares an upstream's new index with the files that are held, and notes those that it describes with other sums
  * (protocol/kinds/replaced.ts). The note is committed before the index, so no client gets the new index and then the old file.
  */
-import { setImmediate } from 'node:timers/promises'
-import { entriesIn } from '../../../protocol/catalogue/list-entries.js'
-import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet, type UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
+import { filesInList, listsOfFiles } from '../../../protocol/kinds/listed-files.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import { encodeReplaced, REPLACED_FILES, type ReplacedFile, readReplaced } from '../../../protocol/kinds/replaced.js'
 import type { Ledger } from '../../../protocol/ledger.js'
@@ -72,9 +70,8 @@ export class ReplacedFiles {
     files: readonly HeldFile[],
   ): Promise<void> {
     const keyOf = ({ path }: HeldFile) => `${scope}\0${path}`
-    const lists = files.filter(
-      (file) => support.offers?.isList(file.path) && this.#compared.get(keyOf(file)) !== file.digest,
-    )
+    const all = support.offers ? listsOfFiles(support.offers, files) : []
+    const lists = all.filter((file) => this.#compared.get(keyOf(file)) !== file.digest)
     if (lists.length === 0) return
     const names = new Set<string>()
     const digests = new Map<string, Pick<HeldFile, 'digest'>>()
@@ -83,9 +80,7 @@ export class ReplacedFiles {
       digests.set(path, { digest })
     }
     const compared: ComparedFiles = new Map()
-    // The forms of a list differ only in their compression.
-    const forms = new Map(lists.map((list) => [list.path.replace(/\.(?:gz|xz|zst)$/, ''), list]))
-    for (const list of digests.size > 0 ? forms.values() : [])
+    for (const list of digests.size > 0 ? lists : [])
       for await (const [path, promised] of this.#offered(scope, support, list, names)) {
         const held = digests.get(path)
         if (held) compared.set(path, contradiction(held, promised))
@@ -103,16 +98,10 @@ export class ReplacedFiles {
   ): AsyncGenerator<[string, PromisedHashes | undefined], void, undefined> {
     if (!offers) return
     try {
-      const text = unpackList(list.path, await this.#parts.blobs.open(list, scope))
-      for await (const entries of entriesIn(text, offers.entries)) {
-        for (const entry of entries) {
-          // Reading a name costs a fraction of reading the entry.
-          if (merging && !names.has(merging.entries.nameOf(entry))) continue
-          for (const { path, promised } of offers.read(entry)?.files ?? [])
-            yield [offers.pathOf?.(list.path, path) ?? path, promised]
-        }
-        await setImmediate()
-      }
+      const bytes = await this.#parts.blobs.open(list, scope)
+      // Reading a name costs a fraction of reading the entry.
+      const isHeld = (entry: Uint8Array) => !merging || names.has(merging.entries.nameOf(entry))
+      for await (const { path, promised } of filesInList(offers, list.path, bytes, isHeld)) yield [path, promised]
     } catch (error) {
       if (error instanceof RegistryError && error.kind === 'unavailable') throw error
     }

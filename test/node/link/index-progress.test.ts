@@ -3,6 +3,7 @@ import { describe, it } from 'node:test'
 import { formats } from '../../../formats/index.js'
 import { LinkIndexProgress } from '../../../node/link/index-progress.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 
 /** A node that has just learnt of a new Helm repository. `answer`: what its primary replies. */
@@ -16,7 +17,8 @@ async function nodeWith(answer: () => Promise<unknown>) {
       return answer()
     },
   }
-  const parts = { formats, link, reached: async () => true, members: () => [], pending: { entries: [] } }
+  const members = (record: RepositoryRecord) => fleet.node.members(record)
+  const parts = { formats, link, reached: async () => true, members, pending: { entries: [] } }
   const progress = new LinkIndexProgress({ ...parts, state: fleet.ledger.state })
   return { progress, link, record: await fleet.repository('charts', 'helm'), fleet }
 }
@@ -36,6 +38,22 @@ describe('a node that waits for indexes', () => {
       assert.deepEqual([link.questions, progress.isBehind(record)], [1, false])
       await fleet.close()
     })
+
+  it('a node waits for the index of a virtual repository after an upstream has replaced its own, but not after a download', async () => {
+    const { progress, fleet } = await nodeWith(async () => ({ listed: true, epoch: 1, number: 9 }))
+    const far = await fleet.repository('far', 'rpm', { type: 'remote', upstream: 'https://far.example/' })
+    const all = await fleet.repository('all', 'rpm', { type: 'virtual', members: ['far'] })
+    await progress.listed(all)
+    const fetched = (name: string) => {
+      const manifest = { package: name, version: '', files: [], meta: '{}', publishedAt: fleet.now() }
+      return fleet.ledger.commit({ scope: far.scope, steps: [{ kind: 'publish', manifest }], by: 'upstream' })
+    }
+    await fetched('horn')
+    assert.equal(progress.isBehind(all), false)
+    await fetched('repodata/')
+    assert.deepEqual([progress.isBehind(all), progress.isBehind(far)], [true, false])
+    await fleet.close()
+  })
 
   it('a node that is cut off lets no reader of an index wait', async () => {
     const { progress, link, record, fleet } = await nodeWith(() => assert.fail())

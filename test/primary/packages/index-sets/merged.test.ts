@@ -132,9 +132,8 @@ describe('a virtual Debian repository over an upstream', () => {
     assert.deepEqual(await w.packages('node'), ['leaf 1.0', 'moss 3.0'])
   })
 
-  it('gives no half list when the upstream is away at the first request', async () => {
+  it('gives no empty list when the upstream is away at the first request', async () => {
     await using w = await world()
-    await w.publish('leaf')
     w.upstream.answer(`/${SUITE}InRelease`, status(503))
     assert.equal((await w.ask(`${SUITE}InRelease`)).status, 503)
     assert.equal((await w.ask(`${SUITE}InRelease`, 'node')).status, 503)

@@ -130,7 +130,29 @@ async function install({ indexes, path }: RebuiltPackage, side: 'primary' | 'nod
   return get(path)
 }
 
+const DEBIAN_SOURCE: RebuiltPackage = {
+  indexes: ['dists/stable/Release', 'dists/stable/main/source/Sources'],
+  path: 'pool/horn_1.0.orig.tar.gz',
+  files(build) {
+    const sums = ` ${hash('')} 0 horn_1.0-1.dsc\n ${hash(build)} ${build.length} horn_1.0.orig.tar.gz\n`
+    const list = `Package: horn\nVersion: 1.0-1\nDirectory: pool\nChecksums-Sha256:\n${sums}`
+    return [
+      ['dists/stable/Release', `SHA256:\n ${hash(list)} ${list.length} main/source/Sources\n`],
+      ['dists/stable/main/source/Sources', list],
+      [this.path, build],
+    ]
+  },
+}
+
 describe('a file that the upstream has replaced', () => {
+  it('is fetched again if it belongs to a Debian source package', async () => {
+    await fleet.repository('far', 'debian', { type: 'remote', upstream: upstream.url })
+    for (const build of ['first', 'second']) {
+      publish(DEBIAN_SOURCE, build)
+      for (const side of ['node', 'primary'] as const) assert.equal(String(await install(DEBIAN_SOURCE, side)), build)
+    }
+  })
+
   for (const [format, rebuilt] of Object.entries(FETCHED_AGAIN))
     it(`is fetched again, once, from a ${format} upstream`, async () => {
       await fleet.repository('far', format, { type: 'remote', upstream: upstream.url })

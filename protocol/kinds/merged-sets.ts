@@ -1,0 +1,125 @@
+/**
+ * The index sets of a virtual repository that contain those of upstreams, as one request sees them. The primary builds them
+ * (primary/packages/index-sets/merging.ts). A read of a set's document asks the upstreams if that is due, and waits for the generation that
+ * contains their answers.
+ */
+import { RegistryError } from '../errors.js'
+import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../format/index-set.js'
+import type { VersionRecord } from '../records.js'
+import type { Repository } from '../repository.js'
+import { AWAY, isOutage, unlessLate } from './checks.js'
+import type { ListedFiles } from './listed-files.js'
+
+export interface MergedSetsParts {
+  support: UpstreamIndexSupport
+  /** Builds a set that nobody has read before, or that leaves out members. Its record is here when this resolves. False: no member has it. */
+  build: (set: string) => Promise<boolean>
+  /** Waits for the build that is due, if readers of the path do. False: the set may lack recent changes. */
+  listed: (path: string) => Promise<boolean>
+  /** The records of all sets that have been built. */
+  generations: () => AsyncIterable<VersionRecord>
+  files: Pick<ListedFiles, 'has'>
+}
+
+/** What a client is told about members whose packages an index lacks. */
+export function leftOutWarning(members: readonly Repository[]): string {
+  return `This index lacks the packages of ${members.map(({ key }) => key).join(', ')}, because an upstream cannot be read`
+}
+
+/** A set can be served and built without waiting long for the upstream of a member that adds nothing to it. */
+export function addsNothing({ absent = [], leftOut = [] }: MemberNotes = {}, { record }: Repository): boolean {
+  return absent.includes(record.scope) || leftOut.includes(record.scope)
+}
+
+export class MergedSets {
+  readonly #parts: MergedSetsParts
+  readonly #indexes: Repository
+  readonly #remote: readonly Repository[]
+  /** What the set that this request has read lacks. */
+  warning: string | undefined
+
+  /** `indexes`: the virtual repository's own records. `remote`: its remote members, in order of priority. */
+  constructor(parts: MergedSetsParts, indexes: Repository, remote: readonly Repository[]) {
+    this.#parts = parts
+    this.#indexes = indexes
+    this.#remote = remote
+  }
+
+  /** Brings the set up to date if the path is that of one of its documents. False: it is not, or no member has such a set. */
+  async refresh(path: string): Promise<boolean> {
+    const { build, listed } = this.#parts
+    const set = this.#setOfDocument(path)
+    if (set === undefined) return false
+    const before = await this.#notesOf(set)
+    const wasLeftOut = ({ record }: Repository) => before?.leftOut?.includes(record.scope) === true
+    const answers = await Promise.all(
+      this.#remote.map(async (member) => {
+        const asked = this.#ask(member, set)
+        const answer = await (addsNothing(before, member) ? unlessLate(asked) : asked).catch((error: unknown) => {
+          if (before || isOutage(error)) return AWAY
+          throw error
+        })
+        return { member, answer }
+      }),
+    )
+    if (!before && !(await build(set))) return false
+    // An upstream's new set leads to a build by itself. Its answer that it has none is not recorded, and does not.
+    const isAnyAbsent = answers.some(({ member, answer }) => wasLeftOut(member) && answer === false)
+    if (isAnyAbsent && answers.every(({ answer }) => answer !== AWAY)) await build(set).catch(ignoreOutage)
+    const isCurrent = !before || (await listed(path))
+    const { leftOut = [] } = (await this.#notesOf(set)) ?? {}
+    const missing = this.#remote.filter(({ record }) => leftOut.includes(record.scope))
+    this.warning = missing.length > 0 ? leftOutWarning(missing) : isCurrent ? undefined : OUTDATED_INDEX
+    return true
+  }
+
+  /**
+   * Whether the indexes say that a file is not this member's but a later one's. That counts as its upstream's last answer while it cannot be
+   * asked. A member that has given neither a list of the set nor the answer that it has no such set is not passed over.
+   */
+  async isListedLater(member: Repository, path: string): Promise<boolean> {
+    const { support, files, generations } = this.#parts
+    const { offers } = support
+    if (!offers) return false
+    const lacking: string[] = []
+    for await (const { package: set, meta } of generations()) {
+      const isListed = await files.has(member, offers, set, path)
+      if (isListed) return false
+      if (isListed === false || notesIn(meta).absent?.includes(member.record.scope)) lacking.push(set)
+    }
+    for (const later of this.#remote.slice(this.#remote.indexOf(member) + 1))
+      for (const set of lacking) if (await files.has(later, offers, set, path)) return true
+    return false
+  }
+
+  #setOfDocument(path: string): string | undefined {
+    const { support } = this.#parts
+    const set = support.setOf(path)
+    return set !== undefined && support.documents(set).includes(path) ? set : support.merging?.setOf(path)
+  }
+
+  /** undefined: the set has not been built. */
+  async #notesOf(set: string): Promise<MemberNotes | undefined> {
+    const recorded = await this.#indexes.version(set, '')
+    return recorded && notesIn(recorded.meta)
+  }
+
+  /** Reads the first document that the upstream has, so it is asked as often as when clients read it directly. False: it has no such set. */
+  async #ask(member: Repository, set: string): Promise<boolean> {
+    try {
+      for (const path of this.#parts.support.documents(set)) if (await member.file(path)) return true
+    } catch (error) {
+      if (!(error instanceof RegistryError) || error.kind !== 'missing') throw error
+    }
+    return false
+  }
+}
+
+/** Only the primary's indexer writes the record of a set. */
+function notesIn(meta: string): MemberNotes {
+  return JSON.parse(meta) as MemberNotes
+}
+
+function ignoreOutage(error: unknown): void {
+  if (!isOutage(error)) throw error
+}

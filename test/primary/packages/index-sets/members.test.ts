@@ -1,0 +1,196 @@
+/** The index of a virtual repository with a local member and two upstreams, while the upstreams change and fail. */
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { afterEach, beforeEach, describe, it } from 'node:test'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { chart } from '../../../support/chart.js'
+import { debOf } from '../../../support/debian-package.js'
+import { until } from '../../../support/fleet.js'
+import { MemoryFleet } from '../../../support/memory-fleet.js'
+import { ORIGIN } from '../../../support/request.js'
+import { rpmPackage } from '../../../support/rpm-package.js'
+import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
+
+interface IndexedFormat {
+  /** The document that clients read first. */
+  index: string
+  /** The path of the list that the document names. Default: it lists the packages itself. */
+  listIn?(document: string): string
+  namePattern: RegExp
+  pathOf(name: string): string
+  packageOf(name: string): Uint8Array
+  upload: { method: string; path: string }
+  indexFiles(packages: { name: string; path: string; sum: string }[]): Record<string, string | Buffer>
+}
+
+const sha256 = (content: string | Uint8Array) => createHash('sha256').update(content).digest('hex')
+const DEBIAN_LIST = 'main/binary-amd64/Packages.gz'
+
+const FORMATS: Record<string, IndexedFormat> = {
+  debian: {
+    index: 'dists/stable/Release',
+    listIn: () => `dists/stable/${DEBIAN_LIST}`,
+    namePattern: /^Package: (\w+)/gm,
+    pathOf: (name) => `pool/${name}_1.0_amd64.deb`,
+    packageOf: (name) => debOf({ package: name, architecture: 'amd64' }),
+    upload: { method: 'PUT', path: 'pool/stable/main/upload' },
+    indexFiles(packages) {
+      const stanzas = packages.map(
+        (one) => `Package: ${one.name}\nVersion: 1.0\nFilename: ${one.path}\nSHA256: ${one.sum}\n`,
+      )
+      const list = gzipSync(stanzas.join('\n'))
+      return {
+        [this.index]: `SHA256:\n ${sha256(list)} ${list.length} ${DEBIAN_LIST}\n`,
+        [`dists/stable/${DEBIAN_LIST}`]: list,
+      }
+    },
+  },
+  rpm: {
+    index: 'repodata/repomd.xml',
+    listIn: (repomd) => /href="([^"]*primary[^"]*)"/.exec(repomd)?.[1] ?? '',
+    namePattern: /<name>(\w+)</g,
+    pathOf: (name) => `${name}-1.0-1.noarch.rpm`,
+    packageOf: (name) => rpmPackage({ name }),
+    upload: { method: 'PUT', path: 'upload' },
+    indexFiles(packages) {
+      const entries = packages.map(
+        ({ name, path, sum }) =>
+          `<package type="rpm"><name>${name}</name><arch>noarch</arch><version ver="1.0" rel="1"/><checksum type="sha256">${sum}</checksum><location href="${path}"/><format></format></package>`,
+      )
+      const list = gzipSync(`<metadata>${entries.join('')}</metadata>`)
+      const data = `<checksum type="sha256">${sha256(list)}</checksum><location href="repodata/primary.xml.gz"/>`
+      return { [this.index]: `<repomd><data type="primary">${data}</data></repomd>`, 'repodata/primary.xml.gz': list }
+    },
+  },
+  helm: {
+    index: 'index.yaml',
+    namePattern: /(\w+)-1\.0\.0\.tgz/g,
+    pathOf: (name) => `${name}/${name}-1.0.0.tgz`,
+    packageOf: (name) => chart({ name, version: '1.0.0' }),
+    upload: { method: 'POST', path: 'api/charts' },
+    indexFiles(packages) {
+      const entries = packages.map(({ name, path, sum }) => [
+        name,
+        [{ name, version: '1.0.0', urls: [path], digest: sum }],
+      ])
+      return { [this.index]: JSON.stringify({ entries: Object.fromEntries(entries) }) }
+    },
+  },
+}
+
+type Side = 'primary' | 'node'
+type UpstreamName = 'vendor' | 'open'
+const SIDES = ['primary', 'node'] as const
+
+for (const [name, format] of Object.entries(FORMATS))
+  describe(`a virtual ${name} repository with two upstreams`, () => {
+    let fleet: MemoryFleet
+    let upstream: ScriptedUpstream
+    /** The files of the upstreams by path, which begins with their name. */
+    let files: Map<string, Uint8Array>
+    let down: UpstreamName | undefined
+
+    beforeEach(async () => {
+      ;[files, down] = [new Map(), undefined]
+      upstream = await scriptedUpstream((request, ...more) => {
+        const path = request.url ?? ''
+        const file = files.get(path)
+        const answer = path.startsWith(`/${down}/`) ? status(503) : file ? bytes(file) : status(404)
+        return answer(request, ...more)
+      })
+      fleet = await MemoryFleet.open({ budget: { backoffMs: 0, patienceMs: 0 } })
+      await fleet.repository('own', name)
+      for (const key of ['vendor', 'open'])
+        await fleet.repository(key, name, { type: 'remote', upstream: `${upstream.url}${key}/` })
+      await fleet.repository('all', name, { type: 'virtual', members: ['own', 'vendor', 'open'] })
+      const { method, path } = format.upload
+      const ann = fleet.client('primary', `Bearer ${await fleet.token('ann')}`)
+      const sent = await ann(`${ORIGIN}/repository/own/${path}`, { method, body: format.packageOf('leaf') })
+      assert.equal(sent.status, 201)
+      await fleet.indexer.settled()
+    })
+    afterEach(() => Promise.all([fleet.close(), upstream.close()]))
+
+    const ask = (path: string, side: Side = 'primary') => fleet.client(side)(`${ORIGIN}/repository/all/${path}`)
+
+    function offer(at: UpstreamName, ...names: string[]): void {
+      const packages = names.map((one) => {
+        const [path, content] = [format.pathOf(one), format.packageOf(one)]
+        files.set(`/${at}/${path}`, content)
+        return { name: one, path, sum: sha256(content) }
+      })
+      for (const [path, content] of Object.entries(format.indexFiles(packages)))
+        files.set(`/${at}/${path}`, Buffer.from(content))
+    }
+
+    /** Afterwards the indexes of the upstreams are due. The clock of the records moves by a millisecond with each look. */
+    async function later(): Promise<void> {
+      await fleet.indexer.settled()
+      fleet.nowMs += 3_600_000
+      for (let ms = 0; ms < 5000; ms++) fleet.now()
+    }
+
+    /** The names that a client finds, and the warning that it gets. */
+    async function listed(side?: Side): Promise<[names: string, warning: string | null]> {
+      const reply = await ask(format.index, side)
+      const document = await reply.text()
+      assert.equal(reply.status, 200, document)
+      const list = format.listIn && gunzipSync(await (await ask(format.listIn(document), side)).arrayBuffer())
+      const names = [...String(list ?? document).matchAll(format.namePattern)].map(([, one]) => one)
+      return [names.sort().join(' '), reply.headers.get('warning')]
+    }
+
+    it('gives the first client after a change at an upstream the index with that change', async () => {
+      offer('vendor', 'moss')
+      offer('open', 'fern')
+      assert.deepEqual(await listed(), ['fern leaf moss', null])
+      await later()
+      offer('open', 'fern', 'reed')
+      assert.deepEqual(await listed(), ['fern leaf moss reed', null])
+    })
+
+    it('fetches a package of the second while the first is down, unless the index of the first names the file', async () => {
+      offer('vendor', 'moss')
+      offer('open', 'fern', 'reed', 'moss')
+      await listed()
+      await later()
+      down = 'vendor'
+      assert.equal((await ask(format.pathOf('fern'))).status, 200)
+      assert.equal((await ask(format.pathOf('reed'), 'node')).status, 200)
+      for (const side of SIDES) assert.equal((await ask(format.pathOf('moss'), side)).status, 503, side)
+      assert.equal(upstream.count(`/open/${format.pathOf('moss')}`), 0)
+      if (name === 'helm') assert.equal((await ask(`${format.pathOf('fern')}.prov`)).status, 404)
+    })
+
+    it('leaves out a last upstream that has never answered and says so, until it answers', async () => {
+      offer('vendor', 'moss')
+      offer('open', 'fern')
+      down = 'open'
+      for (const side of SIDES) {
+        const [names, warning] = await listed(side)
+        assert.equal(names, 'leaf moss')
+        assert.match(`${warning}`, /^299 - "This index lacks the packages of open,/)
+      }
+      if (name !== 'helm') assert.match(String(fleet.failures[0]), /leave out open until/)
+      down = undefined
+      await until(async () => (await listed())[1] === null)
+      assert.deepEqual(await listed(), ['fern leaf moss', null])
+    })
+
+    it('leaves out the upstream behind one that has never answered, until that one says that it has no index', async () => {
+      offer('open', 'fern')
+      down = 'vendor'
+      for (const side of SIDES) {
+        const [names, warning] = await listed(side)
+        assert.equal(names, 'leaf')
+        assert.match(`${warning}`, /lacks the packages of vendor, open,/)
+        assert.equal((await ask(format.pathOf('fern'), side)).status, 503)
+      }
+      down = undefined
+      await until(async () => (await listed())[1] === null)
+      assert.deepEqual(await listed(), ['fern leaf', null])
+      await later()
+      down = 'vendor'
+      assert.equal((await ask(format.pathOf('fern'))).status, 200)
+    })
+  })
