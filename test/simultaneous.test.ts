@@ -128,7 +128,7 @@ describe('simultaneous publishes', () => {
     await publishAll('pypi', 'reviewed', 'moss', JOBS, () => fleet.primaryUrl)
   })
 
-  it('of simultaneous uploads with other bytes under one name, all but one get 409', async () => {
+  it('all but one simultaneous upload of different bytes under one name get 409', async () => {
     const upload = async (i: number) => {
       const init = { method: 'PUT', body: `jar ${i}`, headers: { authorization: fleet.admin } }
       const reply = await fetch(`${fleet.primaryUrl}/repository/maven-own/org/acme/rush/1.0/rush-1.0.jar`, init)

@@ -8,7 +8,7 @@ import { checkFields, ENTRY_BYTES, withoutBulk } from './entry.js'
 export const MANIFEST_BYTES = 4 * 1024 * 1024
 /** Packages of icons have tens of thousands of `exports`. */
 export const MANIFEST_VALUES = 300_000
-/** Of what is left of a publish document. */
+/** The limit on the values that are kept of a publish document. */
 const KEPT_VALUES = 100_000
 const PUBLISH_FIELDS = ['_id', 'name', 'access', 'readme', 'readmeFilename', 'dist-tags', '_attachments']
 

@@ -72,6 +72,8 @@ class Scan {
   }
 
   async #next(): Promise<boolean> {
+    // A fast client has its next chunk waiting, so reading alone lets nobody else in.
+    if (pace.isDue) await pace.rest()
     const next = await this.#body.next()
     if (next.done) return false
     this.#chunk = next.value

@@ -18,7 +18,7 @@ export interface PackageInImage extends InstalledPackage {
 }
 
 export interface ImageInventory {
-  /** Those of the lowest layer first. */
+  /** The packages of the lowest layer come first. */
   packages: PackageInImage[]
   system?: ImageSystem | undefined
   /** The system as OSV names it. */

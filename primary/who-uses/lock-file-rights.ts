@@ -1,4 +1,4 @@
-/** Who sees and changes a saved lock file. It belongs to the account and the project that had their names when it was saved. */
+/** Decides who sees and changes a saved lock file. It belongs to the account and the project that had their names when it was saved. */
 import type { Gate } from '../../protocol/access/gate.js'
 import { existedAt, hasScopes } from '../../protocol/access/ownership.js'
 import { ACTIONS } from '../../protocol/access/roles.js'

@@ -1,6 +1,6 @@
 /**
- * Who owns something that is kept under the name of an account or a project, such as a lock file or a build record. Two rules hold for all
- * such things. A name can be given again, and its later holder inherits nothing. And owning something does not lift the scopes of a token.
+ * The ownership of things that are kept under the name of an account or a project, such as lock files and build records. Two rules hold
+ * for all of them. A name can be given again, and its later holder inherits nothing. Owning a thing does not lift the scopes of a token.
  */
 import { RegistryError } from '../errors.js'
 import type { Principal } from '../ports.js'

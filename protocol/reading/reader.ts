@@ -24,7 +24,7 @@ export interface ReaderDefinition<Options, Result> {
   inPlaceBytes?: number
   /** Whether the input needs code of a format module. Lanes do not load modules, so it is read in place. */
   needsModule?(options: Options): boolean
-  /** Has no side effects. Options and result are data that `structuredClone` can copy. */
+  /** This function has no side effects. Options and result are data that `structuredClone` can copy. */
   read(bytes: Buffer, options: Options): Result | Promise<Result>
 }
 

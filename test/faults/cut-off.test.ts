@@ -122,6 +122,8 @@ describe('a fleet that is cut off', () => {
   it('serves until the bound, and nothing of the repository after it, on any way', async () => {
     for (const path of [...ways, ...others, ...PATHS.map((each) => `/repository/inner/${each}`)])
       assert.equal(await answer(0, path), 200, path)
+    // The other node must serve this file right after a restart, when it may not have found its peer yet.
+    assert.equal(await answer(1, '/repository/open/open.txt'), 200)
     await fleet.stopPrimary()
     await until(async () => (await get(0, '/health')).headers.has('x-cairn-cut-off'))
     first.pass(BOUND_SECONDS - 40)

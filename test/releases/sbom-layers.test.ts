@@ -243,7 +243,7 @@ describe('the budget of an image', () => {
     assert.ok(turns > 20, String(turns))
   })
 
-  it('is shared by the layers of an image and by the images of an index', async () => {
+  it('one budget is shared by the layers of an image and by the images of an index', async () => {
     const layer = await read(tar([{ name: APK, content: apkOf(30_000) }]))
     const beside = { ...layer, deleted: [] }
     const sentence = 'The image has more than 50,000 packages, which is the limit'

@@ -34,7 +34,7 @@ export async function prepareCostlyRequests(call: SetUpCall): Promise<void> {
 }
 
 export const many = <T>(length: number, make: (at: number) => T): T[] => Array.from({ length }, (_, at) => make(at))
-/** As many copies of a text as fit into a size. */
+/** Returns as many copies of a text as fit into a size. */
 const filled = (text: string, bytes: number): string => text.repeat(Math.floor((bytes - 200) / Buffer.byteLength(text)))
 const hashOf = (algorithm: string, at: number) => createHash(algorithm).update(String(at))
 

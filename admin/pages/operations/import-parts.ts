@@ -78,7 +78,7 @@ export function endedRounds({ rounds }: ImportSummaryJson, nowMs: number): Conte
     ),
   )
   const columns = ['Round', 'Ended', ...['Took', 'Copied', 'Removed', 'Failed'].map(numbers)]
-  // Of a note that several rounds repeat, the oldest is shown.
+  // A note that several rounds repeat is shown with the oldest of them.
   const rounded = new Map(rounds.flatMap(({ round, notes = [] }) => notes.map((note) => [note, round] as const)))
   const notes = [...rounded].map(([note, round]) => html`<p>Round ${round}: ${note}</p>`)
   return rows.length > 0 && html`<section><h2>Rounds</h2>${table(columns, rows, '')}${notes}</section>`

@@ -64,7 +64,7 @@ describe('npm publish: a very large manifest', () => {
     assert.deepEqual([description, dependencies, exports], ['Icons', { b: '1' }, undefined])
   })
 
-  it('is refused if what installers read is too large', async () => {
+  it('a version is refused if the fields that installers read are too large', async () => {
     const reply = await publish({ ...a1, dependencies: Object.fromEntries(names(9000)) })
     await refused(reply, 413, /more than 256 KiB/)
   })
