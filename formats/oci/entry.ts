@@ -8,7 +8,7 @@ import type { VersionFacts } from '../../protocol/format/facts.js'
 import { encodeFacts } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { factsOfManifest } from './facts.js'
-import type { ParsedManifest } from './manifest.js'
+import { listingRefusal, type ParsedManifest } from './manifest.js'
 
 export interface OciEntry {
   mediaType: string
@@ -26,7 +26,9 @@ export interface OciEntry {
 
 /** `config`: the image's configuration, if it is known. */
 export function entryOf(manifest: ParsedManifest, size: number, config?: JsonObject): string {
-  const { mediaType, artifactType, subject, annotations, blobs, foreign, manifests } = manifest
+  const { mediaType, subject, blobs, foreign, manifests } = manifest
+  // A client cannot push such a manifest, but an upstream may have one. It is served, and the upstream lists its referrers.
+  const { artifactType, annotations }: Partial<ParsedManifest> = listingRefusal(manifest) ? {} : manifest
   const entry: OciEntry = {
     mediaType,
     size,

@@ -42,6 +42,8 @@ export const MANIFESTS = [...IMAGES, ...INDEXES]
 const FOREIGN = /^application\/vnd\.(?:oci\.image\.layer\.nondistributable\.|docker\.image\.rootfs\.foreign\.)/
 export const MAX_REFERENCES = 10_000
 const MAX_ANNOTATIONS = 10_000
+/** RFC 6838 allows 127 characters on each side of the slash. */
+const LONGEST_TYPE = 255
 const LISTED_ANNOTATION_BYTES = 256 * 1024
 /** Enough for the most references, each with a platform. Parsing cannot be interrupted, and many different keys make it slow. */
 export const MANIFEST_VALUES = 80_000
@@ -56,10 +58,16 @@ export function parseManifest(bytes: Uint8Array, contentType: string | undefined
   return IMAGES.includes(mediaType) ? image(document, common) : index(document, common)
 }
 
-/** The annotations of a manifest with a subject are repeated in every list of that subject's referrers. Throws MANIFEST_INVALID. */
-export function checkListedAnnotations({ subject, annotations = {} }: ParsedManifest): void {
+/**
+ * The type of a manifest, and its annotations if it has a subject, are kept in its record and repeated in lists of referrers. Returns
+ * MANIFEST_INVALID if they are too large for that.
+ */
+export function listingRefusal({ subject, annotations = {}, artifactType = '' }: ParsedManifest): Error | undefined {
+  if (artifactType.length > LONGEST_TYPE)
+    return invalid(pastLimit('The artifactType', LONGEST_TYPE, 'characters').message)
   if (subject && JSON.stringify(annotations).length > LISTED_ANNOTATION_BYTES)
-    throw invalid(pastLimit('A manifest with a subject', LISTED_ANNOTATION_BYTES, 'annotation bytes').message)
+    return invalid(pastLimit('A manifest with a subject', LISTED_ANNOTATION_BYTES, 'annotation bytes').message)
+  return undefined
 }
 
 function parsed(bytes: Uint8Array): unknown {
@@ -122,8 +130,9 @@ function optional(value: unknown, field: string): Descriptor | undefined {
 function descriptor(value: unknown, field: string): Descriptor {
   if (!isObject(value)) throw invalid(`The manifest’s ${field} is no descriptor`)
   const { mediaType, digest, size } = value
-  if (typeof mediaType !== 'string' || mediaType === '' || mediaType.length > 255)
-    throw invalid(`A descriptor in ${field} has no mediaType`)
+  if (typeof mediaType !== 'string' || mediaType === '') throw invalid(`A descriptor in ${field} has no mediaType`)
+  if (mediaType.length > LONGEST_TYPE)
+    throw invalid(pastLimit(`A mediaType in ${field}`, LONGEST_TYPE, 'characters').message)
   if (typeof digest !== 'string' || !isDigest(digest)) throw invalid(`A descriptor in ${field} has no valid digest`)
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0)
     throw invalid(`A descriptor in ${field} has no valid size`)

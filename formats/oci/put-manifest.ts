@@ -13,8 +13,8 @@ import { checkDigest, checkStored, digestOf, hashesFor, mismatch } from './diges
 import { entryOf } from './entry.js'
 import { failure, VERSION_HEADER } from './failure.js'
 import {
-  checkListedAnnotations,
   type Descriptor,
+  listingRefusal,
   MANIFEST_LIMIT,
   MANIFEST_VALUES,
   type ParsedManifest,
@@ -68,7 +68,8 @@ async function changeFor(call: ManifestCall, pushed: PushedManifest): Promise<Pa
     const steps = await tagSteps(call, pushed)
     return steps.length === 0 ? undefined : { steps, isLocked: false }
   }
-  checkListedAnnotations(document)
+  const refusal = listingRefusal(document)
+  if (refusal) throw refusal
   const files = [await storeManifest(call, pushed)]
   const meta = entryOf(document, bytes.length, await readConfig(call, name, document))
   const manifest = { package: name, version: digest, files, meta, publishedAt: call.target().now() }

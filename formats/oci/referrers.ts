@@ -2,6 +2,7 @@
 
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { checkDigest } from './digest.js'
@@ -30,8 +31,7 @@ export async function listReferrers(call: RouteCall<{ name: string; digest: stri
   const filter = type === undefined ? undefined : { artifactType: type }
   const render = async () => {
     const { all, modified } = await loadReferrers(repository, name, subject)
-    const wanted = type === undefined ? all : all.filter(({ artifactType }) => artifactType === type)
-    const { entries, next } = page(wanted, asked.n, asked.last)
+    const { entries, next } = await page(all, type, asked)
     const path = `${prefix}/${name}/referrers/${subject}`
     const link = next ? { link: nextPageLink(path, asked, entries.at(-1)?.digest ?? '', filter) } : {}
     return {
@@ -45,7 +45,7 @@ export async function listReferrers(call: RouteCall<{ name: string; digest: stri
 }
 
 interface Known {
-  all: Referrer[]
+  all: Iterable<Referrer> | AsyncIterable<Referrer>
   /** ISO 8601. */
   modified: string
 }
@@ -59,36 +59,43 @@ async function loadReferrers(repository: Repository, name: string, subject: stri
     return { all, modified: listed.publishedAt }
   }
   const modified = (await repository.package(name))?.modified ?? repository.record.createdAt
-  return { all: await publishedReferrers(repository, name, subject), modified }
+  return { all: publishedReferrers(repository, name, subject), modified }
 }
 
 /** In order of publication. */
-async function publishedReferrers(repository: Repository, name: string, subject: string): Promise<Referrer[]> {
-  const found: Referrer[] = []
+async function* publishedReferrers(repository: Repository, name: string, subject: string): AsyncIterable<Referrer> {
   for await (const { version, meta } of repository.versions(name)) {
     if (!meta.includes(subject)) continue
     const { subject: about, mediaType, size, artifactType, annotations } = readEntry(meta)
     if (about !== subject) continue
-    found.push({
+    yield {
       mediaType,
       digest: version,
       size,
       ...(artifactType === undefined ? {} : { artifactType }),
       ...(annotations === undefined ? {} : { annotations }),
-    })
+    }
   }
-  return found
 }
 
 /** A page begins after the last digest of the previous one. If that manifest was removed, the list starts over. */
-function page(all: Referrer[], n: number, last: string): { entries: Referrer[]; next: boolean } {
-  const rest = all.slice(all.findIndex(({ digest }) => digest === last) + 1)
-  const entries: Referrer[] = []
-  let bytes = 0
-  for (const each of rest.slice(0, n)) {
-    bytes += JSON.stringify(each).length
-    if (entries.length > 0 && bytes > PAGE_BYTES) break
-    entries.push(each)
+async function page(
+  all: Known['all'],
+  type: string | undefined,
+  { n, last }: { n: number; last: string },
+): Promise<{ entries: Referrer[]; next: boolean }> {
+  let [entries, bytes, isFull]: [Referrer[], number, boolean] = [[], 0, false]
+  let hasBegun = last === ''
+  for await (const each of all) {
+    if (pace.isDue) await pace.rest()
+    if (type !== undefined && each.artifactType !== type) continue
+    if (!hasBegun && each.digest === last) [entries, bytes, isFull, hasBegun] = [[], 0, false, true]
+    else if (!isFull) {
+      bytes += JSON.stringify(each).length
+      isFull = entries.length >= n || (entries.length > 0 && bytes > PAGE_BYTES)
+      if (!isFull) entries.push(each)
+    }
+    if (isFull && hasBegun) break
   }
-  return { entries, next: entries.length > 0 && entries.length < rest.length }
+  return { entries, next: isFull && entries.length > 0 }
 }

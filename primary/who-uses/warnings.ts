@@ -10,6 +10,7 @@ import { type AffectedNote, DEFAULT_POLICY } from '../../protocol/advisories/rec
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
 import type { Ledger } from '../../protocol/ledger.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { UserRecord } from '../../protocol/records.js'
 import { namesPackage } from '../../protocol/rules/cooldown.js'
 import { labelOf } from '../../protocol/rules/reason.js'
@@ -68,11 +69,13 @@ export class UserWarnings {
     try {
       const all = { text: 'select key from ingredient union select key from lock_entry', ...LONG_QUERY }
       const keys = isWhole ? (await pool.query<{ key: string }>(all)).rows.map(({ key }) => key) : added
-      const advisories = keys.flatMap((key) =>
-        lists.about(key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)),
-      )
-      const blocking = advisories.filter(({ severity }) => isAtLeast(severity, blockFrom))
-      await this.#warn([...new Map(blocking.map((one) => [one.id, one])).values()], ownNames)
+      const blocking = new Map<string, Advisory>()
+      for (const key of keys) {
+        if (pace.isDue) await pace.rest()
+        for (const one of lists.about(key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)))
+          if (isAtLeast(one.severity, blockFrom)) blocking.set(one.id, one)
+      }
+      await this.#warn([...blocking.values()], ownNames)
     } catch (error) {
       this.#retryAtMs = nowMs + RETRY_MS
       throw error

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { digestOf } from '../../../formats/oci/digest.js'
+import { entryOf } from '../../../formats/oci/entry.js'
 import { readImageArchive } from '../../../formats/oci/image-archive.js'
-import { checkListedAnnotations, INDEX, parseManifest } from '../../../formats/oci/manifest.js'
+import { INDEX, listingRefusal, parseManifest } from '../../../formats/oci/manifest.js'
 import { signingKeyOf } from '../../../primary/packages/openpgp/verify.js'
 import { readEnvelope } from '../../../primary/packages/signatures/notation-envelope.js'
 import { verifySigstore } from '../../../primary/packages/signatures/sigstore.js'
@@ -33,9 +34,15 @@ it('a manifest with too many values or annotations is refused, naming the limit'
 it('only a manifest with a subject is refused for the size of its annotations', () => {
   const document = { schemaVersion: 2, manifests: [], annotations: { note: 'a'.repeat(300_000) } }
   const subject = { mediaType: INDEX, digest: digestOf(json({})), size: 2 }
-  const check = (more: object) => () => checkListedAnnotations(parseManifest(json({ ...document, ...more }), INDEX))
-  assert.doesNotThrow(check({}))
-  assert.throws(check({ subject }), { code: 'MANIFEST_INVALID', message: /256 KiB of annotation bytes/ })
+  const refusal = (more: object) => listingRefusal(parseManifest(json({ ...document, ...more }), INDEX))
+  assert.equal(refusal({}), undefined)
+  assert.match(String(refusal({ subject })), /256 KiB of annotation bytes/)
+})
+
+it('an overlong artifactType is refused in a push, and stays out of the record of an upstream’s manifest', () => {
+  const manifest = parseManifest(json({ schemaVersion: 2, manifests: [], artifactType: 'a'.repeat(100_000) }), INDEX)
+  assert.match(String(listingRefusal(manifest)), /artifactType has more than 255 characters/)
+  assert.ok(entryOf(manifest, 1).length < 1000)
 })
 
 it('an image archive whose indexes list each other many times over is refused', async () => {
