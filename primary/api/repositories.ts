@@ -6,7 +6,7 @@ import { z } from 'zod'
 import type { Gate } from '../../protocol/access/gate.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import { API, seenMembers } from '../../protocol/api/reads.js'
-import { changedRules, givesRules, ruleFields } from '../../protocol/api/rules.js'
+import { changedRules, checkNewBlocks, givesRules, ruleFields } from '../../protocol/api/rules.js'
 import {
   addressFields,
   memberList,
@@ -155,6 +155,11 @@ export function repositoryEndpoints(parts: {
         const { key, format, repo_type, is_public, allow_redeploy, quota_bytes, ...others } = body
         const { upstream_url, upstream_mirrors, upstream_auth, metadata_ttl_seconds, immutable_tags, ...rest } = others
         const { name, description, members } = rest
+        checkNewBlocks(
+          formats.find((one) => one.name === format),
+          undefined,
+          body,
+        )
         const draft = {
           name,
           description,
@@ -229,6 +234,11 @@ export function repositoryEndpoints(parts: {
             'forbidden',
             'Only a system administrator changes quotas, staleness bounds, projects, addresses, upstreams and rules',
           )
+        checkNewBlocks(
+          formats.find(({ name }) => name === repository.format),
+          repository.rules,
+          body,
+        )
         const changes = {
           name: body.name,
           description: body.description,

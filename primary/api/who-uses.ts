@@ -10,6 +10,7 @@ import { API } from '../../protocol/api/reads.js'
 import { blockedShape, lockFileList, savedLockFileShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
+import type { Principal } from '../../protocol/ports.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { Advisories } from '../advisories/advisories.js'
 import { block, unblock } from '../who-uses/blocks.js'
@@ -18,6 +19,7 @@ import type { SavedLockFile } from '../who-uses/lock-files.js'
 import type { WhoUses } from '../who-uses/open.js'
 import { lockFileJson, reportUses, sightOf } from '../who-uses/report.js'
 import { parseQuestion, type UseQuestion } from '../who-uses/suspects.js'
+import { withTaggedImages } from '../who-uses/tagged.js'
 import { findUsers } from '../who-uses/users.js'
 import { lockFileQuery, readLockFile } from './lock-file.reader.js'
 
@@ -51,7 +53,8 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       access: 'authenticated',
       query: asked.extend({ limit: z.coerce.number().int().min(1).max(MOST).default(200) }),
       reply: whoUsesShape,
-      handle: async ({ query, principal }) => reportUses(whoUses, principal, questionOf(parts, query), query.limit),
+      handle: async ({ query, principal }) =>
+        reportUses(whoUses, principal, await questionOf(parts, query, principal), query.limit),
     }),
     endpoint({
       name: 'who_uses.block',
@@ -63,7 +66,7 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       reply: blockedShape,
       handle: async ({ body, principal, note }) => {
         note.q = body.q
-        const question = inOneFormat(questionOf(parts, body))
+        const question = inOneFormat(await questionOf(parts, body, principal))
         if (question.suspects.some(({ format }) => format.advisories?.distribution)) await whoUses.ingredients.catchUp()
         const { is: held } = await findUsers(whoUses, question, sightOf(whoUses, principal), MOST)
         const repositories = await block(whoUses, question, { held, reason: body.reason, by: principal.name })
@@ -81,17 +84,24 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       reply: blockedShape,
       handle: async ({ body, principal, note }) => {
         note.q = body.q
-        return { repositories: await unblock(whoUses, inOneFormat(questionOf(parts, body)), principal.name) }
+        return {
+          repositories: await unblock(whoUses, inOneFormat(await questionOf(parts, body, principal)), principal.name),
+        }
       },
     }),
     ...lockFileEndpoints(parts),
   ]
 }
 
-function questionOf({ formats, advisories }: WhoUsesEndpointParts, { q, format }: z.output<typeof asked>): UseQuestion {
+function questionOf(
+  { formats, advisories, whoUses }: WhoUsesEndpointParts,
+  { q, format }: z.output<typeof asked>,
+  principal: Principal,
+): Promise<UseQuestion> {
   const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
   if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
-  return parseQuestion(q, chosen, (id) => advisories.withId(id))
+  const question = parseQuestion(q, chosen, (id) => advisories.withId(id))
+  return withTaggedImages(question, whoUses.metadata, sightOf(whoUses, principal))
 }
 
 /** The same name stands for other packages in other ecosystems. */

@@ -74,12 +74,14 @@ async function change(
 
 function isRuleOf({ advisories, suspects, versions }: UseQuestion, record: RepositoryRecord, rule: BlockRule): boolean {
   if (advisories.length > 0) return advisories.some(({ id }) => rule.reason.startsWith(`${id}: `))
-  const isNamed = suspects.some(({ format, name }) => format.name === record.format && name === rule.name)
-  return isNamed && rule.versions === versions && rule.digest === undefined && rule.licence === undefined
+  const suspect = suspects.find(({ format, name }) => format.name === record.format && name === rule.name)
+  const isNamed = suspect && (rule.versions === versions || suspect.digests?.has(rule.versions ?? ''))
+  return isNamed === true && rule.digest === undefined && rule.licence === undefined
 }
 
 function rulesFor({ advisories, versions }: UseQuestion, suspect: Suspect, held: readonly FoundUse[]) {
-  const { name, format } = suspect
+  const { name, format, digests } = suspect
+  if (digests) return [...digests].map((digest) => ({ name, versions: digest }))
   if (advisories.length === 0) return [{ name, ...(versions !== undefined && { versions }) }]
   // Advisories of distributions name source packages and releases, which rules do not know.
   if (format.advisories?.distribution) {

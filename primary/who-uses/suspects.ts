@@ -16,6 +16,8 @@ export interface Suspect {
   named: string[]
   /** `all`: every version is meant. `named`: no others than these are. */
   extent: 'all' | 'named' | 'range'
+  /** The images that have the tags in the question (tagged.ts). undefined: the question names no tags of images. */
+  digests?: ReadonlySet<string>
   /** `releases`: as in `AdvisorySubject`. */
   verdict(version: string, releases?: readonly string[]): AdvisoryVerdict
 }

@@ -3,6 +3,7 @@
 import type { z } from 'zod'
 import { type GuideTarget, TOKEN } from '../format/client-guide.js'
 import { stepsOf } from '../format/guide-text.js'
+import { hasTagsForVersions } from '../format/tagged.js'
 import type { Format } from '../format.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
@@ -73,8 +74,8 @@ export function formatsEndpoint({ formats }: { formats: readonly Format[] }): Ap
   })
 }
 
-function versioningOf({ isPlain, grammar, parts }: Pick<Format, 'isPlain' | 'grammar' | 'parts'>): Versioning {
-  if (isPlain) return 'none'
-  if (parts && !grammar) return 'tags'
-  return (grammar?.compare?.('1.0.0-pr.1', '1.0.0') ?? 0) < 0 ? 'prereleases' : 'numbers'
+function versioningOf(format: Pick<Format, 'isPlain' | 'grammar' | 'parts'>): Versioning {
+  if (format.isPlain) return 'none'
+  if (hasTagsForVersions(format)) return 'tags'
+  return (format.grammar?.compare?.('1.0.0-pr.1', '1.0.0') ?? 0) < 0 ? 'prereleases' : 'numbers'
 }

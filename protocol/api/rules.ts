@@ -2,6 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
+import { RegistryError } from '../errors.js'
+import { hasTagsForVersions, namesOnlyDigests } from '../format/tagged.js'
+import type { Format } from '../format.js'
 import type { Digest, RepositoryRules } from '../records.js'
 import { NO_RULES, ownBlocks } from '../rules/review.js'
 
@@ -70,6 +73,19 @@ export function changedRules(before: RepositoryRules = NO_RULES, given: Given): 
     ...((given.hold_new_versions ?? before.holdsNew) ? { holdsNew: true } : {}),
   }
   return isDeepStrictEqual(rules, NO_RULES) ? undefined : rules
+}
+
+/** Throws `invalid` for a new block that names an image by its tag, since it would block nothing. */
+export function checkNewBlocks(format: Format | undefined, before: RepositoryRules | undefined, given: Given): void {
+  if (!format || !hasTagsForVersions(format)) return
+  const stored = new Set(ownBlocks(before).map(({ versions: range }) => range))
+  for (const { name = 'NAME', versions: range } of given.blocked ?? [])
+    if (range !== undefined && !stored.has(range) && !namesOnlyDigests(range))
+      throw new RegistryError(
+        'invalid',
+        `Tags move, so a block names an image by its digest, not by ${range}. "cairn who-uses ${name}@${range}" shows the digest`,
+        { code: 'rule_invalid' },
+      )
 }
 
 export function rulesJson(rules: RepositoryRules = NO_RULES) {

@@ -218,6 +218,25 @@ describe('who uses a version', () => {
     await becomes(/^200$/, 'all', 'worm-food', '1.1.0')
   })
 
+  it('finds and blocks an image by its tag, and refuses a rule with a tag, which would block nothing', async () => {
+    const pull = async (tag: string) =>
+      (await fetch(`${fleet.primaryUrl}/v2/images/shop/manifests/${tag}`, { headers: { authorization: fleet.admin } }))
+        .status
+    const question = { q: 'shop@bad', format: 'oci' }
+    assert.match(labels((await uses('shop@bad')).held).join(), /^images shop@sha256:\w+$/)
+    assert.deepEqual(await api('POST', 'who-uses/block', { ...question, reason: 'Bad' }), { repositories: ['images'] })
+    assert.deepEqual([await pull('bad'), await pull('replaced')], [403, 200])
+    assert.deepEqual((await uses('shop@bad', fleet.admin, '&format=oci')).blocked_in, ['images'])
+    await api('POST', 'who-uses/unblock', question)
+    assert.equal(await pull('bad'), 200)
+    await assert.rejects(
+      api('POST', 'who-uses/block', { ...question, q: 'shop@other', reason: 'Bad' }),
+      /nothing was blocked/,
+    )
+    const blocked = [{ name: 'shop', versions: 'bad', reason: 'Bad' }]
+    await assert.rejects(api('PATCH', 'repositories/images', { blocked }), /400 .*names an image by its digest/)
+  })
+
   it('blocks the range of an advisory, and compares packages in images with their own release', async () => {
     const hole = (id: string, release: string) => osv(id, affected(release, 'hole', 'introduced:0 fixed:3.0-2'))
     const old = osv('TEST-old', affected('npm', 'worm-food', 'introduced:0 fixed:1.1.0'), rated('LOW'))
