@@ -18,7 +18,7 @@ import { purl } from './debian/purl.js'
 import { readIndex } from './debian/read.js'
 import { removeFile, removeFromSuite } from './debian/remove.js'
 import { uploadFile, uploadToDefault, uploadToSuite } from './debian/upload.js'
-import { upstream } from './debian/upstream.js'
+import { packageBeside, upstream } from './debian/upstream.js'
 import { compareVersions } from './debian/version.js'
 import { listing } from './generic/listing.js'
 
@@ -55,7 +55,7 @@ export const debian: Format = {
     write('DELETE', '/pool/:package/:version/:file', removeFile, { action: 'delete' }),
   ],
   indexSets,
-  grammar: { name: canonicalName, path: packagePath, compare: compareVersions },
+  grammar: { name: canonicalName, path: packagePath, compare: compareVersions, mentioned: packageBeside },
   facts,
   installed,
   advisories,

@@ -15,9 +15,10 @@ import { facts } from './go/facts.js'
 import { readLatest, readList, readVersion } from './go/indexes.js'
 import { installed } from './go/installed.js'
 import { lock } from './go/lock.js'
+import { enclosingPaths, withNestingHint } from './go/nested.js'
 import { putZip } from './go/publish.js'
 import { removeVersion } from './go/remove.js'
-import { upstream } from './go/upstream.js'
+import { moduleLookedUp, upstream } from './go/upstream.js'
 import { compareTexts } from './go/version.js'
 
 const OF_MODULE = { params: { module: MODULE } }
@@ -28,9 +29,9 @@ export const go: Format = {
   sign: { letters: 'Go', colour: '#00707f' },
   hashes: [],
   routes: [
-    read('/:module/@v/list', readList, OF_MODULE),
-    read('/:module/@latest', readLatest, OF_MODULE),
-    read('/:module/@v/:file', readVersion, OF_MODULE),
+    read('/:module/@v/list', withNestingHint(readList), OF_MODULE),
+    read('/:module/@latest', withNestingHint(readLatest), OF_MODULE),
+    read('/:module/@v/:file', withNestingHint(readVersion), OF_MODULE),
     write('PUT', '/:module/@v/:file', putZip, OF_MODULE),
     write('DELETE', '/:module/@v/:file', removeVersion, { ...OF_MODULE, action: 'delete' }),
   ],
@@ -39,7 +40,7 @@ export const go: Format = {
   error: ({ message }, status) => text(`${message}\n`, status),
 
   upstream,
-  grammar: { path: escapeCase, compare: compareTexts },
+  grammar: { path: escapeCase, compare: compareTexts, enclosing: enclosingPaths, mentioned: moduleLookedUp },
   facts,
   installed,
   advisories: { ecosystems: ['Go'], comparable: (version) => version.replace(/\+incompatible$/, '') },

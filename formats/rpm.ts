@@ -13,12 +13,13 @@ import { putExtra, removeExtra } from './rpm/extras.js'
 import { facts } from './rpm/facts.js'
 import { indexSets } from './rpm/index-set.js'
 import { installed } from './rpm/installed.js'
-import { INDEXES } from './rpm/name.js'
+import { INDEXES, parseFileName } from './rpm/name.js'
 import { put, upload } from './rpm/publish.js'
 import { purl } from './rpm/purl.js'
 import { get, getIndex, remove } from './rpm/serve.js'
 import { upstream } from './rpm/upstream.js'
 import { compareVersions } from './rpm/version.js'
+import { fileBeside } from './text/beside.js'
 
 export const rpm: Format = {
   name: 'rpm',
@@ -42,6 +43,7 @@ export const rpm: Format = {
   upstream,
   grammar: {
     path: () => undefined,
+    mentioned: (path) => parseFileName(fileBeside(path) ?? '')?.name,
     compare: compareVersions,
     licence: (meta) => (meta === '' ? undefined : (JSON.parse(meta) as { licence?: string }).licence),
   },

@@ -406,6 +406,23 @@ describe('rules of a repository', () => {
         assert.equal((await explain('npm', 'young')).rule, 'cooldown')
       })
 
+      it('explains that a Go module lies within a local one, without asking the upstream', async () => {
+        await remote('proxy', 'go', {})
+        await fleet.repository('modules', 'go')
+        await fleet.repository('both', 'go', { type: 'virtual', members: ['modules', 'proxy'] })
+        const manifest = {
+          package: 'example.com/a',
+          version: 'v1.0.0',
+          files: [],
+          meta: '{}',
+          publishedAt: fleet.now(),
+        }
+        await fleet.ledger.commit({ scope: 'scope-of-modules', steps: [{ kind: 'publish', manifest }], by: 'ann' })
+        const { members } = await explain('both', 'example.com/a/v2')
+        assert.match(String(members[1]?.reason), /lies within example\.com\/a, which a local member has/)
+        assert.deepEqual(upstream.asked, [])
+      })
+
       it('explains that an upstream has withdrawn a package', async () => {
         await remote('python', 'pypi', {})
         const page = {

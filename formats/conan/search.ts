@@ -5,6 +5,7 @@
  */
 
 import { withoutNestedPrefixes } from '../../protocol/access/path.js'
+import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
@@ -13,7 +14,7 @@ import { pace } from '../../protocol/reading/pace.js'
 import { packagesWithin } from '../search/packages.js'
 import { literalStart, matcherFor, widened } from './pattern.js'
 import { folderOf, parseRecipe, type Reference, textOf } from './reference.js'
-import { parseResults } from './upstream.js'
+import { namesLike, parseResults } from './upstream.js'
 import { compareVersions } from './version-order.js'
 
 const MAX_PATTERN = 500
@@ -86,7 +87,24 @@ async function versionsWithin(
 ): Promise<Reference[]> {
   const asked = owner === undefined ? name : `${name}/${owner}`
   const others = recipes.filter((recipe) => recipe !== asked && recipe.split('/', 1)[0] === name)
-  return [...(await referencesTo(call, asked)), ...(await versionsOf(call, others))]
+  const isAsked = recipes.includes(asked) || !(await isOnlyLocal(call, name, others))
+  return [...(isAsked ? await referencesTo(call, asked) : []), ...(await versionsOf(call, others))]
+}
+
+/**
+ * Whether local members have the name, with a user, and no upstream has it. A local `zlib/*@corp/stable` must not hide the public `zlib`,
+ * and a private name must not be told. So the upstreams are asked for all names with the same first character.
+ */
+async function isOnlyLocal({ repository }: RouteCall<unknown>, name: string, recipes: string[]): Promise<boolean> {
+  const { members = [] } = repository
+  const locals = members.filter(({ record }) => record.type === 'local')
+  const own = await Promise.all(locals.flatMap((member) => recipes.map((recipe) => member.package(recipe))))
+  if (!own.some((found) => found !== undefined)) return false
+  for (const remote of members.filter((member) => !locals.includes(member))) {
+    const isListed = await remote.held().package(name).catch(ignoreRefusal)
+    if (isListed || (await remote.version(namesLike(name), name))) return false
+  }
+  return true
 }
 
 async function versionsOf(call: RouteCall<unknown>, recipes: string[]): Promise<Reference[]> {
@@ -112,9 +130,12 @@ async function referencesTo({ repository }: RouteCall<unknown>, recipe: string):
 async function searchUpstreams(call: RouteCall<unknown>, pattern: string, recipes: string[]): Promise<Reference[]> {
   const query = new URLSearchParams({ q: widened(pattern) })
   const known = new Set(recipes.map((recipe) => recipe.split('/', 1)[0]))
+  const start = literalStart(pattern)
+  const named = recipes.filter((recipe) => recipe.split('/', 1)[0]?.toLowerCase() === start.toLowerCase())
+  const names = [...new Set([start, start.toLowerCase(), ...named])]
   try {
-    const answers = await call.consult([literalStart(pattern)], async (ask, told) =>
-      told.length === 0 ? [] : parseResults((await ask({ path: `v2/conans/search?${query}` })).body),
+    const answers = await call.consult(names, async (ask, told) =>
+      told.length < names.length ? [] : parseResults((await ask({ path: `v2/conans/search?${query}` })).body),
     )
     const found = new Map(answers.flat().map((one) => [textOf(one), one]))
     return [...found.values()].filter(({ name }) => !known.has(name))

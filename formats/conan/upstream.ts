@@ -19,6 +19,7 @@ const NEWEST = 3
 const FIRST_REVISION_SECONDS = 86_400
 /** The document is parsed in place. */
 const MOST_VALUES = 300_000
+const NAMES = /^\w\*\/$/
 const REVISION = /^[\w+.-]{1,100}$/
 
 export const upstream: UpstreamProtocol = {
@@ -26,12 +27,14 @@ export const upstream: UpstreamProtocol = {
   root: 'v2/conans',
   listing: {
     ask: (name) => {
+      if (NAMES.test(name)) return { path: `search?q=${encodeURIComponent(name.slice(0, -1))}` }
       const reference = parseReference(name)
       if (reference) return { path: revisionsPath(reference) }
       const versions = parseRecipe(name)
       return versions && { path: `search?q=${encodeURIComponent(textOf(versions('*')))}` }
     },
     parse: (name, document, source) => {
+      if (NAMES.test(name)) return parseNames(document)
       const versions = parseReference(name) ? undefined : parseRecipe(name)
       return versions ? parseSearch(versions, document, source) : parseRevisions(document)
     },
@@ -42,6 +45,16 @@ export const upstream: UpstreamProtocol = {
     unlisted: (path) => parsePath(path)?.recipe,
   },
   mutable: (path) => parsePath(path)?.changes === true,
+}
+
+/** The listing whose versions are all the upstream's names that begin like this one. It is kept like an index over the whole repository. */
+export function namesLike(name: string): string {
+  return `${name.charAt(0)}*/`
+}
+
+function parseNames(document: Uint8Array): UpstreamListing {
+  const names = new Set(parseResults(document).map(({ name }) => name))
+  return listingOf([...names].map((version) => ({ version, publishedAt: BEGINNING, files: [], meta: EMPTY_ENTRY })))
 }
 
 /** The references in the answer to a search. Throws `upstream`. */

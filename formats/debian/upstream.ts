@@ -9,6 +9,7 @@ import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
 import type { Digest, HashName } from '../../protocol/records.js'
 import { readBeginning } from '../archive/beginning.js'
+import { fileBeside } from '../text/beside.js'
 import { signedText } from '../text/clear-signed.js'
 import { sourceEntry } from './advisories.js'
 import { DebReader } from './deb.js'
@@ -116,6 +117,12 @@ function setOf(path: string): string | undefined {
   if (path.startsWith('dists/')) return IN_SUITE.exec(path)?.[1]
   const flat = FLAT.exec(path)
   return flat ? (flat[1] ?? FLAT_SET) : undefined
+}
+
+/** The package whose checksum or signature has this path. */
+export function packageBeside(path: string): string | undefined {
+  const [, name] = PACKAGE.exec(fileBeside(path) ?? '') ?? []
+  return name && canonicalName(name)
 }
 
 function packageAt(path: string): { package: string; version: string } {

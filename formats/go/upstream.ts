@@ -17,6 +17,7 @@ import { faultOfModule } from './path.js'
 import { parseVersion, pseudoTime } from './version.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
+const LOOKUP = '/lookup/'
 const MAX_VERSION = 256
 const MOST_LINES = 100_000
 /** Tiles and records never change, but `supported` and `latest` can. */
@@ -74,6 +75,13 @@ async function latest(name: string, asking: Pick<DocumentSource, 'read'>): Promi
 function offer(text: string, time?: string): OfferedVersion[] {
   const version = text.length > MAX_VERSION ? undefined : parseVersion(text)
   return version ? [{ version: text, publishedAt: time ?? pseudoTime(version) ?? '', files: [], meta: '{}' }] : []
+}
+
+/** The module whose checksums a path asks a database for. */
+export function moduleLookedUp(path: string): string | undefined {
+  const at = path.startsWith('sumdb/') ? path.indexOf(LOOKUP) : -1
+  const [escaped] = at < 0 ? [] : path.slice(at + LOOKUP.length).split('@', 1)
+  return escaped === undefined ? undefined : (unescapeCase(escaped) ?? escaped)
 }
 
 interface FileAt {

@@ -100,6 +100,12 @@ export function folderOf(name: string): string | undefined {
   return segments.join('/')
 }
 
+/** The metadata in the folder of a release looks like that of an artifact whose id is a version. Returns the artifact of that release. */
+export function artifactsAround(name: string): string[] {
+  const [group = '', id = ''] = name.split(':', 2)
+  return /^\d+(?:\.|$)/.test(id) ? [packageOfGroup(group)] : []
+}
+
 /** Splits the folder of a snapshot version into the artifact's folder and the version. Returns undefined for other folders. */
 export function snapshotAt(folder: string): { folder: string; base: string } | undefined {
   const slash = folder.lastIndexOf('/')

@@ -20,7 +20,8 @@ export async function search(call: RouteCall<unknown>): Promise<Reply> {
   const text = (asked.get('text') ?? '').slice(0, MAX_TEXT)
   const { here, elsewhere, total } = await searchFor(call, {
     ...parseQuery(text),
-    names: text.split(/\s+/).map(nameIn),
+    // Searches ignore case, so a private name is revealed in any spelling.
+    names: [...new Set(`${text} ${text.toLowerCase()}`.split(/\s+/).map(nameIn))],
     withRemote: true,
     skip: countOf(asked.get('from'), 0, 0, MAX_MATCHES),
     take: size,

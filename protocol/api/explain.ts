@@ -10,6 +10,7 @@ import { judgedVersions, type RefusedParts, reservedName } from '../catalogue/re
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { Format } from '../format.js'
+import { guardingNames } from '../kinds/enclosing.js'
 import { usableVersions } from '../kinds/usable.js'
 import type { Blobs, Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord, VersionRecord } from '../records.js'
@@ -97,12 +98,27 @@ async function each(
   const merges = over.merges(record, asked.name)
   let answered = false
   let isHidden = false
+  /** The name of a readable local member within which the name lies. */
+  let within: string | undefined
+  const grammar = over.formats.find(({ name }) => name === record.format)?.grammar
+  const guarding = guardingNames(asked.name, grammar, (name) => over.merges(record, name))
+  for (const member of all.filter(isLocal))
+    for (const name of guarding) {
+      if (!(await member.repository.package(name))) continue
+      isHidden = true
+      if (reads(member) && over.gate.decide(principal, 'read', record, grammar?.path?.(name)).allowed) within = name
+    }
   const inTurn = [...all.filter(isLocal), ...all.filter((member) => !isLocal(member))]
   for (const member of inTurn) {
     const { reason } = over.gate.decide(principal, 'read', member.record)
     if (!reads(member)) {
       isHidden ||= isLocal(member) && (await owns(member, asked))
       if (over.gate.sees(principal, member.record)) explained.set(member, notAsked(member, reason, 'access'))
+      continue
+    }
+    if (within !== undefined && !isLocal(member)) {
+      const sentence = `${asked.name} lies within ${within}, which a local member has. Merged names are exempt`
+      explained.set(member, notAsked(member, sentence, null))
       continue
     }
     const made = await ofMember(over, member, asked, { answered: answered && !isLocal(member), isHidden })

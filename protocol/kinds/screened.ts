@@ -207,7 +207,9 @@ export class ScreenedRepository implements SingleRepository {
   }
 
   reserves(name: string): boolean {
-    return this.#isRemote && this.#reasons.reserves?.(this.#released(name)) === true
+    if (!this.#isRemote) return false
+    const isReserved = (one: string) => this.#reasons.reserves?.(one) === true
+    return isReserved(this.#released(name)) || this.#grammar.enclosing?.(name).some(isReserved) === true
   }
 
   /** `ageMs`: no version of the package is younger. */
@@ -266,8 +268,9 @@ export class ScreenedRepository implements SingleRepository {
 
   /** Checks what is known about the version of a path and refuses it if that is enough to decide. undefined: no file can have this path. */
   async #admit(path: string): Promise<JudgedVersion | undefined> {
-    const name = this.packageOf(path)
-    const owner = name !== undefined && this.reserves(name) ? undefined : await this.#inner.owner(path)
+    const names = [this.packageOf(path), this.#grammar.mentioned?.(path)]
+    const isReserved = names.some((name) => name !== undefined && this.reserves(name))
+    const owner = isReserved ? undefined : await this.#inner.owner(path)
     if (!owner) return undefined
     const judged = await this.#judged(owner.package, owner.version)
     if (!this.identify) this.#refuse(judged)

@@ -12,6 +12,7 @@ import type { FileRecord, HeldFile, Package, RepositoryRecord, VersionRecord } f
 import type { Repository, UpstreamFreshness } from '../repository.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, isOutage, unlessLate } from './checks.js'
+import { guardingNames } from './enclosing.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import { UNKNOWN } from './recorded.js'
 
@@ -34,7 +35,7 @@ export interface VirtualParts {
   indexes?: Repository | undefined
   /** For index sets that contain those of upstreams. */
   merging?: MergedSetsParts | undefined
-  release?: Grammar['release'] | undefined
+  grammar?: Grammar | undefined
 }
 
 export class VirtualRepository implements Repository {
@@ -81,7 +82,8 @@ export class VirtualRepository implements Repository {
   async #stampOf(name: string, reference: string | undefined, local: (string | Promise<string>)[]): Promise<string> {
     const stamps = await Promise.all(local)
     const own = join(this.#local, stamps)
-    const isOwn = stamps.some((stamp) => stamp !== UNKNOWN) || (this.#parts.release && (await this.#isOurs(name)))
+    const isOwn =
+      stamps.some((stamp) => stamp !== UNKNOWN) || (this.#parts.grammar?.release && (await this.#isOurs(name)))
     if (isOwn || (await this.#isHidden(name))) return own
     const remote = await this.#providing(async (member) => {
       const stamp = await member.stamp(name, reference)
@@ -250,15 +252,15 @@ export class VirtualRepository implements Repository {
       return isIndexFile(found) ? undefined : found
     })
     if (own) return { member: own.member, file: own.found }
+    const mentioned = this.hasRemoteMember ? this.#parts.grammar?.mentioned?.(path) : undefined
+    if (mentioned !== undefined && (await this.#isTaken(mentioned))) return undefined
     for (const member of this.#remote) {
       const name = member.packageOf ? member.packageOf(path) : path
       if (name === undefined) continue
-      const isTaken = async (name: string) =>
-        !isIndexSet(name) && ((await this.#isOurs(name)) || (await this.#isHidden(name)))
-      if (await isTaken(name)) return undefined
+      if (await this.#isTaken(name)) return undefined
       const file = await this.#unlessListedLater(member, path, find(member))
       const identity = file && (await member.identify?.(file))
-      if (file) return (await isTaken(identity?.package ?? name)) ? undefined : { member, file }
+      if (file) return (await this.#isTaken(identity?.package ?? name)) ? undefined : { member, file }
       // The first remote member that has the package provides all of it.
       const isMerged = this.record.mergesUpstreams || this.#parts.merges(name)
       if (!isMerged && (await member.package(name))) return undefined
@@ -315,13 +317,22 @@ export class VirtualRepository implements Repository {
     return !this.#parts.merges(name) && (await this.#owning(this.#local, name)).length > 0
   }
 
+  /** Whether remote members are not asked although no readable member has the name: a hidden one has it, or it lies within a local name. */
   async #isHidden(name: string): Promise<boolean> {
-    return (await this.#owning(this.#parts.hidden, name)).length > 0
+    const { hidden, grammar, merges } = this.#parts
+    if ((await this.#owning(hidden, name)).length > 0) return true
+    const outer = this.hasRemoteMember ? guardingNames(name, grammar, merges) : []
+    const owners = await Promise.all(outer.map((one) => known([...this.#local, ...hidden], one)))
+    return owners.some((members) => members.length > 0)
+  }
+
+  async #isTaken(name: string): Promise<boolean> {
+    return !isIndexSet(name) && ((await this.#isOurs(name)) || (await this.#isHidden(name)))
   }
 
   /** The local members that have the package, or another version of what it is a version of. */
   async #owning(members: readonly Repository[], name: string): Promise<Repository[]> {
-    const released = this.#parts.release?.(name)?.package
+    const released = this.#parts.grammar?.release?.(name)?.package
     const found = await known(members, name)
     return found.length > 0 || released === undefined ? found : known(members, released)
   }

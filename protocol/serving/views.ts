@@ -96,7 +96,7 @@ export class RepositoryViews {
       else if (member.type === 'local') hidden.push(repository)
     }
     const indexes = this.#options.hasIndexSets(record) ? this.recorded(record) : undefined
-    const { release } = this.#options.grammar(record) ?? {}
+    const grammar = this.#options.grammar(record)
     const merges = (name: string) => this.merges(record, name)
     const { buildIndexes } = this.#options
     const support = all.some(({ record: { type } }) => type === 'remote') && this.#options.mergedIndexes(record)
@@ -105,7 +105,7 @@ export class RepositoryViews {
     const generations = () => this.#options.metadata.allVersions(record.scope)
     const merging =
       support && buildIndexes ? { support, build, listed, generations, files: this.#listedFiles } : undefined
-    return new VirtualRepository(record, { members, hidden, merges, release, indexes, merging })
+    return new VirtualRepository(record, { members, hidden, merges, grammar, indexes, merging })
   }
 
   /** A repository for clients that change it. They see its held versions, to which they may add files. */

@@ -16,6 +16,7 @@ import { missing, newHome, program, run, succeeds } from './client.js'
 const GO = program('go')
 const DEADLINE_MS = 600_000
 const OWN = 'example.com/clients/own'
+const COPIED = 'github.com/pkg/errors'
 const machine = await configured()
 const skip =
   missing(GO).skip || (machine === undefined && 'no Go proxy with a checksum database can be reached from here')
@@ -34,6 +35,8 @@ describe('the go command through a remote repository', { skip }, () => {
     await fleet.api('POST', '/api/v1/repositories', { ...remote, key: 'public' })
     const members = ['own', 'public']
     await fleet.api('POST', '/api/v1/repositories', { ...draft, key: 'all', repo_type: 'virtual', members })
+    // The checksum database is asked about a local module only if its name is merged.
+    await fleet.api('PATCH', '/api/v1/repositories/all', { merged_names: [COPIED] })
     const files = { 'own.go': 'package own\n\nconst Name = "own"\n' }
     const url = at('primary', 'own') + moduleUrl(OWN, 'v1.0.0.zip')
     const body = moduleZip({ module: OWN, version: 'v1.0.0', files })
@@ -62,7 +65,7 @@ describe('the go command through a remote repository', { skip }, () => {
 
   it('refuses a module that differs from the checksum database', async () => {
     // A local module with the path and version of a public one.
-    const module = 'github.com/pkg/errors'
+    const module = COPIED
     const body = moduleZip({ module, version: 'v0.9.1', files: { 'errors.go': 'package errors\n' } })
     const url = at('primary', 'own') + moduleUrl(module, 'v0.9.1.zip')
     await fetch(url, { method: 'PUT', headers: { authorization: fleet.admin }, body: new Uint8Array(body) })

@@ -12,6 +12,27 @@ import { bytes, scriptedUpstream } from '../support/upstream.js'
 
 const [HOSTED, RESERVED, OTHER] = ['violet', 'orchid', 'daisy'] as const
 const SIDES = ['primary', 'node'] as const
+const BESIDE = ['.sha256', '.asc']
+
+/** Requests that name a package in another way than by its own path. */
+const INDIRECT: Record<string, (name: string) => string[]> = {
+  cargo: (name) => [`/api/v1/crates?q=${name.toUpperCase()}`],
+  conan: (name) => [`${name}/*`, name, `${name}*`, `${name.toUpperCase()}*`].map((q) => `/v2/conans/search?q=${q}`),
+  go: (name) => [
+    `/sumdb/sum.example.com/lookup/example.com/${name}@v1.0.0`,
+    `/sumdb/sum.example.com/lookup/example.com/${name}/billing@v1.0.0`,
+    ...['@v/list', '@latest', '@v/v1.0.0.info', '@v/main.info'].map(
+      (end) => `/example.com/${name}/billing/fraud/${end}`,
+    ),
+  ],
+  maven: (name) =>
+    ['', '/1.0.0', '/2.0-SNAPSHOT'].flatMap((folder) =>
+      ['', '.sha1'].map((end) => `/com/example/${name}${folder}/maven-metadata.xml${end}`),
+    ),
+  npm: (name) => [name, name.toUpperCase()].map((text) => `/-/v1/search?text=${text}`),
+  nuget: (name) => [`/v3/search?q=packageid:${name.toUpperCase()}`, `/v3/autocomplete?id=${name}`],
+  pypi: (name) => [`/simple/${name.toUpperCase()}/`, `/pypi/${name.toUpperCase()}/json`],
+}
 
 describe('a hosted or reserved name is never resolved from an upstream', () => {
   for (const format of formats.filter(({ upstream }) => upstream))
@@ -32,12 +53,15 @@ describe('a hosted or reserved name is never resolved from an upstream', () => {
       await fleet.repository('far', format.name, { type: 'remote', upstream: upstream.url, rules })
       await fleet.repository('all', format.name, { type: 'virtual', members: ['far', 'own'] })
 
-      // Upstreams of NuGet tell where their packages are.
-      const resources = ['PackageBaseAddress/3.0.0', 'RegistrationsBaseUrl/3.6.0'].map((type) => ({
-        '@id': `${upstream.url}${type.split('/')[0]}/`,
-        '@type': type,
-      }))
+      // Upstreams of NuGet and Cargo tell where their packages are.
+      const resources = ['PackageBaseAddress/3.0.0', 'RegistrationsBaseUrl/3.6.0', 'SearchQueryService'].map(
+        (type) => ({
+          '@id': `${upstream.url}${type.split('/')[0]}/`,
+          '@type': type,
+        }),
+      )
       upstream.answer('/index.json', bytes(Buffer.from(JSON.stringify({ version: '3.0.0', resources }))))
+      upstream.answer('/config.json', bytes(Buffer.from(JSON.stringify({ dl: upstream.url, api: upstream.url }))))
       // Upstreams of Helm name all charts in one document.
       const entries = [HOSTED, RESERVED, OTHER].map((name) => [
         name,
@@ -52,14 +76,18 @@ describe('a hosted or reserved name is never resolved from an upstream', () => {
         const routes = requestsFor(format).flatMap(({ method, writes, path }) =>
           method === 'GET' && !writes ? [path(name)] : [],
         )
-        for (const path of [...routes, ...files.map((file) => `/${file.replaceAll(HOSTED, name)}`)])
+        const stored = files.map((file) => `/${file.replaceAll(HOSTED, name)}`)
+        for (const path of stored.flatMap((file) => BESIDE.map((end) => file + end)))
+          await (await fleet.client('primary', ann)(`/repository/${key}${path}`)).arrayBuffer()
+        for (const path of [...routes, ...stored, ...(INDIRECT[format.name]?.(name) ?? [])])
           for (const side of SIDES)
             for (const authorization of [ann, undefined]) {
               const reply = await fleet.client(side, authorization)(`/repository/${key}${path}`)
               await reply.arrayBuffer()
             }
       }
-      const heard = (name: string) => upstream.asked.filter(({ path }) => path.includes(name)).map(({ path }) => path)
+      const heard = (name: string) =>
+        upstream.asked.map(({ path }) => path).filter((path) => path.toLowerCase().includes(name))
       await ask('all', HOSTED)
       for (const key of ['far', 'all']) await ask(key, RESERVED)
       assert.deepEqual([...heard(HOSTED), ...heard(RESERVED)], [])

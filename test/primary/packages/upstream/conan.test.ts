@@ -40,6 +40,7 @@ describe('recipes from an upstream', () => {
     const answer = (path: string, value: object) =>
       upstream.answer(`/v2/conans/${path}`, bytes(Buffer.from(JSON.stringify(value))))
     answer('search?q=zlib%2F*', { results: Object.keys(versions).map((version) => `zlib/${version}`) })
+    answer('search?q=z*', { results: ['zlib/1.2', 'zstd/1.5'] })
     for (const [version, times] of Object.entries(versions)) {
       const revisions = Object.entries(times).map(([revision, time]) => ({ revision, time }))
       answer(`zlib/${version}/_/_/revisions`, { revisions: revisions.reverse() })
@@ -164,6 +165,20 @@ describe('recipes from an upstream', () => {
       await publish(conanRecipe('zlib/1.3/corp/stable'))
       assert.deepEqual(await found('node', 'all'), ['zlib/1.2', 'zlib/1.3', 'zlib/1.3@corp/stable', 'zlib/1.4'])
       assert.equal((await latest('1.4', 'node', 'all')).revision, 'newest')
+    })
+
+    it('the upstream is not told a name that is published here with a user only', async () => {
+      await together()
+      await publish(conanRecipe('zebra/1.0/corp/stable'))
+      for (const side of SIDES)
+        for (const pattern of ['zebra', 'zebra/*', 'zebra*', 'zebra/*@corp/stable']) {
+          const { text } = await get(`/v2/conans/search?q=${pattern}`, side, 'all')
+          assert.deepEqual(JSON.parse(text), { results: ['zebra/1.0@corp/stable'] }, pattern)
+        }
+      assert.deepEqual(
+        upstream.asked.map(({ path }) => path),
+        ['/v2/conans/search?q=z*'],
+      )
     })
 
     it('a merged name has the revisions and binaries of both', async () => {

@@ -214,4 +214,24 @@ describe('Go modules from an upstream', () => {
     assert.equal(await text('example.com/right/@v/list', { key: 'all' }), 'v1.0.0\n')
     assert.equal(await text(`${DATABASE}/supported`, { key: 'all', side: 'node' }), '')
   })
+
+  for (const merged of ['example.com/Left/v2', 'example.com/Left'])
+    it(`a public module within a hosted one is refused with a hint, until ${merged} is a merged name`, async () => {
+      const virtual = { type: 'virtual' as const, members: ['own', 'remote'] }
+      const rules = { cooldownDays: 0, cooldownExceptions: [], blocked: [], reservedNames: [], mergedNames: [merged] }
+      await fleet.repository('own', 'go')
+      await fleet.repository('all', 'go', virtual)
+      await fleet.repository('merged', 'go', { ...virtual, rules })
+      const ann = fleet.client('primary', `Bearer ${await fleet.token('ann')}`)
+      const body = moduleZip({ module: 'example.com/Left', version: 'v1.0.0' })
+      await ann(`${ORIGIN}/repository/own/${LEFT}/@v/v1.0.0.zip`, { method: 'PUT', body })
+      const paths = [`${LEFT}/v2/@v/list`, `${LEFT}/v2/@v/v2.0.0.mod`, `${DATABASE}/lookup/${LEFT}/v2@v2.0.0`]
+      for (const path of [...paths, `${LEFT}over/@v/list`]) says(path, 'v2.0.0\n')
+      for (const path of paths) assert.equal((await get(path, { key: 'all' })).status, 404)
+      const refusal = await (await get(`${LEFT}/v2/@v/v2.0.0.mod`, { key: 'all' })).text()
+      assert.match(refusal, /within the local module example\.com\/Left, except for the merged_names of all/)
+      assert.deepEqual(upstream.asked, [])
+      await text(`${LEFT}over/@v/list`, { key: 'all' })
+      for (const path of paths) await text(path, { key: 'merged', side: 'node' })
+    })
 })
