@@ -6,6 +6,7 @@
 import { join } from 'node:path'
 import { formats } from '../formats/index.js'
 import { Gate } from '../protocol/access/gate.js'
+import { indexPathsOf } from '../protocol/access/index-paths.js'
 import { isWithinLimits } from '../protocol/access/rule.js'
 import { TokenUses } from '../protocol/access/uses.js'
 import { observeAdvisories } from '../protocol/advisories/gauges.js'
@@ -165,10 +166,11 @@ async function compose(
   }
   const primary = new LinkBytes(link)
   const entitled = cachedEntitlement(
-    async (certificate, scope, digest) =>
-      covers(certificate.repositories, scope) && (await registry.passes(scope, digest))
-        ? (logSources.snapshots.held(scope, digest) ?? replica.held(scope, digest))
-        : undefined,
+    async ({ repositories }, scope, digest) => {
+      if (!covers(repositories, scope)) return undefined
+      const passes = await registry.passes(scope, digest, (member) => isWithinLimits(repositories, member))
+      return logSources.snapshots.held(scope, digest) ?? (passes ? replica.held(scope, digest) : undefined)
+    },
     () => state.head.epoch * 2 ** 40 + state.head.number,
   )
   const { uploadRate: upload, downloadRate: download, linkRate } = settings
@@ -229,6 +231,7 @@ async function compose(
       nowMs: () => replica.nowMs,
       isTimeKnown: () => replica.isTimeKnown,
       stale: (repository) => removal.reason ?? replica.stale(repository),
+      isIndex: indexPathsOf(formats),
       uses,
     },
   )

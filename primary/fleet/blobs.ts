@@ -13,8 +13,8 @@ export interface FleetBlobsParts {
   blobs: Blobs & { leaves(stored: StoredBlob): Promise<Uint8Array> }
   /** The blobs of the newest snapshot count as part of their scopes. */
   snapshots: Pick<SnapshotPublisher, 'held'>
-  /** Whether the rules of the scope allow the blob to be passed on. */
-  passes: (scope: string, digest: Digest) => Promise<boolean>
+  /** Whether the blob may be passed on to a node that sees these scopes. */
+  passes: (scope: string, digest: Digest, sees: ScopeFilter) => Promise<boolean>
   /** Called with the number of bytes of each chunk that is sent. */
   onBlobBytes: (bytes: number) => void
 }
@@ -47,7 +47,7 @@ export class FleetBlobs {
     const recorded = sees(scope) ? await this.#recorded(digests, scope) : new Map<string, StoredBlob>()
     const passing = digests.map(async (digest) => {
       const stored = recorded.get(digest)
-      return stored && (await this.#parts.passes(scope, digest)) ? stored : undefined
+      return stored && (await this.#passes(scope, digest, sees)) ? stored : undefined
     })
     const found: BundledBlob[] = []
     for await (const blobs of bundle(await Promise.all(passing), (stored) => this.#whole(stored, scope)))
@@ -59,9 +59,13 @@ export class FleetBlobs {
     if (!/^[0-9a-f]{64}$/.test(digest)) throw new RegistryError('invalid', 'That is no SHA-256 digest')
     const stored = sees(scope) ? (await this.#recorded([digest], scope)).get(digest) : undefined
     if (!stored) throw new RegistryError('missing', `No repository that this node may hold has the blob ${digest}`)
-    if (!(await this.#parts.passes(scope, stored.digest)))
+    if (!(await this.#passes(scope, stored.digest, sees)))
       throw new RegistryError('forbidden', `The blob ${digest} is blocked there`, { code: 'blocked' })
     return stored
+  }
+
+  async #passes(scope: string, digest: Digest, sees: ScopeFilter): Promise<boolean> {
+    return this.#parts.snapshots.held(scope, digest) !== undefined || this.#parts.passes(scope, digest, sees)
   }
 
   /**

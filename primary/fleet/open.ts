@@ -131,7 +131,7 @@ export async function openFleet(
     open: (record) => registry.repository(record, gate.anonymous),
     listed: (record) => indexer.listed(record),
     buildIndexes: (record, set) => indexer.include(record, set),
-    passes: (scope, digest) => registry.passes(scope, digest),
+    passes: (scope, digest, sees) => registry.passes(scope, digest, (member) => sees(member.scope)),
     leaseReturns,
     issue: (node) => certificateFor(node, signing),
     authenticate: async (authorization, remote) => (await gate.authenticate(authorization, remote)).name,

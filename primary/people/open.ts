@@ -5,7 +5,9 @@
 import { randomUUID } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { formats } from '../../formats/index.js'
 import { Gate } from '../../protocol/access/gate.js'
+import { indexPathsOf } from '../../protocol/access/index-paths.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
@@ -76,7 +78,11 @@ export async function openAccessControl(
         .record({ who, action: 'auth.password', subject: '', outcome, requestId: '', remote, detail: {} })
         .catch((error) => log.error(errorFields(error), 'a log-in was not recorded in the audit trail')),
   })
-  const gate = new Gate(state, accounts, { anonymousReads: settings.anonymous, uses: accounts.lastUses.pending })
+  const gate = new Gate(state, accounts, {
+    anonymousReads: settings.anonymous,
+    uses: accounts.lastUses.pending,
+    isIndex: indexPathsOf(formats),
+  })
   const adminPassword = await accounts.createFirstAdministrator(settings.adminPassword)
   await writeLocalToken(settings.data, accounts, state)
   life.regularly(() => accounts.lastUses.flush(), USES_FLUSH_MS, 'the last uses of tokens were not written')

@@ -12,6 +12,7 @@ import { lru } from '../runtime/lru.js'
 import { isSameSecret } from '../runtime/same-secret.js'
 import { type ClientCredentials, parseCredentials } from './credentials.js'
 import { ImportedTokens, loginName } from './imported.js'
+import type { IsIndexPath } from './index-paths.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
 import { withoutNestedPrefixes } from './path.js'
 import { ACTIONS, actionsOf } from './roles.js'
@@ -44,6 +45,8 @@ export interface GateOptions {
   uses?: TokenUses
   /** On a node: returns why its data is too old to serve a repository. */
   stale?: (repository: RepositoryRecord) => string | undefined
+  /** Default: no path is that of an index. */
+  isIndex?: IsIndexPath
 }
 
 interface KnownCredentials {
@@ -69,6 +72,7 @@ export class Gate implements Access {
   readonly #context: RuleContext
   readonly #uses: TokenUses | undefined
   readonly #stale: GateOptions['stale']
+  readonly #isIndex: IsIndexPath | undefined
   readonly #imported: ImportedTokens
   readonly #known = new KnownPasswords()
   /** Password checks in progress, so that parallel requests of a client share one. */
@@ -87,6 +91,7 @@ export class Gate implements Access {
     this.#context = { metadata, anonymousReads: options.anonymousReads ?? true }
     this.#uses = options.uses
     this.#stale = options.stale
+    this.#isIndex = options.isIndex
     this.#configured = metadata.configured
   }
 
@@ -127,9 +132,33 @@ export class Gate implements Access {
 
   decide(principal: Principal, action: Action, repository: RepositoryRecord, path?: string): Decision {
     this.#follow()
-    const decision = applyRule(this.#rule(principal, action, repository), path)
-    const reason = decision.allowed ? this.stale(repository) : undefined
+    const rule = this.#rule(principal, action, repository)
+    const decision = applyRule(rule, path)
+    if (!decision.allowed) return decision
+    // Most rules are the same for all paths, and so for indexes.
+    const mayDiffer = path !== undefined && (!rule.decision || repository.type === 'virtual') && LOOKS.includes(action)
+    if (mayDiffer && this.#isIndex?.(repository.format, path)) return this.decideIndex(principal, action, repository)
+    const reason = this.stale(repository)
     return reason === undefined ? decision : { allowed: false, reason, stale: true }
+  }
+
+  /**
+   * An index over a whole repository names all its packages, so it needs the right on every path, and in a virtual repository on every
+   * member. The reason does not name a member, since the principal may not see it.
+   */
+  decideIndex(principal: Principal, action: Action, repository: RepositoryRecord): Decision {
+    const own = this.decide(principal, action, repository)
+    const keys = new Set(own.allowed ? repository.members : [])
+    for (const key of keys) {
+      const member = this.#metadata.repository(key)
+      for (const inner of member?.members ?? []) keys.add(inner)
+      if (!member || member.type === 'virtual') continue
+      const decision = this.decide(principal, action, member)
+      if (decision.stale) return decision
+      if (!decision.allowed)
+        return { allowed: false, reason: `The indexes of ${repository.key} list packages that you may not read` }
+    }
+    return own
   }
 
   /** Why nothing in the repository is served here at the moment, regardless of who asks. */

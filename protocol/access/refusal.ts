@@ -6,7 +6,7 @@
 
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
-import type { Principal } from '../ports.js'
+import type { Decision, Principal } from '../ports.js'
 import type { Action, RepositoryRecord } from '../records.js'
 import type { Gate } from './gate.js'
 
@@ -23,30 +23,25 @@ export function requireAccess(
   repository: RepositoryRecord,
   path?: string,
 ): void {
-  const decision = gate.decide(principal, action, repository, path)
+  enforce(gate, principal, repository, gate.decide(principal, action, repository, path))
+}
+
+/** Like `requireAccess`, for an index over the whole repository. */
+export function requireIndexAccess(
+  gate: Gate,
+  principal: Principal,
+  action: Action,
+  repository: RepositoryRecord,
+): void {
+  enforce(gate, principal, repository, gate.decideIndex(principal, action, repository))
+}
+
+function enforce(gate: Gate, principal: Principal, repository: RepositoryRecord, decision: Decision): void {
   if (decision.allowed) return
   if (decision.stale) throw staleDataError(decision.reason)
   throw gate.sees(principal, repository)
     ? accessRefused(gate, principal, decision.reason)
     : hiddenRepositoryError(gate, principal, repository.key)
-}
-
-/**
- * For indexes over a whole virtual repository, which list the packages of all members. Throws like `requireAccess`, but does not name a
- * member that the principal may not see.
- */
-export function requireAllMembers(
-  gate: Gate,
-  principal: Principal,
-  repository: RepositoryRecord,
-  members: readonly { record: RepositoryRecord }[],
-): void {
-  for (const { record } of members) {
-    const { allowed, stale, reason } = gate.decide(principal, 'read', record)
-    if (stale) throw staleDataError(reason)
-    if (!allowed)
-      throw accessRefused(gate, principal, `The indexes of ${repository.key} list packages that you may not read`)
-  }
 }
 
 /** Like `requireAccess`, for the metadata of artifacts without their bytes. */

@@ -10,7 +10,7 @@ import {
   refuseCrossSite,
   refuseStale,
   requireAccess,
-  requireAllMembers,
+  requireIndexAccess,
 } from '../access/refusal.js'
 import { RepositoryAudit } from '../advisories/audit.js'
 import { inBuildStep } from '../builds.js'
@@ -187,9 +187,9 @@ export class Registry {
     return this.#views.merges(record, name)
   }
 
-  /** Whether nodes may pass on the bytes of a scope. */
-  passes(scope: string, digest: Digest): Promise<boolean> {
-    return this.#views.passes(scope, digest)
+  /** Whether a node may get the bytes of a scope. `holds`: the repositories that it may hold. Default: those of this machine. */
+  passes(scope: string, digest: Digest, holds?: (record: RepositoryRecord) => boolean): Promise<boolean> {
+    return this.#views.passes(scope, digest, holds)
   }
 
   /** The reply for a recorded file, as the format's own route gives it. */
@@ -241,8 +241,8 @@ export class Registry {
     const { access, metadata } = this.#options
     const subject = route?.whole ? undefined : (route?.subject?.(target.params) ?? path.slice(1))
     if (route?.lists && access.allowedPrefixes(principal, record, ['read']).length > 0) refuseStale(access, record)
+    else if (route?.whole) requireIndexAccess(access, principal, route.action, record)
     else if (!route?.checksAccess) requireAccess(access, principal, route?.action ?? 'read', record, subject)
-    if (route?.whole && record.type === 'virtual') requireAllMembers(access, principal, record, this.members(record))
     if (target.allow) return refuseMethod(request, target.allow, format)
     // Artifactory's clients offer a checksum in place of the body first, and send the body after a 404.
     if (route?.writes && !route.takesChecksum && request.headers.get('x-checksum-deploy')?.toLowerCase() === 'true')
@@ -250,6 +250,8 @@ export class Registry {
     const progress = route?.whole && !route.writes ? this.#progressFor(format, path.slice(1)) : undefined
     const isCurrent = !progress?.isBehind(record) || (await progress.listed(record))
     const call = this.#call(request, address, target, principal)
+    // A node gets no index that names the packages of a member which it may not hold.
+    if (route?.whole && !this.#views.holdsMembers(record)) return this.#forwarding.send(request)
     const { configured } = metadata
     let reply: Reply | undefined
     try {

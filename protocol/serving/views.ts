@@ -135,13 +135,22 @@ export class RepositoryViews {
     return this.members(record).some((member) => member.record.type === 'remote')
   }
 
-  /** May nodes pass on the bytes of a scope: not when rules block every record of them there. Their age is no reason. */
-  async passes(scope: string, digest: Digest): Promise<boolean> {
+  /** Whether a node may hold all members of a repository. Default of `holds`: this machine. */
+  holdsMembers(record: RepositoryRecord, holds = this.#options.holds): boolean {
+    return !holds || record.type !== 'virtual' || this.members(record).every((member) => holds(member.record))
+  }
+
+  /**
+   * Whether a node may get the bytes of a scope: not when rules block every record of them there. Their age is no reason. The files of a
+   * virtual repository are indexes that name the packages of all members, so the node must hold them all.
+   */
+  async passes(scope: string, digest: Digest, holds?: ViewOptions['holds']): Promise<boolean> {
     const { metadata, holders } = this.#options
     const record = metadata.scope(scope)
     // Reading the rows of a snapshot must not depend on these rows.
     if (record?.snapshot?.rows.digest === digest) return true
-    const single = record && record.type !== 'virtual' ? this.#screened(record) : undefined
+    if (record?.type === 'virtual') return this.holdsMembers(record, holds)
+    const single = record && this.#screened(record)
     if (!single?.blocks || !holders) return true
     const paths = (await holders(digest)).filter((holder) => holder.scope === scope).map(({ path }) => path)
     for (const { path } of (await metadata.snapshots.of(scope)?.files(digest)) ?? []) paths.push(path)

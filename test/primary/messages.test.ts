@@ -265,6 +265,17 @@ describe('messages', () => {
     assert.deepEqual(mails.received, [])
   })
 
+  it('a subscriber of a removed repository hears nothing of a new one with its key that they may not read', async () => {
+    await subscribe('bob')
+    await configure({ kind: 'repository', key: npm.key, record: null })
+    await revoke('bob')
+    const anew = await repository(npm.key, { scope: `${npm.scope}-2` })
+    await subscribe('ann')
+    await publish('left', ['1.0.0'], anew)
+    await allTold()
+    assert.deepEqual([subjects('ann').length, subjects('bob')], [1, []])
+  })
+
   it('a virtual repository tells of those members that the person may read', async () => {
     const hidden = await repository(`hidden-${serial}`)
     const { key } = await repository(`all-${serial}`, { type: 'virtual', members: [hidden.key, npm.key] })

@@ -15,6 +15,7 @@ import { UpstreamClient, type UpstreamClientOptions } from '../../primary/packag
 import { UpstreamOrigin } from '../../primary/packages/upstream/origin.js'
 import { UpstreamQueries } from '../../primary/packages/upstream/queries.js'
 import { Gate } from '../../protocol/access/gate.js'
+import { indexPathsOf } from '../../protocol/access/index-paths.js'
 import type { PasswordVerifier } from '../../protocol/access/passwords.js'
 import { newToken, tokenHash } from '../../protocol/access/token.js'
 import { Catalogue } from '../../protocol/catalogue/catalogue.js'
@@ -111,9 +112,10 @@ export class MemoryFleet {
     this.upstreams = new UpstreamClient({ guard: guard(['127.0.0.1']), ...client })
     const { passwords } = this
     const nowMs = () => Date.parse(this.now())
-    this.gate = new Gate(ledger.state, passwords, { nowMs })
+    const isIndex = indexPathsOf(formats)
+    this.gate = new Gate(ledger.state, passwords, { nowMs, isIndex })
     const stale = ({ key }: RepositoryRecord) => (this.stale.has(key) ? `${key} is too old here.` : undefined)
-    this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale })
+    this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale, isIndex })
     this.accounts = memoryAccounts(this)
     this.admission = new Admission({
       ...{ metadata: ledger.state, rows: ledger.rows, ledger, blobs: this.blobs, formats, now: () => this.now() },
