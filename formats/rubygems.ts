@@ -13,7 +13,7 @@ import { readEntry } from './rubygems/entry.js'
 import { facts } from './rubygems/facts.js'
 import { readGem, readInfo, readSpecFile } from './rubygems/info.js'
 import { installed } from './rubygems/installed.js'
-import { indexSets } from './rubygems/lists.js'
+import { indexSets, isList } from './rubygems/lists.js'
 import { lock } from './rubygems/lock.js'
 import { nameInFile, parseVersionKey } from './rubygems/name.js'
 import { addOwner, readOwners, removeOwner } from './rubygems/owners.js'
@@ -26,11 +26,13 @@ import { gemIn, readVersions } from './rubygems/versions-json.js'
 import { yank } from './rubygems/yank.js'
 
 /** Access is always checked for the gem's name, wherever it is in the path. */
-const OF_GEM = { subject: ({ gem = '' }: Record<string, string>) => gem }
+/** A gem may be called `versions`, like the list of all gems, which needs more rights. */
+const subjectOf = (gem: string) => (isList(gem) ? `${gem}/` : gem)
+const OF_GEM = { subject: ({ gem = '' }: Record<string, string>) => subjectOf(gem) }
 const OF_FILE = { subject: ({ file = '', spec = file }: Record<string, string>) => `${nameInFile(spec)}/${spec}` }
 const OF_DOCUMENT = {
   params: { document: /[^/]+\.json/ },
-  subject: ({ document = '' }: Record<string, string>) => gemIn(document),
+  subject: ({ document = '' }: Record<string, string>) => subjectOf(gemIn(document)),
 }
 const ALL = { whole: true }
 

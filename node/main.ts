@@ -231,7 +231,7 @@ async function compose(
       nowMs: () => replica.nowMs,
       isTimeKnown: () => replica.isTimeKnown,
       stale: (repository) => removal.reason ?? replica.stale(repository),
-      isIndex: indexPathsOf(formats),
+      indexAt: indexPathsOf(formats),
       uses,
     },
   )

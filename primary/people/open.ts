@@ -81,7 +81,7 @@ export async function openAccessControl(
   const gate = new Gate(state, accounts, {
     anonymousReads: settings.anonymous,
     uses: accounts.lastUses.pending,
-    isIndex: indexPathsOf(formats),
+    indexAt: indexPathsOf(formats),
   })
   const adminPassword = await accounts.createFirstAdministrator(settings.adminPassword)
   await writeLocalToken(settings.data, accounts, state)

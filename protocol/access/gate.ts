@@ -12,7 +12,7 @@ import { lru } from '../runtime/lru.js'
 import { isSameSecret } from '../runtime/same-secret.js'
 import { type ClientCredentials, parseCredentials } from './credentials.js'
 import { ImportedTokens, loginName } from './imported.js'
-import type { IsIndexPath } from './index-paths.js'
+import type { IndexAt } from './index-paths.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
 import { withoutNestedPrefixes } from './path.js'
 import { ACTIONS, actionsOf } from './roles.js'
@@ -46,7 +46,7 @@ export interface GateOptions {
   /** On a node: returns why its data is too old to serve a repository. */
   stale?: (repository: RepositoryRecord) => string | undefined
   /** Default: no path is that of an index. */
-  isIndex?: IsIndexPath
+  indexAt?: IndexAt
 }
 
 interface KnownCredentials {
@@ -72,7 +72,7 @@ export class Gate implements Access {
   readonly #context: RuleContext
   readonly #uses: TokenUses | undefined
   readonly #stale: GateOptions['stale']
-  readonly #isIndex: IsIndexPath | undefined
+  readonly #indexAt: IndexAt | undefined
   readonly #imported: ImportedTokens
   readonly #known = new KnownPasswords()
   /** Password checks in progress, so that parallel requests of a client share one. */
@@ -91,7 +91,7 @@ export class Gate implements Access {
     this.#context = { metadata, anonymousReads: options.anonymousReads ?? true }
     this.#uses = options.uses
     this.#stale = options.stale
-    this.#isIndex = options.isIndex
+    this.#indexAt = options.indexAt
     this.#configured = metadata.configured
   }
 
@@ -137,17 +137,20 @@ export class Gate implements Access {
     if (!decision.allowed) return decision
     // Most rules are the same for all paths, and so for indexes.
     const mayDiffer = path !== undefined && (!rule.decision || repository.type === 'virtual') && LOOKS.includes(action)
-    if (mayDiffer && this.#isIndex?.(repository.format, path)) return this.decideIndex(principal, action, repository)
+    const extent = mayDiffer ? this.#indexAt?.(repository.format, path) : undefined
+    if (extent === 'repository') return this.decideIndex(principal, action, repository)
     const reason = this.stale(repository)
-    return reason === undefined ? decision : { allowed: false, reason, stale: true }
+    if (reason !== undefined) return { allowed: false, reason, stale: true }
+    return extent === 'folder' ? this.#withMembers(decision, principal, action, repository) : decision
   }
 
-  /**
-   * An index over a whole repository names all its packages, so it needs the right on every path, and in a virtual repository on every
-   * member. The reason does not name a member, since the principal may not see it.
-   */
+  /** An index over a whole repository names all its packages, so it needs the right on every path, and on every member of a virtual one. */
   decideIndex(principal: Principal, action: Action, repository: RepositoryRecord): Decision {
-    const own = this.decide(principal, action, repository)
+    return this.#withMembers(this.decide(principal, action, repository), principal, action, repository)
+  }
+
+  /** Returns `own` unless a member refuses the action. The reason names no member, since the principal may not see it. */
+  #withMembers(own: Decision, principal: Principal, action: Action, repository: RepositoryRecord): Decision {
     const keys = new Set(own.allowed ? repository.members : [])
     for (const key of keys) {
       const member = this.#metadata.repository(key)

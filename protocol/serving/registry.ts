@@ -5,6 +5,7 @@
  */
 
 import type { Gate } from '../access/gate.js'
+import { isUpstreamIndex } from '../access/index-paths.js'
 import {
   hiddenRepositoryError,
   refuseCrossSite,
@@ -251,7 +252,8 @@ export class Registry {
     const isCurrent = !progress?.isBehind(record) || (await progress.listed(record))
     const call = this.#call(request, address, target, principal)
     // A node gets no index that names the packages of a member which it may not hold.
-    if (route?.whole && !this.#views.holdsMembers(record)) return this.#forwarding.send(request)
+    const isIndex = record.type === 'virtual' && (route?.whole || isUpstreamIndex(format, path))
+    if (isIndex && !this.#views.holdsMembers(record)) return this.#forwarding.send(request)
     const { configured } = metadata
     let reply: Reply | undefined
     try {

@@ -88,6 +88,17 @@ describe('indexes over a whole repository', () => {
       }
     })
 
+  it('an index in a folder of a virtual repository needs the right to read every member', async () => {
+    for (const path of ['rpm-all/9/repodata/repomd.xml', 'debian-all/amd64/Release']) {
+      assert.equal(await statusOf(fleet.primaryUrl, `/repository/${path}`, fleet.admin), 404, path)
+      assert.equal(await statusOf(fleet.primaryUrl, `/repository/${path}`, dev), 403, path)
+    }
+  })
+
+  it('a gem that is named like the list of all gems needs no more rights than another gem', async () => {
+    assert.equal(await statusOf(fleet.primaryUrl, '/repository/rubygems-own/info/versions', dev), 404)
+  })
+
   it('a node that may not hold a member passes requests for the index on, and gets no copy of it', async () => {
     const [node] = fleet.nodeUrls
     for (const [format, index] of Object.entries(INDEXES)) {

@@ -112,10 +112,10 @@ export class MemoryFleet {
     this.upstreams = new UpstreamClient({ guard: guard(['127.0.0.1']), ...client })
     const { passwords } = this
     const nowMs = () => Date.parse(this.now())
-    const isIndex = indexPathsOf(formats)
-    this.gate = new Gate(ledger.state, passwords, { nowMs, isIndex })
+    const indexAt = indexPathsOf(formats)
+    this.gate = new Gate(ledger.state, passwords, { nowMs, indexAt })
     const stale = ({ key }: RepositoryRecord) => (this.stale.has(key) ? `${key} is too old here.` : undefined)
-    this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale, isIndex })
+    this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale, indexAt })
     this.accounts = memoryAccounts(this)
     this.admission = new Admission({
       ...{ metadata: ledger.state, rows: ledger.rows, ledger, blobs: this.blobs, formats, now: () => this.now() },
