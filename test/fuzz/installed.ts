@@ -1,9 +1,21 @@
 /** The files and programs in images that name installed packages. */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { ecosystemsOf } from '../../formats/ecosystems.js'
 import { formats } from '../../formats/index.js'
+import { missing, program } from '../clients/client.js'
 import { controlOf } from '../support/debian-package.js'
-import { auditableProgram, berkeleyOf, goProgram, ndbOf, storedHeader } from '../support/installed-files.js'
+import {
+  auditableProgram,
+  berkeleyOf,
+  goProgram,
+  ndbOf,
+  sqliteStatements,
+  storedHeader,
+} from '../support/installed-files.js'
 import { metadataOf } from '../support/python-package.js'
 import { zip } from '../support/zip-writer.js'
 import { type FuzzTarget, writeAll } from './target.js'
@@ -19,6 +31,20 @@ const ignore = async () => undefined
 function file(path: string, ...samples: FuzzTarget['samples']): FuzzTarget {
   const kind = KINDS.filter((one) => 'path' in one).find((one) => one.path.test(path)) ?? assert.fail(path)
   return { name: path, samples, throwsAnything: true, read: (input) => kind.read(input, path, ignore, ignore) }
+}
+
+/** SQLite itself writes the sample. */
+function sqliteDatabase(): FuzzTarget {
+  const path = 'var/lib/rpm/rpmdb.sqlite'
+  const sqlite = program('sqlite3')
+  if (!sqlite.command) return { ...file(path), ...missing(sqlite) }
+  const folder = mkdtempSync(join(tmpdir(), 'cairn-fuzz-'))
+  try {
+    execFileSync(sqlite.name, ['rpmdb'], { cwd: folder, input: sqliteStatements([...HEADERS, ...HEADERS]) })
+    return file(path, readFileSync(join(folder, 'rpmdb')))
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
 }
 
 async function scan(input: Buffer): Promise<void> {
@@ -38,6 +64,7 @@ export const INSTALLED: FuzzTarget[] = [
   ),
   file('var/lib/rpm/Packages', berkeleyOf(HEADERS)),
   file('var/lib/rpm/Packages.db', ndbOf(HEADERS)),
+  sqliteDatabase(),
   file('app/a-1.0.jar', JAR, zip([{ name: 'lib/b-1.0.jar', content: JAR, stored: true }])),
   file(
     'node_modules/leaf/package.json',

@@ -8,6 +8,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { Random } from '../support/random.js'
 import { ARCHIVES } from './archives.js'
 import { DOCUMENTS } from './documents.js'
+import { EVIDENCE } from './evidence.js'
 import { INSTALLED } from './installed.js'
 import { LOCK_FILES } from './lock-files.js'
 import { MESSAGES } from './messages.js'
@@ -19,8 +20,10 @@ import { UPSTREAMS } from './upstreams.js'
 const REPEATS = 20_000
 
 describe(`damaged input (CAIRN_SEED=${SEED})`, () => {
-  for (const target of [...ARCHIVES, ...DOCUMENTS, ...UPSTREAMS, ...LOCK_FILES, ...INSTALLED, ...MESSAGES])
-    it(`the reader of ${target.name} returns, or refuses with a clear error`, async () => {
+  for (const target of [...ARCHIVES, ...DOCUMENTS, ...UPSTREAMS, ...LOCK_FILES, ...INSTALLED, ...MESSAGES, ...EVIDENCE])
+    it(`the reader of ${target.name} returns, or refuses with a clear error`, {
+      skip: target.skip ?? false,
+    }, async () => {
       const samples = target.samples.map((sample) => Buffer.from(sample))
       for (const sample of samples) await drain(target.read(Buffer.from(sample)))
       const random = new Random(SEED)

@@ -6,6 +6,8 @@ export interface FuzzTarget {
   read(input: Buffer): unknown
   /** Its callers take any error for a damaged input, so only a stack overflow counts. */
   throwsAnything?: true
+  /** Why there are no samples on this machine. */
+  skip?: string | false
 }
 
 export const NEVER = new AbortController().signal
