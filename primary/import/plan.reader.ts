@@ -23,7 +23,12 @@ export const readPlan = reader({
     const notYaml = (code: string, at: number) =>
       invalidPlan(`is not YAML (${code} in line ${lineCounter.linePos(at).line})`)
     // The library would compare each key with all others.
-    const document = parseDocument(bytes.toString(), { lineCounter, uniqueKeys: false, prettyErrors: false })
+    const document = parseDocument(bytes.toString(), {
+      lineCounter,
+      uniqueKeys: false,
+      prettyErrors: false,
+      logLevel: 'error',
+    })
     const [fault] = document.errors
     if (fault) throw notYaml(fault.code, fault.pos[0])
     visit(document, {

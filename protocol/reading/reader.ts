@@ -9,7 +9,7 @@ import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import { singleChunk } from '../runtime/chunks.js'
-import { pastLimit } from './budget.js'
+import { overBudget, pastLimit } from './budget.js'
 import { HeapExhausted, Lane } from './lane.js'
 import { pace } from './pace.js'
 import { waitingRoom } from './waiting-room.js'
@@ -50,9 +50,8 @@ const ARRIVAL_MS = 300_000
 const ordinary = new Lane({ heapMiB: 96, deadlineMs: 20_000 })
 const large = new Lane({ heapMiB: 224, deadlineMs: 60_000 })
 
-export function reader<Options, Result>(
-  definition: ReaderDefinition<Options, Result>,
-): DocumentReader<Options, Result> {
+export function reader<Options, Result>(given: ReaderDefinition<Options, Result>): DocumentReader<Options, Result> {
+  const definition = withDepthLimit(given)
   const { module, what, mostBytes, inPlaceBytes = IN_PLACE_BYTES } = definition
   const read = async (
     input: Uint8Array | AsyncIterable<Uint8Array>,
@@ -79,6 +78,23 @@ export function reader<Options, Result>(
     }
   }
   return Object.assign(read, { definition })
+}
+
+/** Libraries walk documents by recursion, so the stack is a limit, too. */
+function withDepthLimit<Options, Result>(
+  definition: ReaderDefinition<Options, Result>,
+): ReaderDefinition<Options, Result> {
+  return {
+    ...definition,
+    async read(bytes, options) {
+      try {
+        return await definition.read(bytes, options)
+      } catch (error) {
+        const isTooDeep = error instanceof RangeError && error.message.includes('call stack')
+        throw isTooDeep ? overBudget(`${definition.what} is nested too deeply to be read`) : error
+      }
+    },
+  }
 }
 
 /** The client of a request. Anonymous clients are told apart by their addresses. */

@@ -2,7 +2,6 @@
 import { readFile } from 'node:fs/promises'
 import { createContext, Script } from 'node:vm'
 import { RegistryError } from '../errors.js'
-import { overBudget } from './budget.js'
 import type { ReadingMessage, ReadingOrder } from './lane.js'
 import type { DocumentReader } from './reader.js'
 
@@ -21,7 +20,7 @@ async function answer(order: ReadingOrder): Promise<void> {
   try {
     for (const message of messagesOf(await read(order))) await send(message)
   } catch (error) {
-    await send(failureOf(error, order.what))
+    await send(failureOf(error))
   }
 }
 
@@ -58,12 +57,10 @@ function* messagesOf(result: unknown): Generator<ReadingMessage, void, undefined
   yield { type: 'end' }
 }
 
-function failureOf(error: unknown, what: string): ReadingMessage {
-  const isTooDeep = error instanceof RangeError && error.message.includes('call stack')
-  const known = isTooDeep ? overBudget(`${what} is nested too deeply to be read`) : error
-  if (!(known instanceof RegistryError))
+function failureOf(error: unknown): ReadingMessage {
+  if (!(error instanceof RegistryError))
     return { type: 'failure', stack: (error instanceof Error && error.stack) || String(error) }
-  return { type: 'refusal', kind: known.kind, message: known.message, details: { code: known.code } }
+  return { type: 'refusal', kind: error.kind, message: error.message, details: { code: error.code } }
 }
 
 function send(message: ReadingMessage): Promise<void> {

@@ -11,10 +11,14 @@ export const readSample = reader({
   read(bytes: Buffer, task: SampleTask): unknown {
     if (task === 'overspend') new Budget('The sample', { entries: 1000 }).spend('entries', 1001)
     if (task === 'allocate') return JSON.parse(`[${'{},'.repeat(10_000_000)}1]`)
-    if (task === 'recurse') return [readSample.definition.read(bytes, task)]
+    if (task === 'recurse') return bottomless()
     if (task === 'throw') throw new TypeError('a fault of the reader')
     while (task === 'loop');
     const numbers = Array.from({ length: 2500 }, (_, at) => at)
     return task === 'list' ? numbers : { pid: process.pid, size: bytes.length, last: bytes.at(-1), numbers }
   },
 })
+
+function bottomless(): unknown[] {
+  return [bottomless()]
+}
