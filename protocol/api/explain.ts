@@ -10,7 +10,7 @@ import { judgedVersions, type RefusedParts, reservedName } from '../catalogue/re
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { Format } from '../format.js'
-import { guardingNames } from '../kinds/enclosing.js'
+import { guardingNames, isKnownUpstream } from '../kinds/enclosing.js'
 import { usableVersions } from '../kinds/usable.js'
 import type { Blobs, Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord, VersionRecord } from '../records.js'
@@ -101,7 +101,9 @@ async function each(
   /** The name of a readable local member within which the name lies. */
   let within: string | undefined
   const grammar = over.formats.find(({ name }) => name === record.format)?.grammar
-  const guarding = guardingNames(asked.name, grammar, (name) => over.merges(record, name))
+  const remote = all.filter((member) => !isLocal(member) && reads(member)).map(({ repository }) => repository)
+  const outer = guardingNames(asked.name, grammar, (name) => over.merges(record, name))
+  const guarding = outer.length > 0 && (await isKnownUpstream(remote, grammar, asked.name)) ? [] : outer
   for (const member of all.filter(isLocal))
     for (const name of guarding) {
       if (!(await member.repository.package(name))) continue

@@ -12,7 +12,7 @@ import type { FileRecord, HeldFile, Package, RepositoryRecord, VersionRecord } f
 import type { Repository, UpstreamFreshness } from '../repository.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, isOutage, unlessLate } from './checks.js'
-import { guardingNames } from './enclosing.js'
+import { guardingNames, isKnownUpstream } from './enclosing.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import { UNKNOWN } from './recorded.js'
 
@@ -252,8 +252,7 @@ export class VirtualRepository implements Repository {
       return isIndexFile(found) ? undefined : found
     })
     if (own) return { member: own.member, file: own.found }
-    const mentioned = this.hasRemoteMember ? this.#parts.grammar?.mentioned?.(path) : undefined
-    if (mentioned !== undefined && (await this.#isTaken(mentioned))) return undefined
+    if (this.hasRemoteMember && (await this.#mentionsPrivateName(path))) return undefined
     for (const member of this.#remote) {
       const name = member.packageOf ? member.packageOf(path) : path
       if (name === undefined) continue
@@ -323,7 +322,14 @@ export class VirtualRepository implements Repository {
     if ((await this.#owning(hidden, name)).length > 0) return true
     const outer = this.hasRemoteMember ? guardingNames(name, grammar, merges) : []
     const owners = await Promise.all(outer.map((one) => known([...this.#local, ...hidden], one)))
-    return owners.some((members) => members.length > 0)
+    return owners.some((members) => members.length > 0) && !(await isKnownUpstream(this.#remote, grammar, name))
+  }
+
+  async #mentionsPrivateName(path: string): Promise<boolean> {
+    const { grammar } = this.#parts
+    const name = grammar?.mentioned?.(path)
+    if (name === undefined || !(await this.#isTaken(name))) return false
+    return !(await isKnownUpstream(this.#remote, grammar, name, path))
   }
 
   async #isTaken(name: string): Promise<boolean> {

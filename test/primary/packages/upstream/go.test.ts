@@ -215,6 +215,20 @@ describe('Go modules from an upstream', () => {
     assert.equal(await text(`${DATABASE}/supported`, { key: 'all', side: 'node' }), '')
   })
 
+  it('a public module within a hosted one stays available if it was fetched before, also in new versions', async () => {
+    await fleet.repository('own', 'go')
+    await fleet.repository('all', 'go', { type: 'virtual', members: ['own', 'remote'] })
+    const used = [`${LEFT}/v2/@v/v2.0.0.mod`, `${DATABASE}/lookup/${LEFT}@v1.0.0`]
+    const later = [`${LEFT}/v2/@v/list`, `${LEFT}/v2/@v/v2.1.0.mod`, `${DATABASE}/lookup/${LEFT}/v2@v2.1.0`]
+    for (const path of [...used, ...later, `${LEFT}/v3/@v/list`]) says(path, 'v2.0.0\nv2.1.0\n')
+    for (const path of used) await text(path, { key: 'all' })
+    const ann = fleet.client('primary', `Bearer ${await fleet.token('ann')}`)
+    const body = moduleZip({ module: 'example.com/Left', version: 'v1.0.0' })
+    await ann(`${ORIGIN}/repository/own/${LEFT}/@v/v1.0.0.zip`, { method: 'PUT', body })
+    for (const path of [...used, ...later]) await text(path, { key: 'all', side: 'node' })
+    assert.equal((await get(`${LEFT}/v3/@v/list`, { key: 'all' })).status, 404)
+  })
+
   for (const merged of ['example.com/Left/v2', 'example.com/Left'])
     it(`a public module within a hosted one is refused with a hint, until ${merged} is a merged name`, async () => {
       const virtual = { type: 'virtual' as const, members: ['own', 'remote'] }
