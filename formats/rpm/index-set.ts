@@ -23,7 +23,7 @@ export const indexSets: IndexSetSupport = {
       const extra = writeExtra(version)
       if (extra !== undefined) yield { list: EXTRAS, content: extra }
       const listed = listedPackage(version)
-      if (listed) for (const list of LISTS) yield { list: pathOfList(list), content: `${writeEntry[list](listed)}\n` }
+      if (listed) for (const list of LISTS) yield { list: pathOfList(list), content: writeEntry[list](listed) }
     }
   },
   frame: (path, entries) => {

@@ -3,7 +3,7 @@ import type { HeldFile, VersionRecord } from '../../protocol/records.js'
 import { DEPENDENCY_KINDS, type Dependency } from './dependencies.js'
 import { type FileList, isCommonlyRequired, PATH_KINDS, pathsOf } from './files.js'
 import type { RpmPackage } from './package.js'
-import { element, xmlText } from './xml.js'
+import { element, tagOf, xmlText } from './xml.js'
 
 export const LISTS = ['primary', 'filelists', 'other'] as const
 export type ListName = (typeof LISTS)[number]
@@ -20,52 +20,54 @@ export function listedPackage({ meta, files: [file], publishedAt }: VersionRecor
   return { about: JSON.parse(meta) as RpmPackage, file, publishedAt }
 }
 
-export const writeEntry: Readonly<Record<ListName, (listed: ListedPackage) => string>> = {
-  primary: ({ about, file, publishedAt }) =>
-    element(
-      'package',
-      { type: 'rpm' },
-      [
-        text('name', about.name),
-        text('arch', about.arch),
-        versionElement(about),
-        element('checksum', { type: 'sha256', pkgid: 'YES' }, file.digest),
-        text('summary', about.summary),
-        text('description', about.description),
-        text('packager', about.packager),
-        text('url', about.url),
-        element('time', { file: Math.floor(Date.parse(publishedAt) / 1000), build: about.built }),
-        element('size', { package: file.size, ...about.size }),
-        element('location', { href: file.path }),
-        element('format', {}, formatElements(about).join('\n')),
-      ].join('\n'),
-    ),
+type EntryPieces = Generator<string, void, undefined>
+
+/** A package can have half a million paths, so each entry comes in small pieces. It ends with a line break. */
+export const writeEntry: Readonly<Record<ListName, (listed: ListedPackage) => EntryPieces>> = {
+  *primary({ about, file, publishedAt }) {
+    yield '<package type="rpm">'
+    yield [
+      text('name', about.name),
+      text('arch', about.arch),
+      versionElement(about),
+      element('checksum', { type: 'sha256', pkgid: 'YES' }, file.digest),
+      text('summary', about.summary),
+      text('description', about.description),
+      text('packager', about.packager),
+      text('url', about.url),
+      element('time', { file: Math.floor(Date.parse(publishedAt) / 1000), build: about.built }),
+      element('size', { package: file.size, ...about.size }),
+      element('location', { href: file.path }),
+      '<format>',
+    ].join('\n')
+    yield* formatElements(about)
+    yield '</format></package>\n'
+  },
   filelists: (listed) =>
     aboutPackage(
       listed,
       pathElements(listed.about.files, () => true),
     ),
-  other: (listed) =>
-    aboutPackage(
-      listed,
-      listed.about.changes.map(({ at, author, text }) => element('changelog', { author, date: at }, xmlText(text))),
-    ),
+  other: (listed) => aboutPackage(listed, changeElements(listed.about)),
 }
 
-function formatElements(about: RpmPackage): string[] {
-  return [
+function* formatElements(about: RpmPackage): EntryPieces {
+  yield [
     text('rpm:license', about.licence),
     text('rpm:vendor', about.vendor),
     text('rpm:group', about.group),
     text('rpm:buildhost', about.buildHost),
     text('rpm:sourcerpm', about.sourceRpm),
     element('rpm:header-range', about.header),
-    ...DEPENDENCY_KINDS.flatMap((kind) => {
-      const entries = about.dependencies[kind]
-      return entries ? [element(`rpm:${kind}`, {}, entries.map(dependencyElement).join('\n'))] : []
-    }),
-    ...pathElements(about.files, isCommonlyRequired),
-  ]
+  ].join('\n')
+  for (const kind of DEPENDENCY_KINDS) {
+    const entries = about.dependencies[kind]
+    if (!entries) continue
+    yield `\n<rpm:${kind}>`
+    for (const [i, entry] of entries.entries()) yield `${i === 0 ? '' : '\n'}${dependencyElement(entry)}`
+    yield `</rpm:${kind}>`
+  }
+  yield* pathElements(about.files, isCommonlyRequired)
 }
 
 function dependencyElement({ name, flags, version, pre }: Dependency): string {
@@ -74,17 +76,22 @@ function dependencyElement({ name, flags, version, pre }: Dependency): string {
   return element('rpm:entry', { name, ...versions, pre: pre ? 1 : undefined })
 }
 
-function pathElements(files: FileList, isListed: (path: string) => boolean): string[] {
-  return PATH_KINDS.flatMap((kind) =>
-    [...pathsOf(files[kind])]
-      .filter(isListed)
-      .map((path) => element('file', kind === 'file' ? {} : { type: kind }, xmlText(path))),
-  )
+/** A path that is not listed is an empty piece, since looking at it takes time, too. */
+function* pathElements(files: FileList, isListed: (path: string) => boolean): EntryPieces {
+  for (const kind of PATH_KINDS)
+    for (const path of pathsOf(files[kind]))
+      yield isListed(path) ? `\n${element('file', kind === 'file' ? {} : { type: kind }, xmlText(path))}` : ''
 }
 
-function aboutPackage({ about, file }: ListedPackage, elements: readonly string[]): string {
+function* changeElements({ changes }: RpmPackage): EntryPieces {
+  for (const { at, author, text } of changes) yield `\n${element('changelog', { author, date: at }, xmlText(text))}`
+}
+
+function* aboutPackage({ about, file }: ListedPackage, elements: EntryPieces): EntryPieces {
   const { name, arch } = about
-  return element('package', { pkgid: file.digest, name, arch }, [versionElement(about), ...elements].join('\n'))
+  yield `<${tagOf('package', { pkgid: file.digest, name, arch })}>${versionElement(about)}`
+  yield* elements
+  yield '</package>\n'
 }
 
 function versionElement({ epoch, version, release }: RpmPackage): string {

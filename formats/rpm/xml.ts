@@ -1,17 +1,21 @@
 /** Writes XML elements around texts from packages. */
 import { escapeXml } from '../text/xml.js'
 
-/** Attributes that are undefined are left out. `content`: XML. */
-export function element(
-  name: string,
-  attributes: Readonly<Record<string, string | number | undefined>>,
-  content = '',
-): string {
+type XmlAttributes = Readonly<Record<string, string | number | undefined>>
+
+/** `content`: XML. */
+export function element(name: string, attributes: XmlAttributes, content = ''): string {
+  const tag = tagOf(name, attributes)
+  return content === '' ? `<${tag}/>` : `<${tag}>${content}</${name}>`
+}
+
+/** The inside of a start tag. Attributes that are undefined are left out. */
+export function tagOf(name: string, attributes: XmlAttributes): string {
   // A package can have a hundred thousand elements, so no lists are made here.
-  let opening = name
+  let tag = name
   for (const key in attributes)
-    if (attributes[key] !== undefined) opening += ` ${key}="${xmlText(String(attributes[key]))}"`
-  return content === '' ? `<${opening}/>` : `<${opening}>${content}</${name}>`
+    if (attributes[key] !== undefined) tag += ` ${key}="${xmlText(String(attributes[key]))}"`
+  return tag
 }
 
 /** Characters that XML cannot contain are dropped. */

@@ -40,7 +40,7 @@ export function isText(path: string): boolean {
 }
 
 /** `versions`: all versions of one gem. */
-export function* entriesOf(versions: readonly VersionRecord[]): Iterable<ListEntry> {
+export function* entriesOf(versions: readonly VersionRecord[]): Iterable<ListEntry & { content: string | Uint8Array }> {
   const name = versions[0]?.package ?? ''
   const md5 = createHash('md5').update(renderInfo(versions)).digest('hex')
   yield { list: NAMES, content: `${name}\n` }

@@ -1,4 +1,5 @@
 /** Finds the versions that a repository holds: all that were published to a local one, and those of which a remote one has recorded a file. */
+
 import type pg from 'pg'
 import { subjectOf } from '../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../protocol/catalogue/view.js'
@@ -6,6 +7,7 @@ import { isIndexSet } from '../../protocol/format/index-set.js'
 import type { Format } from '../../protocol/format.js'
 import { decodeChange } from '../../protocol/log/entry.js'
 import type { Metadata } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Change, FileRecord, Manifest, RepositoryRecord, VersionKey } from '../../protocol/records.js'
 import type { SingleRepository } from '../../protocol/repository.js'
 import { type HeldSubject, keyText, type SubjectKey } from './subject-table.js'
@@ -84,7 +86,7 @@ export class Holdings {
 
   async *#published(): AsyncIterable<HeldSubject | undefined> {
     for await (const version of this.#parts.metadata.allVersions(this.#record.scope))
-      yield this.#subject(version, version.files[0]?.path ?? '')
+      yield await this.#subject(version, version.files[0]?.path ?? '')
   }
 
   async *#cached(): AsyncIterable<HeldSubject | undefined> {
@@ -103,8 +105,12 @@ export class Holdings {
     return this.#subject({ package: file.package, version: file.version, meta }, file.path)
   }
 
-  #subject(recorded: Pick<Manifest, 'package' | 'version' | 'meta'>, path: string): HeldSubject | undefined {
+  async #subject(
+    recorded: Pick<Manifest, 'package' | 'version' | 'meta'>,
+    path: string,
+  ): Promise<HeldSubject | undefined> {
     if (!this.#isVersion(recorded)) return undefined
+    if (pace.isDue) await pace.rest()
     const { package: name, version, meta } = recorded
     const { grammar } = this.#format
     const shown = grammar?.release?.(name) ?? { package: name, version: grammar?.version?.(meta) ?? version }

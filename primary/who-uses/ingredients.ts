@@ -10,6 +10,7 @@ import { canonicalName } from '../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import type { Format } from '../../protocol/format.js'
 import type { Metadata } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Position, RepositoryRecord } from '../../protocol/records.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { Holdings, type HoldingsParts } from '../advisories/holdings.js'
@@ -147,6 +148,7 @@ export class Ingredients {
     const owner = { shown: subject.shown, path: subject.path }
     const repository = this.#parts.recorded(record).held()
     const version = await repository.recorded(key.package, key.version).catch(ignoreRefusal)
+    if (pace.isDue) await pace.rest()
     const { dependencies = [], layers = [] } = (version && format.facts?.(version, undefined)) ?? {}
     const itself = namesOf(format, { ...owner.shown, meta: version?.meta ?? '' }, owner)
     const needs = dependencies

@@ -31,7 +31,8 @@ export interface MemberNotes {
 export interface ListEntry {
   /** Path of the list in the repository. A list whose path ends with '.gz' is stored compressed, as one gzip member. */
   list: string
-  content: string | Uint8Array
+  /** An entry that can be very long comes in pieces, between which other requests get their turn. */
+  content: string | Uint8Array | Iterable<string>
 }
 
 /** The text around and between the entries of a list. */

@@ -108,7 +108,7 @@ async function entryOf(folder: string, name: string, list: ListName): Promise<st
   const digest = createHash('sha256').update(bytes).digest('hex') as Digest
   const file = { path: name, digest, size: bytes.length, root: '', hashes: {} }
   const publishedAt = (await stat(join(folder, name))).mtime.toISOString()
-  return writeEntry[list]({ about, file, publishedAt })
+  return [...writeEntry[list]({ about, file, publishedAt })].join('').trimEnd()
 }
 
 async function* iterable(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, undefined> {

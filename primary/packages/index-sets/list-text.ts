@@ -6,7 +6,8 @@
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { constants, crc32, deflateRaw } from 'node:zlib'
-import type { ListFrame } from '../../../protocol/format/index-set.js'
+import type { ListEntry, ListFrame } from '../../../protocol/format/index-set.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { Digest } from '../../../protocol/records.js'
 import { fnv1a } from '../../../protocol/runtime/hash32.js'
 
@@ -17,16 +18,23 @@ const FULL = 128
 const NOTHING = Buffer.alloc(0)
 /** Bytes of a text that a format can read again. */
 const SHORT = 64 * 1024
+/** Bytes that are copied or hashed without a pause. */
+const AT_ONCE = 4 * 1024 * 1024
 
 interface PackageText {
   text: Buffer
   entries: number
 }
 
+interface JoinedText {
+  plain: Buffer
+  deflated: Buffer | undefined
+}
+
 interface Shard {
   packages: Map<string, PackageText>
-  /** The joined text, plain and compressed; undefined after a change. */
-  joined: { plain: Buffer; deflated: Buffer | undefined } | undefined
+  /** The joined text, in several parts if it is very long; undefined after a change. */
+  joined: JoinedText[] | undefined
 }
 
 interface ListTextOptions {
@@ -81,7 +89,9 @@ export class ListText {
   set(name: string, contents: readonly (string | Uint8Array)[]): boolean {
     const shard = this.#shardOf(name)
     const before = shard.packages.get(name)
-    const text = this.#join(contents.map((content) => Buffer.from(content as string)))
+    const text = this.#join(
+      contents.map((content) => (Buffer.isBuffer(content) ? content : Buffer.from(content as string))),
+    )
     if (before ? before.entries === contents.length && before.text.equals(text) : contents.length === 0) return false
     if (contents.length === 0) shard.packages.delete(name)
     else shard.packages.set(name, { text, entries: contents.length })
@@ -97,7 +107,7 @@ export class ListText {
   /** Identifies the entries. */
   async digest(): Promise<string> {
     const sha256 = createHash('sha256')
-    for await (const { plain } of this.#pieces({})) sha256.update(plain)
+    for await (const { plain } of this.#pieces({})) await inSlices(plain, (slice) => sha256.update(slice))
     return sha256.digest('hex')
   }
 
@@ -119,7 +129,7 @@ export class ListText {
       if (isBetween) plain.add(this.#separator)
       if (isBetween) yield separator
       if (piece.isShard) isFirst = false
-      plain.add(piece.plain)
+      await inSlices(piece.plain, (slice) => plain.add(slice))
       if (piece.stored.length > 0) yield piece.stored
     }
     if (this.#isCompressed) yield plain.gzipTrailer()
@@ -137,27 +147,41 @@ export class ListText {
     yield frame(head)
     for (const shard of [...(this.#repeated ? this.#repeated.#shards : []), ...this.#shards]) {
       if (shard.packages.size === 0) continue
-      const joined = shard.joined ?? (await this.#joinShard(shard))
-      yield { plain: joined.plain, stored: joined.deflated ?? joined.plain, isShard: true }
+      for (const { plain, deflated } of shard.joined ?? (await this.#joinShard(shard)))
+        yield { plain, stored: deflated ?? plain, isShard: true }
     }
     yield frame(tail)
   }
 
-  async #joinShard(shard: Shard): Promise<{ plain: Buffer; deflated: Buffer | undefined }> {
-    const names = [...shard.packages.keys()].sort()
-    const texts = names.map((name) => shard.packages.get(name)?.text ?? NOTHING)
-    const plain = this.#join(texts)
-    // Each package's text becomes a part of the joined text, so that it is in memory once.
-    let at = 0
-    for (const [i, name] of names.entries()) {
-      const found = shard.packages.get(name)
-      const end = at + (texts[i]?.length ?? 0)
-      if (found) found.text = plain.subarray(at, end)
-      at = end + this.#separator.length
+  /** The text of a very large package is a part of its own, so that it is not copied. */
+  async #joinShard(shard: Shard): Promise<JoinedText[]> {
+    const joined: JoinedText[] = []
+    let part: PackageText[] = []
+    let bytes = 0
+    for (const [, one] of [...shard.packages].sort(([a], [b]) => (a < b ? -1 : 1))) {
+      if (part.length > 0 && bytes + one.text.length > AT_ONCE) {
+        joined.push(await this.#joinPart(part))
+        part = []
+        bytes = 0
+      }
+      part.push(one)
+      bytes += one.text.length
     }
-    const joined = { plain, deflated: this.#isCompressed ? await this.#piece(plain) : undefined }
+    joined.push(await this.#joinPart(part))
     shard.joined = joined
     return joined
+  }
+
+  async #joinPart(packages: readonly PackageText[]): Promise<JoinedText> {
+    const plain = this.#join(packages.map(({ text }) => text))
+    // Each package's text becomes a part of the joined text, so that it is in memory once.
+    let at = 0
+    for (const one of packages) {
+      const end = at + one.text.length
+      one.text = plain.subarray(at, end)
+      at = end + this.#separator.length
+    }
+    return { plain, deflated: this.#isCompressed ? await this.#piece(plain) : undefined }
   }
 
   /** A piece as stored. */
@@ -181,6 +205,30 @@ export class ListText {
     const before = this.#shards
     this.#shards = Array.from({ length: 2 * before.length }, emptyShard)
     for (const { packages } of before) for (const [name, text] of packages) this.#shardOf(name).packages.set(name, text)
+  }
+}
+
+/** Puts an entry together, with pauses if it comes in pieces. */
+export async function entryBytes(content: ListEntry['content']): Promise<Uint8Array> {
+  if (typeof content === 'string') return Buffer.from(content)
+  if (content instanceof Uint8Array) return content
+  const chunks: Buffer[] = []
+  let text = ''
+  for (const piece of content) {
+    text += piece
+    if (text.length > SHORT) {
+      chunks.push(Buffer.from(text))
+      text = ''
+    }
+    if (pace.isDue) await pace.rest()
+  }
+  return Buffer.concat([...chunks, Buffer.from(text)])
+}
+
+async function inSlices(bytes: Uint8Array, use: (slice: Uint8Array) => unknown): Promise<void> {
+  for (let at = 0; at < bytes.length; at += AT_ONCE) {
+    if (pace.isDue) await pace.rest()
+    use(bytes.subarray(at, at + AT_ONCE))
   }
 }
 

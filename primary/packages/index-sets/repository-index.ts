@@ -18,7 +18,7 @@ import type { HashName, HeldFile, RepositoryRecord, StoredBlob, VersionRecord } 
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Keyring } from '../openpgp/keyring.js'
 import { type GenerationNotes, isMadeFrom, newestFiles, nextGeneration, notesOf } from './generation.js'
-import { ListText, PlainText } from './list-text.js'
+import { entryBytes, ListText, PlainText } from './list-text.js'
 import { IndexMerging, type IndexMergingParts } from './merging.js'
 import type { PackageSource } from './packages.js'
 
@@ -154,7 +154,7 @@ export class RepositoryIndex {
   async #readChanged(changed: Iterable<string>, packages: Pick<PackageSource, 'versions'>): Promise<void> {
     for (const name of changed) {
       if (isIndexSet(name)) this.#due.add(name)
-      else this.#set(name, await packages.versions(name))
+      else await this.#set(name, await packages.versions(name))
       if (!isIndexSet(name) && this.#merging?.note(name)) for (const set of this.#recorded) this.#due.add(set)
     }
   }
@@ -169,20 +169,20 @@ export class RepositoryIndex {
       // A list that has lost its last entry stays, since clients are configured for it.
       if (!this.#merging) for (const path of Object.keys(notesOf(meta).lists)) this.#list(path)
     }
-    for await (const { name, versions } of packages.all()) {
-      if (pace.isDue) await pace.rest()
-      this.#set(name, versions)
-    }
+    for await (const { name, versions } of packages.all()) await this.#set(name, versions)
   }
 
-  #set(name: string, versions: VersionRecord[]): void {
+  async #set(name: string, versions: VersionRecord[]): Promise<void> {
+    if (pace.isDue) await pace.rest()
     const { support, record } = this.#parts
-    const contents = new Map<string, (string | Uint8Array)[]>()
+    const contents = new Map<string, Uint8Array[]>()
     if (versions.length > 0)
       for (const { list, content } of support.entries(versions, record)) {
+        const bytes = await entryBytes(content)
         const known = contents.get(list)
-        if (known) known.push(content)
-        else contents.set(list, [content])
+        if (known) known.push(bytes)
+        else contents.set(list, [bytes])
+        if (pace.isDue) await pace.rest()
       }
     for (const path of contents.keys()) this.#list(path)
     for (const [path, { text }] of this.#lists)

@@ -1,11 +1,18 @@
 /** Lists that grow with a repository: compared with zlib, and with the same text put together at once. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
-import { ListText, PlainText } from '../../../../primary/packages/index-sets/list-text.js'
+import { writeEntry } from '../../../../formats/rpm/lists.js'
+import { RpmReader } from '../../../../formats/rpm/reader.js'
+import { entryBytes, ListText, PlainText } from '../../../../primary/packages/index-sets/list-text.js'
 import type { ListFrame } from '../../../../protocol/format/index-set.js'
+import type { Digest } from '../../../../protocol/records.js'
+import { singleChunk } from '../../../../protocol/runtime/chunks.js'
+import { pausesOf } from '../../../support/pauses.js'
 import { Random } from '../../../support/random.js'
+import { rpmPackage, type TagDraft } from '../../../support/rpm-package.js'
 
 describe('the text of a list', () => {
   it('is one gzip member that holds every entry once, however often packages change', async () => {
@@ -62,6 +69,34 @@ describe('the text of a list', () => {
       }),
     )
     assert.equal(digests[0], digests[1])
+  })
+
+  it('is read with pauses if a package has megabytes of it', async () => {
+    const list = new ListText({ separator: ',', isCompressed: true })
+    const entries = ['a', 'b'.repeat(9 * 1024 * 1024), 'c', 'd']
+    for (const entry of entries) list.set(entry.slice(0, 1), [entry])
+    const pauses = await pausesOf(async () =>
+      assert.ok(gunzipSync((await read(list)).stored).toString() === entries.join()),
+    )
+    assert.equal(pauses, 5)
+  })
+
+  it('gets the entries of an RPM package with a pause for each dependency and path', async () => {
+    const names = Array.from({ length: 500 }, (_, i) => `name-${i}`)
+    const [zeros, blanks] = [names.map(() => 0), names.map(() => '')]
+    const tags: TagDraft[] = [
+      [1049, names],
+      [1048, zeros],
+      [1050, blanks],
+      [1117, names],
+      [1116, zeros],
+      [1118, ['/usr/share/']],
+    ]
+    const about = await new RpmReader(singleChunk(rpmPackage({ name: 'wide', tags }))).begin()
+    const file = { path: 'wide.rpm', digest: '0'.repeat(64) as Digest, size: 1, root: '', hashes: {} }
+    const listed = { about, file, publishedAt: '2025-01-01T00:00:00Z' }
+    assert.ok((await pausesOf(() => entryBytes(writeEntry.primary(listed)))) > 1000)
+    assert.ok((await pausesOf(() => entryBytes(writeEntry.filelists(listed)))) > 500)
   })
 })
 
