@@ -13,7 +13,7 @@ import {
   verdictShape,
   verdictState,
 } from '../../protocol/api/shapes/signatures.js'
-import type { ShownVersion } from '../../protocol/catalogue/reader.js'
+import { inFull, type ShownVersion } from '../../protocol/catalogue/reader.js'
 import { CatalogueView, type ViewParts } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Format } from '../../protocol/format.js'
@@ -86,7 +86,7 @@ async function requireVersion(view: CatalogueView, name: string, asked: string):
   const isMeant = ({ record, label, tags }: ShownVersion) => [record.version, label, ...tags].includes(asked)
   const found = versions.find(isMeant) ?? refused.find(isMeant) ?? (await view.version(name, asked))
   if (!found) throw noPackage(view.repository.record, `${name}@${asked}`)
-  return found
+  return inFull(view.repository, found)
 }
 
 function listEndpoint({ pool, jobs }: VerdictEndpointParts): ApiEndpoint {

@@ -8,7 +8,7 @@ import type { Gate } from '../../protocol/access/gate.js'
 import { beginsWith } from '../../protocol/access/path.js'
 import { pathsInScope } from '../../protocol/access/rule.js'
 import { canonicalName } from '../../protocol/advisories/affects.js'
-import { readPackage } from '../../protocol/catalogue/reader.js'
+import { inFull, readPackage, type ShownVersion } from '../../protocol/catalogue/reader.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { FileRecord, RepositoryRecord, VersionKey, VersionRecord } from '../../protocol/records.js'
 import type { Registry } from '../../protocol/serving/registry.js'
@@ -119,14 +119,15 @@ export class ReportedFiles {
     const { metadata, registry, formats } = this.#parts
     const format = formats.find((one) => one.name === record.format)
     const revisions = format?.grammar?.revisions?.({ package: name, version: wanted })
-    if (revisions !== undefined)
-      return (await readPackage(format, registry.recorded(record), revisions))?.versions.at(-1)?.record
+    const recorded = registry.recorded(record)
+    const recordOf = async (found: ShownVersion | undefined) => found && (await inFull(recorded, found)).record
+    if (revisions !== undefined) return recordOf((await readPackage(format, recorded, revisions))?.versions.at(-1))
     const known =
       (await metadata.version(record.scope, name, wanted)) ??
       (await metadata.version(record.scope, name, (await metadata.tag(record.scope, name, wanted)) ?? wanted))
     if (known) return known
-    const read = await readPackage(format, registry.recorded(record), name)
-    return read?.versions.findLast(({ label }) => label === wanted)?.record
+    const read = await readPackage(format, recorded, name)
+    return recordOf(read?.versions.findLast(({ label }) => label === wanted))
   }
 
   async #isOwn({ record, file }: PlacedFile): Promise<boolean> {

@@ -3,7 +3,7 @@
  *
  *     npm-dev/web@1.4.0     images-dev/shop:1.4     files-dev/docs/manual.pdf     pkg:npm/web@1.4.0
  */
-import { readPackage } from '../../protocol/catalogue/reader.js'
+import { inFull, readPackage } from '../../protocol/catalogue/reader.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { packageUrl } from '../../protocol/format/purl.js'
 import type { Metadata } from '../../protocol/ports.js'
@@ -92,7 +92,8 @@ async function byName(repository: StageRepository, name: string, given: string):
   const tagged = await recorded.tag(name, given)
   if (tagged !== undefined) return recorded.version(name, tagged)
   const { versions = [] } = (await readPackage(format, recorded, name)) ?? {}
-  return versions.findLast(({ label }) => label === given)?.record
+  const found = versions.findLast(({ label }) => label === given)
+  return found && (await inFull(recorded, found)).record
 }
 
 function decoded(text: string): string {

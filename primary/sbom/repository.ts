@@ -4,7 +4,7 @@
  * need not have them.
  */
 import { readVisible } from '../../protocol/api/artifacts.js'
-import { type ShownVersion, shownVersion } from '../../protocol/catalogue/reader.js'
+import { inFull, type ShownVersion, shownVersion } from '../../protocol/catalogue/reader.js'
 import { answeringFor } from '../../protocol/catalogue/refused.js'
 import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import { isAttachment } from '../../protocol/format/attachment.js'
@@ -89,7 +89,8 @@ async function heldVersions(
   const listed = new Map(found?.versions.map((one) => [one.record.version, one]))
   const held: HeldVersion[] = []
   for (const [key, passed] of files) {
-    const version = listed.get(key) ?? (await unlistedVersion(source, name, key, passed))
+    const known = listed.get(key)
+    const version = known ? await inFull(view.repository, known) : await unlistedVersion(source, name, key, passed)
     if (!version) continue
     const named = (await ownFiles(view, version)).filter((file) => !('offered' in file))
     const own = named.length > 0 ? named : unlistedFiles(format, passed)

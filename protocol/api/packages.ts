@@ -4,13 +4,14 @@ import { refuseStale } from '../access/refusal.js'
 import { firstTags } from '../catalogue/first-tags.js'
 import { listPackages } from '../catalogue/list.js'
 import { newestFirst } from '../catalogue/newest.js'
-import type { ShownVersion } from '../catalogue/reader.js'
+import { inFull, type ShownVersion } from '../catalogue/reader.js'
 import { CatalogueView, ignoreRefusal, type KnownPackage } from '../catalogue/view.js'
 import { RegistryError } from '../errors.js'
 import type { GuideTarget } from '../format/client-guide.js'
 import { installsOf } from '../format/guide-text.js'
 import { siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
+import { pace } from '../reading/pace.js'
 import type { HeldFile, Package, PackageFile, RepositoryRecord, VersionRecord } from '../records.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { factsJson } from './facts.js'
@@ -127,7 +128,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         const start = startOf(sorted, query.after)
         const page = sorted.slice(start, start + query.limit)
         const isLast = start + page.length >= sorted.length
-        const rows = await Promise.all(page.map((version) => rowOf(view, entry, version)))
+        const rows = await rowsOf(view, entry, page)
         const target = targetOf(repository, principal, request)
         const details = query.details === 'true' && (await versionDetails(reads, view, page, target))
         const items = details ? rows.map((row, i) => ({ ...row, details: details[i] })) : rows
@@ -158,6 +159,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         if (!entry || !version)
           throw noPackage(repository, query.version === undefined ? asked : `${asked}@${query.version}`)
         const files = await filesOf(view, version)
+        if (pace.isDue) await pace.rest()
         const facts = view.format?.facts?.(version.record, entry) ?? {}
         const published = await publishedBy(reads, version.record)
         const source = await installSource(reads, repository, principal, version.record)
@@ -220,12 +222,24 @@ function startOf(versions: readonly ShownVersion[], cursor: string | undefined):
   return found < 0 || id === '' ? Number(position) : found + 1
 }
 
+/** A few at a time, so that the entries of abridged versions are never all in memory. */
+async function rowsOf(view: CatalogueView, entry: Package, versions: readonly ShownVersion[]) {
+  const rows: z.input<typeof versionRowShape>[] = []
+  const read = async (version: ShownVersion) => rowOf(view, entry, await inFull(view.repository, version))
+  for (let at = 0; at < versions.length; at += ROWS_AT_ONCE)
+    rows.push(...(await Promise.all(versions.slice(at, at + ROWS_AT_ONCE).map(read))))
+  return rows
+}
+
+const ROWS_AT_ONCE = 25
+
 async function rowOf(
   view: CatalogueView,
   entry: Package,
   version: ShownVersion,
 ): Promise<z.input<typeof versionRowShape>> {
   const { record, label, tags: named } = version
+  if (pace.isDue) await pace.rest()
   const { deprecated = null, withdrawn = null, platforms = [] } = view.format?.facts?.(record, entry) ?? {}
   const files = await filesOf(view, version)
   return {

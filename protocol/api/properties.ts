@@ -26,6 +26,12 @@ export function readProperties(meta: string): Properties {
   return stored.safeParse(jsonIn(meta)).data?.[FIELD].properties ?? {}
 }
 
+/** An entry with the same properties, and nothing else. */
+export function onlyProperties(meta: string): string {
+  const properties = readProperties(meta)
+  return Object.keys(properties).length === 0 ? '' : JSON.stringify({ [FIELD]: { properties } })
+}
+
 /** Returns the entry with changed properties. Everything else in it stays the same. */
 export function writeProperties(meta: string, changes: Record<string, string | null>): string {
   const entry = meta === '' ? {} : jsonIn(meta)

@@ -10,6 +10,7 @@ import { isIndexSet } from '../format/index-set.js'
 import type { Format } from '../format.js'
 import { changedPackage } from '../metadata/reduce.js'
 import type { Metadata } from '../ports.js'
+import { pace } from '../reading/pace.js'
 import type { Change, RepositoryRecord } from '../records.js'
 import type { PackageRecords, Repository } from '../repository.js'
 import { byBytes } from '../runtime/byte-order.js'
@@ -19,7 +20,7 @@ import { describePackage, unknownEntry, writeEntry } from './entry.js'
 import { SortedLines } from './lines.js'
 import { OfferedPackages } from './offers.js'
 import { readAhead } from './read-ahead.js'
-import { readPackage } from './reader.js'
+import { readPackage, withNewestInFull } from './reader.js'
 import { seenBlocks } from './seen-lines.js'
 import type { CatalogueStore } from './store.js'
 
@@ -320,7 +321,10 @@ export class Catalogue {
     const format = this.#formatOf(record)
     try {
       const read = await readPackage(format, repository, name)
-      return read && describePackage(read, format)
+      if (!read) return undefined
+      const versions = await withNewestInFull(format, repository, read.versions)
+      if (pace.isDue) await pace.rest()
+      return describePackage({ ...read, versions }, format)
     } catch (error) {
       if (!(error instanceof RegistryError)) {
         // One package that cannot be read must not keep the others from being found.

@@ -9,6 +9,8 @@ import { byBytes } from '../runtime/byte-order.js'
 
 /** Limit for the versions in memory, and for the tags. Packages beyond it are read one by one. */
 const MOST = 20_000
+/** Limit for the entries of these versions. */
+const MOST_CHARACTERS = 32 * 1024 * 1024
 
 /** Returns the records of the repository, those of one page from memory. `after`: the name before the first of them, if there is one. */
 export async function readAhead(
@@ -24,9 +26,11 @@ export async function readAhead(
     for (const one of packages.keys()) if (byBytes(one, name) >= 0) packages.delete(one)
   }
   let count = 0
+  let characters = 0
   for await (const version of metadata.allVersions(scope, after)) {
     if (byBytes(version.package, through) > 0) break
-    if (count++ === MOST) {
+    characters += version.meta.length
+    if (count++ === MOST || characters > MOST_CHARACTERS) {
       dropFrom(version.package)
       break
     }

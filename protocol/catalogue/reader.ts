@@ -1,10 +1,11 @@
 /** Reads a package as people know it: with labels for its versions, and without the records that only the format itself uses. */
+import { onlyProperties } from '../api/properties.js'
 import type { Format } from '../format.js'
-import { usableVersions } from '../kinds/usable.js'
+import { eachUsableVersion } from '../kinds/usable.js'
 import type { Package, VersionRecord } from '../records.js'
 import type { PackageRecords } from '../repository.js'
 import type { VersionRefusal } from '../rules/reason.js'
-import { clearestTag } from './newest.js'
+import { clearestTag, newestOf } from './newest.js'
 
 export interface ShownVersion {
   /** What people call the version. */
@@ -15,6 +16,8 @@ export interface ShownVersion {
   needs: readonly string[]
   /** Why package rules refuse it. Absent: it may be used. */
   refusal?: VersionRefusal
+  /** The entry in `record` has nothing but the version's properties. `inFull` reads the rest. */
+  isAbridged?: true
 }
 
 export interface ReadPackage {
@@ -25,17 +28,40 @@ export interface ReadPackage {
   unknownTags: readonly string[]
 }
 
+/** In characters: the entries that are kept in full for one package. */
+const IN_FULL = 1024 * 1024
+
+/** In a large package most versions are abridged, except those that `isNeeded` chooses. */
 export async function readPackage(
   format: Format | undefined,
   repository: PackageRecords,
   name: string,
+  isNeeded?: (record: VersionRecord) => boolean,
 ): Promise<ReadPackage | undefined> {
   const entry = await repository.package(name)
   if (!entry) return undefined
   const tags = await repository.tags(name)
-  const versions = await versionsOf(format, repository, name, tags)
+  const versions = await versionsOf(format, repository, name, tags, isNeeded)
   const known = new Set(versions.flatMap((version) => version.tags))
   return { entry, versions, unknownTags: Object.keys(tags).filter((tag) => tags[tag] === '' && !known.has(tag)) }
+}
+
+/** The version with its whole entry. One that was removed since it was listed stays abridged. */
+export async function inFull<T extends ShownVersion>(repository: PackageRecords, version: T): Promise<T> {
+  if (!version.isAbridged) return version
+  const { isAbridged: _, ...rest } = version
+  const record = await repository.version(version.record.package, version.record.version)
+  return record ? ({ ...rest, record } as T) : version
+}
+
+/** The same versions, of which the newest one is not abridged. */
+export async function withNewestInFull(
+  format: Format | undefined,
+  repository: PackageRecords,
+  versions: readonly ShownVersion[],
+): Promise<readonly ShownVersion[]> {
+  const newest = versions.some(({ isAbridged }) => isAbridged) && newestOf(versions, format?.grammar)
+  return newest ? versions.with(versions.indexOf(newest), await inFull(repository, newest)) : versions
 }
 
 export function isVersion(format: Format | undefined, record: VersionRecord): boolean {
@@ -56,6 +82,7 @@ async function versionsOf(
   repository: PackageRecords,
   name: string,
   tags: Readonly<Record<string, string>>,
+  isNeeded: ((record: VersionRecord) => boolean) | undefined,
 ): Promise<ShownVersion[]> {
   // Entries from the list of an upstream lack what says which versions belong together.
   const whole = await format?.retainable?.(repository, name).catch(() => undefined)
@@ -65,9 +92,20 @@ async function versionsOf(
       .map(({ record, tags: own, needs }) => shownVersion(format, record, own, needs))
   const tagged = new Map<string, string[]>()
   for (const [tag, version] of Object.entries(tags)) tagged.set(version, [...(tagged.get(version) ?? []), tag])
-  return (await usableVersions(repository, name))
-    .filter((record) => isVersion(format, record))
-    .map((record) => shownVersion(format, record, tagged.get(record.version) ?? []))
+  const versions: ShownVersion[] = []
+  let characters = 0
+  for await (const record of eachUsableVersion(repository, name)) {
+    if (!isVersion(format, record)) continue
+    const shown = shownVersion(format, record, tagged.get(record.version) ?? [])
+    characters += record.meta.length
+    versions.push(characters <= IN_FULL || isNeeded?.(record) ? shown : abridged(shown))
+  }
+  return versions
+}
+
+function abridged(version: ShownVersion): ShownVersion {
+  const meta = onlyProperties(version.record.meta)
+  return { ...version, record: { ...version.record, meta }, isAbridged: true }
 }
 
 /** Versions that are recorded under a digest, such as images, are named after a tag. */

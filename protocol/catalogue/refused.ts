@@ -4,7 +4,7 @@
  */
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord, VersionRecord } from '../records.js'
 import type { Repository, SingleRepository } from '../repository.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { type OfferedPackages, withOffers } from './offers.js'
@@ -25,11 +25,18 @@ export async function judgedVersions(
 ): Promise<{ all: ReadPackage; refused: ShownVersion[] } | undefined> {
   const { record } = repository
   const offered = record.type === 'remote' ? await catalogue.offers.versions(record.scope, name) : undefined
-  const all = withOffers(format, name, await readRecorded(format, catalogue.recorded(record), name), offered ?? [])
-  if (!all) return undefined
   const reserved = repository.reserves?.(name) && reservedName(name)
+  const refusalOf = (version: VersionRecord) => reserved || repository.judge?.(version)
+  const isRefused = (version: VersionRecord) => refusalOf(version) !== undefined
+  const all = withOffers(
+    format,
+    name,
+    await readRecorded(format, catalogue.recorded(record), name, isRefused),
+    offered ?? [],
+  )
+  if (!all) return undefined
   const refused = all.versions.flatMap((version) => {
-    const refusal = reserved || repository.judge?.(version.record)
+    const refusal = !version.isAbridged && refusalOf(version.record)
     return refusal ? [{ ...version, refusal }] : []
   })
   return { all, refused }
@@ -61,9 +68,10 @@ async function readRecorded(
   format: Format | undefined,
   repository: Repository,
   name: string,
+  isNeeded: (record: VersionRecord) => boolean,
 ): Promise<ReadPackage | undefined> {
   try {
-    return await readPackage(format, repository, name)
+    return await readPackage(format, repository, name, isNeeded)
   } catch (error) {
     if (error instanceof RegistryError) return undefined
     throw error

@@ -13,7 +13,15 @@ import type { VersionRefusal } from '../rules/reason.js'
 import { type DescribedPackage, describePackage } from './entry.js'
 import { newestOf } from './newest.js'
 import { withOffers } from './offers.js'
-import { isVersion, type ReadPackage, readPackage, type ShownVersion, shownVersion } from './reader.js'
+import {
+  inFull,
+  isVersion,
+  type ReadPackage,
+  readPackage,
+  type ShownVersion,
+  shownVersion,
+  withNewestInFull,
+} from './reader.js'
 import { answeringFor, judgedVersions, type RefusedParts } from './refused.js'
 
 export interface ViewParts {
@@ -26,6 +34,7 @@ export interface ViewParts {
 }
 
 export interface ShownPackage extends ReadPackage {
+  /** It is not abridged. */
   newest: ShownVersion
 }
 
@@ -94,7 +103,8 @@ export class CatalogueView {
     const sees = this.maySee(name)
     const read = sees === false ? undefined : await this.#read(name)
     if (!read) return undefined
-    const versions = sees ? read.versions : read.versions.filter(({ record }) => this.#sees(record))
+    const seen = sees ? read.versions : read.versions.filter(({ record }) => this.#sees(record))
+    const versions = await withNewestInFull(this.format, this.repository, seen)
     const newest = newestOf(versions, this.format?.grammar)
     const shown = sees ? read : { entry: entryOf(read.entry, versions), unknownTags: [] }
     return newest && { ...shown, versions, newest }
@@ -158,7 +168,7 @@ export class CatalogueView {
     if (sees === false) return undefined
     const versions = (await this.package(name))?.versions ?? []
     const found = this.#named(versions, version)
-    if (found) return found
+    if (found) return inFull(this.repository, found)
     // A remote repository may find the version at its origin, and rules may say why there is none.
     const tagged = await this.repository.tag(name, version)
     const record = await this.repository.version(name, tagged ?? version)

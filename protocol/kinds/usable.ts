@@ -4,16 +4,24 @@ import type { VersionRecord } from '../records.js'
 import type { Repository } from '../repository.js'
 
 /** `ignored`: the errors after which the package counts as empty. */
-export async function usableVersions(
+export async function* eachUsableVersion(
   repository: Pick<Repository, 'versions'>,
   name: string,
   ignored: readonly ErrorKind[] = ['forbidden'],
-): Promise<VersionRecord[]> {
-  const versions: VersionRecord[] = []
+): AsyncGenerator<VersionRecord, void, undefined> {
   try {
-    for await (const version of repository.versions(name)) versions.push(version)
+    yield* repository.versions(name)
   } catch (error) {
     if (!(error instanceof RegistryError && ignored.includes(error.kind))) throw error
   }
+}
+
+export async function usableVersions(
+  repository: Pick<Repository, 'versions'>,
+  name: string,
+  ignored?: readonly ErrorKind[],
+): Promise<VersionRecord[]> {
+  const versions: VersionRecord[] = []
+  for await (const version of eachUsableVersion(repository, name, ignored)) versions.push(version)
   return versions
 }

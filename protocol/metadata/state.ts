@@ -25,6 +25,7 @@ import { SnapshotRows } from '../snapshots/snapshot-rows.js'
 import { changedPackage } from './reduce.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey, type Tables } from './rows.js'
+import { VersionLists } from './version-lists.js'
 
 const NAMES_REMEMBERED = 100_000
 
@@ -35,6 +36,7 @@ export class MetadataState implements Metadata {
   /** The store's rows. `#rows` are the same until there is a snapshot. */
   #stored: Rows
   #rows: Rows
+  readonly #versionLists = new VersionLists(() => this.#rows)
   readonly #repositories = new Map<string, RepositoryRecord>()
   readonly #scopes = new Map<string, RepositoryRecord>()
   /** Log numbers of the changes that last configured each repository, by scope. */
@@ -193,11 +195,8 @@ export class MetadataState implements Metadata {
     return row && !row.removedAt ? unmarked(row) : undefined
   }
 
-  async *versions(scope: string, name: string): AsyncIterable<VersionRecord> {
-    const found: Tables['version'][] = []
-    for await (const { value } of this.#rows.scan('version', scope, { name }))
-      if (!value.removedAt) found.push(unmarked(value))
-    yield* found.sort((a, b) => a.first - b.first)
+  versions(scope: string, name: string): AsyncIterable<VersionRecord> {
+    return this.#versionLists.read(scope, name)
   }
 
   async *allVersions(scope: string, after?: string): AsyncIterable<VersionRecord> {

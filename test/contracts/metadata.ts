@@ -312,6 +312,19 @@ export function metadataContract(name: string, make: () => Promise<Subject>): vo
       assert.deepEqual(found, expected)
     })
 
+    it('versions with entries of megabytes are all listed, though a store reads few of them at once', async () => {
+      const record = await repository()
+      const [versions, meta] = [['3', '1', '4', '2', '5'], 'x'.repeat(1_100_000)]
+      for (const version of versions) {
+        const manifest = { package: 'heavy', version, files: [], meta, publishedAt: '2025-01-01T00:00:00.000Z' }
+        await commit(record, { kind: 'publish', manifest })
+      }
+      const found: string[] = []
+      for await (const one of subject.metadata.versions(record.scope, 'heavy')) found.push(one.version)
+      for await (const one of subject.metadata.allVersions(record.scope)) found.push(one.version)
+      assert.deepEqual(found, [...versions, ...versions.toSorted()])
+    })
+
     it('names that differ in capital letters only are found together', async () => {
       const record = await repository()
       for (const name of ['json', 'JSONstream', 'Json', 'jsons'])

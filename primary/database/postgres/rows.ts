@@ -10,22 +10,45 @@ import {
   type Table,
   type Tables,
 } from '../../../protocol/metadata/rows.js'
+import { pace } from '../../../protocol/reading/pace.js'
 import type { Position } from '../../../protocol/records.js'
 import type { RecentRows } from './recent-rows.js'
 
 const PAGE = 1000
+/** A page ends early with the row that brings it to this size. */
+const PAGE_BYTES = 2 * 1024 * 1024
+/** In characters. Others get their turn between such rows. */
+const LARGE_ROW = 16 * 1024
 /** Rows of one name that are read together with those of other names. */
 const FIRST_SUBS = 50
 /** Sorts after every sub, since U+10FFFF is in no version or tag. */
 const LAST = '\u{10ffff}'
+
+/** The rows of an ordered query that fit into a page. `through`: the bytes up to the end of each. */
+function withinPage(query: string): string {
+  return `select name, sub, value, through from (
+            select *, (sum(octet_length(value)) over (order by name, sub rows unbounded preceding))::float8 as through from (${query}) as page
+          ) as sized where through - octet_length(value) < ${PAGE_BYTES} order by name, sub`
+}
+
+function isFull(page: readonly StoredRow[], mostRows: number): boolean {
+  return page.length === mostRows || (page.at(-1)?.through ?? 0) >= PAGE_BYTES
+}
+
+const SCAN_QUERY = {
+  name: 'row_scan',
+  text: withinPage(`select name, sub, value from record
+                    where kind = $1 and scope = $2 and until is null and (name, sub) > ($3, $4) and name >= $5 and name <= $6
+                    order by name, sub limit $7`),
+}
 
 /** The first rows of each name, in order. */
 const FIRST_SUBS_QUERY = {
   name: 'row_first_subs',
   text: `select t.at, row.* from unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(k, s, n, at)
          cross join lateral (
-           select name, sub, value from record
-           where kind = t.k and scope = t.s and name = t.n and until is null order by kind, scope, name, sub limit ${FIRST_SUBS}
+           ${withinPage(`select name, sub, value from record
+           where kind = t.k and scope = t.s and name = t.n and until is null order by kind, scope, name, sub limit ${FIRST_SUBS}`)}
          ) as row order by t.at, row.sub`,
 }
 
@@ -46,6 +69,7 @@ interface StoredRow {
   name: string
   sub: string
   value: string
+  through?: number
 }
 
 type Queryable = Pick<pg.Pool, 'query'>
@@ -114,6 +138,7 @@ export class PostgresRows implements Rows {
   ): AsyncIterable<{ key: RowKey<T>; value: Tables[T] }> {
     for await (const rows of this.#pages(table, scope, scan))
       for (const { name, sub, value } of rows) {
+        if (value.length > LARGE_ROW && pace.isDue) await pace.rest()
         const key = rowKey(table, scope, name, sub)
         if (scan.anyCase === undefined || isInScan(key, scan)) yield { key, value: JSON.parse(value) as Tables[T] }
       }
@@ -130,21 +155,15 @@ export class PostgresRows implements Rows {
     if (scan.name !== undefined) {
       const first = (await this.#subs.get(rowKey(table, scope, scan.name))) ?? []
       yield first
-      if (first.length < FIRST_SUBS) return
+      if (!isFull(first, FIRST_SUBS)) return
       ;[name, sub] = [scan.name, first.at(-1)?.sub ?? '']
     }
     for (;;) {
-      const { rows } = await this.#db.query<StoredRow>({
-        name: 'row_scan',
-        text: `select name, sub, value from record
-               where kind = $1 and scope = $2 and until is null and (name, sub) > ($3, $4)
-                 and name >= $5 and name <= $6
-               order by name, sub limit $7`,
-        values: [table, scope, name, sub, least, most, PAGE],
-      })
+      const values = [table, scope, name, sub, least, most, PAGE]
+      const { rows } = await this.#db.query<StoredRow>({ ...SCAN_QUERY, values })
       yield rows
       const last = rows.at(-1)
-      if (!last || rows.length < PAGE) return
+      if (!last || !isFull(rows, PAGE)) return
       ;[name, sub] = [last.name, last.sub]
     }
   }

@@ -3,7 +3,7 @@
  * the log, so a publish writes nothing for it. A block is told by the versions that it hits, never by its pattern, which may name others.
  */
 import type pg from 'pg'
-import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
+import { inFull, type ShownVersion } from '../../../protocol/catalogue/reader.js'
 import { type Candidates, shownPage } from '../../../protocol/catalogue/shown-page.js'
 import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Format } from '../../../protocol/format.js'
@@ -83,7 +83,8 @@ export class PackageHistories {
     const candidate = (action: 'blocked' | 'unblocked', number: number, blocks: readonly BlockRule[]) => {
       const named = blocks.filter((block) => concerns(view.format, block, name))
       const tell = async (): Promise<HistoryEntry | undefined> => {
-        const hits = named.map((block) => ({ block, hit: versionsHit(view.format, key, block, versions) }))
+        const hits: { block: BlockRule; hit: ShownVersion[] }[] = []
+        for (const block of named) hits.push({ block, hit: await versionsHit(view, key, block, versions) })
         const all = new Set(hits.flatMap(({ hit }) => hit))
         const author = all.size > 0 && (await this.#authorOf(number))
         if (!author) return undefined
@@ -134,16 +135,19 @@ function concerns(format: Format | undefined, block: BlockRule, name: string): b
   return block.name === undefined || matches(spelled(block.name), spelled(name))
 }
 
-function versionsHit(
-  format: Format | undefined,
+async function versionsHit(
+  { format, repository }: CatalogueView,
   key: string,
   block: BlockRule,
   versions: readonly ShownVersion[],
-): ShownVersion[] {
+): Promise<ShownVersion[]> {
   const grammar = format?.grammar ?? {}
   const judge = blockJudge(key, block, grammar)
-  return versions.filter(
-    ({ record }) =>
-      typeof judge({ ...record, version: grammar.version?.(record.meta) ?? record.version }, 0) === 'object',
-  )
+  const hit: ShownVersion[] = []
+  for (const version of versions) {
+    const { record } = await inFull(repository, version)
+    const judged = { ...record, version: grammar.version?.(record.meta) ?? record.version }
+    if (typeof judge(judged, 0) === 'object') hit.push(version)
+  }
+  return hit
 }

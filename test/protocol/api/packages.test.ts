@@ -1,7 +1,9 @@
 /** Packages as people see them, by REST, at the primary and at a node. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { readPackage } from '../../../protocol/catalogue/reader.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { digestOf, Images, imageOf, indexOf } from '../../formats/oci/images.js'
 import { grant, MemoryFleet } from '../../support/memory-fleet.js'
@@ -44,6 +46,25 @@ describe('packages by REST', () => {
     })
     assert.equal(reply.status, 201, await reply.text())
   }
+
+  it('a package with megabytes of entries is listed without holding them, and each version still tells everything', async () => {
+    const record = await fleet.repository('large', 'npm')
+    const padding = 'x'.repeat(200_000)
+    for (let i = 0; i < 8; i++)
+      await publish('large', 'heavy', `1.0.${i}`, { description: `Number ${i}`, os: [`os${i}`], padding })
+    const read = await readPackage(undefined, fleet.primary.recorded(record), 'heavy')
+    assert.deepEqual(
+      read?.versions.slice(5).map((one) => one.record.meta),
+      ['', '', ''],
+    )
+    assert.equal((await get('/repositories/large/version?package=heavy')).facts.description, 'Number 7')
+    assert.equal((await get('/repositories/large/version?package=heavy&version=1.0.6')).facts.description, 'Number 6')
+    const { items } = await get('/repositories/large/package/versions?package=heavy&limit=2')
+    assert.deepEqual(
+      items.map((one: { platforms: string[] }) => one.platforms),
+      [['os7'], ['os6']],
+    )
+  })
 
   for (const side of SIDES) {
     it(`packages are listed with their newest version at the ${side}`, async () => {
