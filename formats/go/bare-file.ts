@@ -8,6 +8,7 @@ import type { BareFile, BareFileSupport, ClientRequest } from '../../protocol/fo
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntry } from '../archive/zip-content.js'
 import { copyEntries } from '../archive/zip-copy.js'
+import { inZipTurn } from '../archive/zip-turns.js'
 import { pathOf } from './address.js'
 import { GO_MOD_BYTES, readGoMod } from './go-mod.reader.js'
 import { DIRECTORY_LIMITS } from './sum.js'
@@ -18,11 +19,14 @@ export const bareFiles: BareFileSupport = {
     { name: 'version', label: 'Version', hint: 'Such as v1.2.3. Not needed for a module zip, whose paths name it' },
   ],
   async *requests(file) {
-    const entries = await readDirectory(file.bytes, { ...DIRECTORY_LIMITS, irregular: true }, file.signal)
-    const [, module, version] = /^([^@]+)@([^/]+)\//.exec(entries[0]?.name ?? '') ?? []
-    if (module !== undefined && version !== undefined)
-      yield publishZip(module, version, file.bytes.read(undefined, file.signal))
-    else yield await publishArchive(file, entries)
+    const { bytes, signal } = file
+    yield await inZipTurn(bytes, { client: 'uploaded files', signal }, async () => {
+      const entries = await readDirectory(bytes, { ...DIRECTORY_LIMITS, irregular: true }, signal)
+      const [, module, version] = /^([^@]+)@([^/]+)\//.exec(entries[0]?.name ?? '') ?? []
+      return module !== undefined && version !== undefined
+        ? publishZip(module, version, bytes.read(undefined, signal))
+        : publishArchive(file, entries)
+    })
   },
 }
 

@@ -8,6 +8,7 @@ import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../
 import type { StoredBlob } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { inZipTurn } from '../archive/zip-turns.js'
 import { type ModuleFile, parseModuleFile, pathOf } from './address.js'
 import { isPublishedHere, readEntry } from './entry.js'
 import { goModSum, zipSum } from './sum.js'
@@ -79,5 +80,5 @@ async function sum(
   if (kept) return kept
   const bytes = await repository.open({ path, ...file })
   if (what.kind !== 'zip') return goModSum(await collect(bytes.read(undefined, signal), GO_MOD_LIMIT))
-  return zipSum(bytes, signal)
+  return inZipTurn(bytes, { client: 'lock files', signal }, () => zipSum(bytes, signal))
 }

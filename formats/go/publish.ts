@@ -14,6 +14,7 @@ import type { HeldFile, Step } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { copyEntries } from '../archive/zip-copy.js'
+import { inZipTurn } from '../archive/zip-turns.js'
 import { encodeFacts } from '../text/facts.js'
 import { checkPublishable, type ModuleFile, parseModuleFile, pathOf } from './address.js'
 import { type GoEntry, readEntry, writeEntry } from './entry.js'
@@ -36,13 +37,15 @@ export async function putZip(call: ModuleFileCall): Promise<Reply> {
   if (present?.files.some((file) => 'digest' in file && file.digest === sent.digest))
     return publishedReply(call, what, readEntry(present.meta), 200)
   const bytes = await call.repository.open(sent)
-  const read = await readSource(bytes, what.module, `${what.module}@${what.version}/`, call.request.signal)
-  const source = keptVerbatim(call, read)
-  const entry = await entryOf(call, what, bytes, source)
-  if (!present) return publish(call, target, what, { sent, bytes, source, entry })
-  if (entry.sum === readEntry(present.meta).sum) return publishedReply(call, what, entry, 200)
-  throw new RegistryError('conflict', `${what.version} is published already, and a version never changes`, {
-    code: 'version_taken',
+  return inZipTurn(bytes, clientOf(call.request, call.principal), async () => {
+    const read = await readSource(bytes, what.module, `${what.module}@${what.version}/`, call.request.signal)
+    const source = keptVerbatim(call, read)
+    const entry = await entryOf(call, what, bytes, source)
+    if (!present) return publish(call, target, what, { sent, bytes, source, entry })
+    if (entry.sum === readEntry(present.meta).sum) return publishedReply(call, what, entry, 200)
+    throw new RegistryError('conflict', `${what.version} is published already, and a version never changes`, {
+      code: 'version_taken',
+    })
   })
 }
 

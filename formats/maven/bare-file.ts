@@ -9,6 +9,7 @@ import { isRefusedInput } from '../../protocol/format/imported-file.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { readEntry, unpackOne } from '../archive/zip-content.js'
+import { inZipTurn } from '../archive/zip-turns.js'
 import { encodePath } from '../generic/record.js'
 import { quoted } from '../text/quoted.js'
 import { escapeXml } from '../text/xml.js'
@@ -40,8 +41,7 @@ export const bareFiles: BareFileSupport = {
     }
     const entries = await entriesOf(file)
     const typed = typedCoordinates(file)
-    if (!typed && file.name.endsWith('.zip') && entries.some(({ name }) => name.endsWith('.pom')))
-      return yield* publishBundle(file, entries)
+    if (!typed && isBundle(file.name, entries)) return yield* publishBundle(file, entries)
     const packed = await packedPom(file, entries)
     const at = typed ?? packed?.at
     if (!at) throw invalid(`${file.name} does not tell its coordinates: enter them, or upload its POM with it`)
@@ -88,15 +88,27 @@ const ARCHIVES: ZipLimits = {
   irregular: true,
 }
 
-/** Old tools write jars that the strict zip reader refuses. Such a jar is published without reading the POM in it. */
+const PACKED_POM = /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/
+
+/**
+ * All entries of a bundle, and the packed POMs of any other archive. Old tools write jars that the strict zip reader refuses. Such a jar is
+ * published without reading the POM in it.
+ */
 async function entriesOf({ name, bytes, signal }: BareFile): Promise<ZipEntry[]> {
   if (!/\.(?:jar|war|ear|aar|zip)$/.test(name)) return []
   try {
-    return await readDirectory(bytes, ARCHIVES, signal)
+    return await inZipTurn(bytes, { client: 'uploaded files', signal }, async () => {
+      const entries = await readDirectory(bytes, ARCHIVES, signal)
+      return isBundle(name, entries) ? entries : entries.filter((entry) => PACKED_POM.test(entry.name))
+    })
   } catch (error) {
     if (error instanceof RegistryError && !name.endsWith('.zip')) return []
     throw error
   }
+}
+
+function isBundle(name: string, entries: readonly ZipEntry[]): boolean {
+  return name.endsWith('.zip') && entries.some((entry) => entry.name.endsWith('.pom'))
 }
 
 function typedCoordinates(file: BareFile): Coordinates | undefined {
@@ -125,7 +137,7 @@ async function packedPom(
   { name, bytes, signal }: BareFile,
   entries: readonly ZipEntry[],
 ): Promise<{ at: Coordinates; bytes: Buffer } | undefined> {
-  const poms = entries.filter((entry) => /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/.test(entry.name))
+  const poms = entries.filter((entry) => PACKED_POM.test(entry.name))
   const artifactOf = (entry: ZipEntry) => entry.name.split('/')[3] ?? ''
   const pom = poms.length === 1 ? poms[0] : poms.find((entry) => name.startsWith(`${artifactOf(entry)}-`))
   if (!pom) return undefined

@@ -12,6 +12,7 @@ import { clientOf } from '../../protocol/reading/reader.js'
 import type { HeldFile, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { hashed, singleChunk } from '../../protocol/runtime/chunks.js'
+import { inZipTurn } from '../archive/zip-turns.js'
 import { type FormFields, readForm, single } from '../text/form.js'
 import { quoted } from '../text/quoted.js'
 import { parseAttestations } from './attestations.js'
@@ -94,7 +95,9 @@ async function receive(
   return {
     distribution,
     stored,
-    metadata: await readZipMetadata(bytes, distribution, call.request),
+    metadata: await inZipTurn(bytes, clientOf(call.request, call.principal), () =>
+      readZipMetadata(bytes, distribution, call.request),
+    ),
     blake2: hash?.digest(),
   }
 }

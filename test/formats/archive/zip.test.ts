@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { deflateRawSync } from 'node:zlib'
 import { readDirectory, type ZipLimits } from '../../../formats/archive/zip.js'
 import { readEntries, readEntry } from '../../../formats/archive/zip-content.js'
 import { copyEntries } from '../../../formats/archive/zip-copy.js'
+import { inZipTurn } from '../../../formats/archive/zip-turns.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Bytes } from '../../../protocol/ports.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
@@ -334,4 +336,24 @@ it('a zip archive with any flipped bit is read unchanged or refused', async () =
       assert.ok(error instanceof RegistryError, `${error} at ${at}`)
     }
   }
+})
+
+it('zip archives with large directories are examined one after another, and others do not wait for them', async () => {
+  const archiveOf = (entries: number) =>
+    bytesOf(zip(Array.from({ length: entries }, (_, i) => ({ name: `${i}`.padEnd(60_000, 'x'), stored: true }))))
+  const [large, small] = [archiveOf(80), archiveOf(50)]
+  const steps: string[] = []
+  const examine = (name: string, bytes: Bytes, work?: () => Promise<unknown>) =>
+    inZipTurn(bytes, { client: name }, async () => {
+      await work?.()
+      steps.push(name)
+    })
+  let second: Promise<void> | undefined
+  await examine('first', large, async () => {
+    second = examine('second', large)
+    await examine('small', small)
+    await setImmediate()
+  })
+  await second
+  assert.deepEqual(steps, ['small', 'first', 'second'])
 })
