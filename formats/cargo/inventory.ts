@@ -13,7 +13,7 @@ const NAME_THEM = 'name them with the option names=A,B'
 export const inventory: Inventory = {
   async repositories(registry) {
     const { url } = registry
-    if (typeof fieldsOf(await registry.document(CONFIG)).dl !== 'string') return undefined
+    if (typeof (await fieldsOf(await registry.document(CONFIG))).dl !== 'string') return undefined
     if (await searchPage(registry, 1))
       return [{ url, losses: [`Crates that the search hides, such as wholly yanked ones, stay behind; ${NAME_THEM}`] }]
     const isNamed = optionList(registry, 'names').length > 0
@@ -53,10 +53,10 @@ async function searchPage(
   registry: OtherRegistry,
   page: number,
 ): Promise<{ names: string[]; total: number } | undefined> {
-  const { api } = fieldsOf(await registry.document(CONFIG))
+  const { api } = await fieldsOf(await registry.document(CONFIG))
   if (typeof api !== 'string' || !URL.canParse(api)) return undefined
   const search = `${api.replace(/\/$/, '')}/api/v1/crates?q=&per_page=100&page=${page}`
-  const { crates, meta } = fieldsOf(await registry.document(search))
+  const { crates, meta } = await fieldsOf(await registry.document(search))
   if (!Array.isArray(crates)) return undefined
   const names = crates.filter(isObject).map(({ name }) => stringIn(name))
   return { names, total: isObject(meta) ? Number(meta.total) : 0 }

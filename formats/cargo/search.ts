@@ -39,10 +39,10 @@ export async function search(call: RouteCall<unknown>): Promise<Reply> {
 
 /** The upstream's config.json tells where its web API is. */
 async function searchAt(ask: AskUpstream, query: URLSearchParams): Promise<UpstreamMatches | undefined> {
-  const config = parseAnswer(await ask({ path: 'config.json' }))
+  const config = await parseAnswer(await ask({ path: 'config.json' }))
   const api = isObject(config) && typeof config.api === 'string' ? config.api.replace(/\/$/, '') : ''
   if (!/^https?:\/\//.test(api)) return undefined
-  const answer = parseAnswer(await ask({ path: `${api}/api/v1/crates?${query}` }))
+  const answer = await parseAnswer(await ask({ path: `${api}/api/v1/crates?${query}` }))
   if (!isObject(answer) || !Array.isArray(answer.crates)) return undefined
   const objects = answer.crates.filter(isObject)
   const total = isObject(answer.meta) ? answer.meta.total : undefined

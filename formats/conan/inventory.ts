@@ -27,7 +27,9 @@ async function filesOfReference(registry: OtherRegistry, reference: Reference): 
   const files: InventoryFile[] = []
   for (const recipe of await revisionsIn(registry, folderOf(reference))) {
     files.push(...(await filesOf(registry, recipe)))
-    const binaries = fieldsOf(await registry.document(`${ROOT}${encodePath(recipe.folder)}/search?list_only=True`))
+    const binaries = await fieldsOf(
+      await registry.document(`${ROOT}${encodePath(recipe.folder)}/search?list_only=True`),
+    )
     for (const id of Object.keys(binaries))
       for (const binary of await revisionsIn(registry, `${recipe.folder}/packages/${id}`))
         files.push(...(await filesOf(registry, binary)))
@@ -49,7 +51,7 @@ async function revisionsIn(registry: OtherRegistry, folder: string): Promise<Lis
 }
 
 async function filesOf(registry: OtherRegistry, { folder, publishedAt }: ListedRevision): Promise<InventoryFile[]> {
-  const { files } = fieldsOf(await registry.document(`${ROOT}${encodePath(folder)}/files`))
+  const { files } = await fieldsOf(await registry.document(`${ROOT}${encodePath(folder)}/files`))
   return Object.keys(isObject(files) ? files : {}).map((name) => {
     const path = `${folder}/files/${name}`
     return { path, location: new URL(ROOT + encodePath(path), registry.url).href, publishedAt }

@@ -1,5 +1,7 @@
 /** Reads the YAML documents of a chart behind the door (protocol/reading). */
+
 import { reader } from '../../protocol/reading/reader.js'
+import { parseYaml } from '../text/yaml.js'
 import { YAML_IN_PLACE_BYTES } from '../text/yaml-document.js'
 import { parseChartYaml } from './metadata.js'
 import { PROVENANCE_LIMIT, parseProvenance } from './provenance.js'
@@ -20,4 +22,13 @@ export const readProvenanceText = reader({
   mostBytes: PROVENANCE_LIMIT,
   inPlaceBytes: YAML_IN_PLACE_BYTES,
   read: (bytes: Buffer, _: undefined) => parseProvenance(bytes),
+})
+
+/** One version in the index.yaml of another repository. */
+export const readListedVersion = reader({
+  module: new URL('./chart.reader.js', import.meta.url),
+  what: 'A version in the index',
+  mostBytes: 2 * 1024 * 1024,
+  inPlaceBytes: YAML_IN_PLACE_BYTES,
+  read: (bytes: Buffer, _: undefined) => parseYaml(bytes.toString(), 'A version in the index'),
 })

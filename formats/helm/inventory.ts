@@ -2,16 +2,16 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import type { Inventory, InventoryFile, OtherRegistry } from '../../protocol/format/inventory.js'
-import { pace } from '../../protocol/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { eachOf, requireDocument, withFileTimes } from '../text/inventory.js'
 import { stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { isoTime } from '../text/time.js'
 import { isYamlObject } from '../text/yaml.js'
+import { chartsIn, versionsIn } from './index-parts.js'
 import { INDEX } from './index-set.js'
 import { archivePath, PROVENANCE_SUFFIX } from './name.js'
-import { chartsIn, versionsIn, withSuffix } from './upstream.js'
+import { withSuffix } from './upstream.js'
 
 export const inventory: Inventory = {
   async repositories(registry) {
@@ -28,9 +28,8 @@ export const inventory: Inventory = {
 }
 
 async function* archivesIn(index: Uint8Array, base: URL): AsyncGenerator<InventoryFile, void, undefined> {
-  for (const [name, part] of chartsIn(index))
-    for (const entry of versionsIn(part)) {
-      if (pace.isDue) await pace.rest()
+  for await (const [name, part] of chartsIn(index))
+    for await (const entry of versionsIn(part)) {
       if (!isYamlObject(entry) || entry.removed === 'true') continue
       const path = archivePath({ name, version: stringIn(entry.version) })
       const location = linkFrom(base, Array.isArray(entry.urls) ? entry.urls[0] : undefined)?.href

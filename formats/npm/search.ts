@@ -28,7 +28,7 @@ export async function search(call: RouteCall<unknown>): Promise<Reply> {
     describe: (match) => describe(call, match),
     askUpstream: async (ask, from) => {
       const page = new URLSearchParams({ text, size: String(size), from: String(from) })
-      return parseMatches(parseAnswer(await ask({ path: `-/v1/search?${page}` })))
+      return parseMatches(await parseAnswer(await ask({ path: `-/v1/search?${page}` })))
     },
     nameOf: ({ package: found }) => (isObject(found) ? found.name : undefined),
   })

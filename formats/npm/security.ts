@@ -17,6 +17,7 @@ import { clientOf } from '../../protocol/reading/reader.js'
 import { ofUpstreams } from '../text/audit.js'
 import { readBody } from '../text/body.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
+import { longJson } from '../text/long-json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
 import { AUDIT_BYTES, readAuditedTree, readAuditedVersions, readPublicTree } from './audit.reader.js'
 import { bulkEntries, NPM_SEVERITIES, treeReport } from './audit-report.js'
@@ -36,8 +37,11 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
   })
   const merged = new Map<string, unknown[]>()
   for (const answer of answers)
-    for (const [name, advisories] of Object.entries(answer))
+    for (const name of Object.keys(answer)) {
+      const advisories = answer[name]
       if (Array.isArray(advisories)) merged.set(name, [...(merged.get(name) ?? []), ...advisories])
+      if (pace.isDue) await pace.rest()
+    }
   const audit = call.audit()
   if (audit)
     for (const [name, listed] of versions) {
@@ -45,7 +49,7 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
       const known = await bulkEntries({ audit, request }, name, listed, told)
       if (known.length > 0) merged.set(name, [...told, ...known])
     }
-  return json(Object.fromEntries(merged), 200, NO_STORE)
+  return longJson(merged, NO_STORE)
 }
 
 /** The older API, which receives the whole dependency tree: npm 6, pnpm up to version 10. */
@@ -60,7 +64,7 @@ export async function auditTree(call: RouteCall<unknown>): Promise<Reply> {
   const known = audit ? [await treeReport({ audit, request: call.request }, packages, told)] : []
   const [first = {}, ...others] = [...answers, ...known]
   if (pace.isDue) await pace.rest()
-  return json(others.reduce(mergeReports, first), 200, NO_STORE)
+  return longJson(others.reduce(mergeReports, first), NO_STORE)
 }
 
 export async function readKeys(call: RouteCall<unknown>): Promise<Reply> {
@@ -78,7 +82,7 @@ async function requestReports(
 ): Promise<JsonObject[]> {
   const audit = call.audit()
   const asking = call.consult(names, async (ask, told) => {
-    const report = parseAnswer(
+    const report = await parseAnswer(
       await ask({
         path,
         headers: { 'content-type': 'application/json', 'content-encoding': 'gzip', accept: 'application/json' },

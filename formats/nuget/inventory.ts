@@ -26,7 +26,7 @@ export const inventory: Inventory = {
   async repositories(registry) {
     const folder = new URL(registry.url.href.replace(/index\.json\/$/, ''))
     for (const url of [folder, new URL('v3/', folder)])
-      if (Array.isArray(fieldsOf(await registry.document(new URL(SERVICE_INDEX, url))).resources))
+      if (Array.isArray((await fieldsOf(await registry.document(new URL(SERVICE_INDEX, url)))).resources))
         return [{ url, losses: LOSSES }]
     return undefined
   },
@@ -53,7 +53,7 @@ export const inventory: Inventory = {
 
 async function searchPage(registry: OtherRegistry, search: URL, skip: number): Promise<string[]> {
   const url = new URL(`?q=&skip=${skip}&take=100&prerelease=true&semVerLevel=2.0.0`, search)
-  const { data } = fieldsOf(await requireDocument(registry, url))
+  const { data } = await fieldsOf(await requireDocument(registry, url))
   if (!Array.isArray(data)) throw new RegistryError('upstream', "The source's search sent no list of packages")
   return data.filter(isObject).map(({ id }) => stringIn(id))
 }

@@ -37,7 +37,7 @@ function parseResources(document: unknown, at: URL): Resources {
 
 /** undefined: the upstream has no service index. */
 export async function askServiceIndex(ask: AskUpstream): Promise<Resources | undefined> {
-  const document = parseAnswer(await ask({ path: SERVICE_INDEX }))
+  const document = await parseAnswer(await ask({ path: SERVICE_INDEX }))
   return document === undefined ? undefined : parseResources(document, UPSTREAM)
 }
 

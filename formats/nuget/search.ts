@@ -78,7 +78,7 @@ async function searchAt(
   const asked = { q: query, skip, take, prerelease, ...(packageType ? { packageType } : {}) }
   for (const [name, value] of Object.entries({ ...asked, ...(semver2 ? { semVerLevel: '2.0.0' } : {}) }))
     url.searchParams.set(name, String(value))
-  const answer = parseAnswer(await ask({ path: url.href }))
+  const answer = await parseAnswer(await ask({ path: url.href }))
   if (!isObject(answer) || !Array.isArray(answer.data)) return undefined
   const objects = answer.data.filter(isObject)
   return { objects, total: typeof answer.totalHits === 'number' ? answer.totalHits : objects.length }

@@ -8,7 +8,7 @@ import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../pr
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { UpstreamFile } from '../../protocol/records.js'
-import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
+import { isObject, type JsonObject, parseLongJson, stringIn } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { isoTime } from '../text/time.js'
 import { readFields, writeEntry } from './entry.js'
@@ -75,11 +75,13 @@ export async function parseRegistration(
 
 /** Long registrations have pages of their own. */
 async function* leavesIn(document: Uint8Array, source: DocumentSource): AsyncGenerator<JsonObject, void, undefined> {
-  const index = parseJson(document, 'The registration')
+  const index = await parseLongJson(document, 'The registration')
   if (!isObject(index) || !Array.isArray(index.items))
     throw new RegistryError('invalid', 'The registration has no items')
   for (const page of index.items.filter(isObject)) {
-    const whole = Array.isArray(page.items) ? page : parseJson(await source.part(stringIn(page['@id'])), 'A page of it')
+    const whole = Array.isArray(page.items)
+      ? page
+      : await parseLongJson(await source.part(stringIn(page['@id'])), 'A page of it')
     if (isObject(whole) && Array.isArray(whole.items)) yield* whole.items.filter(isObject)
   }
 }

@@ -13,6 +13,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
 import { advisoryUrl, CLIENT_SEVERITIES, clientSeverity, isAmong, ofUpstreams } from '../text/audit.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
+import { longJson } from '../text/long-json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
 import { AT } from './address.js'
 import { normalRange } from './range.js'
@@ -73,7 +74,7 @@ export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Rep
     for (const [id, vulnerabilities] of Object.entries(isObject(page) ? page : {}))
       if (Array.isArray(vulnerabilities)) all.set(id, [...(all.get(id) ?? []), ...vulnerabilities])
   await addKnown(call, all)
-  return json(Object.fromEntries(all), 200, NO_STORE)
+  return longJson(all, NO_STORE)
 }
 
 /** Adds the advisories of the registry that the upstreams have not told. */
@@ -105,7 +106,7 @@ function rangeOf({ from = '0.0.0-0', fixed, limit, last }: VersionSpan): string[
 /** undefined: the upstream does not tell vulnerabilities. */
 async function askPages(ask: AskUpstream): Promise<JsonObject[] | undefined> {
   const url = resourceAt(await askServiceIndex(ask), RESOURCE)
-  const pages = url && parseAnswer(await ask({ path: url.href }))
+  const pages = url && (await parseAnswer(await ask({ path: url.href })))
   return Array.isArray(pages) ? pages.filter(isObject).slice(0, MAX_PAGES) : undefined
 }
 

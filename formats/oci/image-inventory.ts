@@ -65,7 +65,7 @@ class ImageWalk {
 
   async *#tags(): AsyncGenerator<string, void, undefined> {
     for await (const page of pagesFrom(this.#registry, this.#url('tags/list'), { subject: this.#image.name })) {
-      const { tags } = fieldsOf(page)
+      const { tags } = await fieldsOf(page)
       if (tags === undefined) throw new RegistryError('upstream', 'The source sent something else than a list of tags')
       yield* stringsIn(tags).filter(isTag)
     }
@@ -106,7 +106,7 @@ class ImageWalk {
     const request = { ...MANIFEST_REQUEST, subject: this.#image.name }
     const document = await this.#registry.document(this.#url(`manifests/${reference}`), request)
     if (!document) return refuse('The source names this manifest, and does not have it')
-    if (fieldsOf(document).schemaVersion === 1) return refuse("No current client reads Docker's schema 1")
+    if ((await fieldsOf(document)).schemaVersion === 1) return refuse("No current client reads Docker's schema 1")
     const { body, headers } = document
     const stated = isDigest(reference) ? reference : (headers.get('docker-content-digest') ?? '')
     const digest = digestOf(body, stated)
@@ -149,7 +149,7 @@ class ImageWalk {
 
   async #builtAt(config: string): Promise<string | undefined> {
     const document = await this.#registry.document(this.#url(`blobs/${config}`), { subject: this.#image.name })
-    return isoTime(fieldsOf(document).created)
+    return isoTime((await fieldsOf(document)).created)
   }
 
   #add(file: InventoryFile): void {

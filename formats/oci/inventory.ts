@@ -16,7 +16,7 @@ const NO_DATES = 'The protocol does not tell when an image was pushed; it gets t
 export const inventory: Inventory = {
   async repositories(registry) {
     const prefix = prefixOf(registry)
-    const { repositories } = fieldsOf(
+    const { repositories } = await fieldsOf(
       await registry.document(prefix === '' ? CATALOGUE : `${CATALOGUE}&last=${prefix}`),
     )
     if (!Array.isArray(repositories)) return undefined
@@ -41,7 +41,7 @@ async function* imagesOf(registry: OtherRegistry): AsyncGenerator<ImageAtSource,
   const prefix = prefixOf(registry)
   let isListed = false
   for await (const page of pagesFrom(registry, CATALOGUE)) {
-    const { repositories } = fieldsOf(page)
+    const { repositories } = await fieldsOf(page)
     isListed = Array.isArray(repositories)
     if (!isListed) break
     for (const name of stringsIn(repositories))

@@ -65,7 +65,7 @@ function repositoryOf(url: URL, { type, bases, mirror_url, remote_url }: JsonObj
 
 /** With a slash at the end, devpi answers with a page for installers. */
 async function view(registry: OtherRegistry, url: URL): Promise<{ type: unknown; result: JsonObject }> {
-  const { type, result } = fieldsOf(await registry.document(url.href.replace(/\/$/, ''), JSON_VIEW))
+  const { type, result } = await fieldsOf(await registry.document(url.href.replace(/\/$/, ''), JSON_VIEW))
   return { type, result: isObject(result) ? result : {} }
 }
 

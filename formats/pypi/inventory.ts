@@ -1,5 +1,7 @@
 /** Lists another Python index, such as pypiserver, by its simple pages (PEP 503, 691). devpi is asked in its own way (devpi.ts). */
+
 import type { Inventory, InventoryFile, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { htmlTags } from '../text/html-tags.js'
 import { eachOf, fieldsOf, requireDocument, withFileTimes } from '../text/inventory.js'
 import { isObject, stringIn } from '../text/json.js'
@@ -27,21 +29,33 @@ export const inventory: Inventory = {
   },
   async *files(registry) {
     const own = await devpiProjects(registry)
-    const names = own ?? projectsIn(await requireDocument(registry, registry.url, SIMPLE))
+    const names = own ?? (await projectsIn(await requireDocument(registry, registry.url, SIMPLE)))
     const files = eachOf(registry, names, (name) => (own ? devpiFiles : filesOf)(registry, name))
     yield* withFileTimes(registry, files)
   },
 }
 
-function projectsIn(page: OtherDocument): Set<string> {
-  const { projects } = fieldsOf(page)
-  if (Array.isArray(projects)) return new Set(projects.filter(isObject).map(({ name }) => stringIn(name)))
-  const links = [...htmlTags(page.body.toString('utf8'), new Set(['a']))]
-  const paths = links.map(({ attributes }) => linkFrom(page.url, attributes.get('href'))?.pathname ?? '')
-  const below = paths
-    .filter((path) => path.startsWith(page.url.pathname))
-    .map((path) => path.slice(page.url.pathname.length))
-  return new Set(below.flatMap((path) => /^([\w.-]+)(?:\/|\/index\.html)?$/.exec(path)?.[1] ?? []))
+async function projectsIn(page: OtherDocument): Promise<Set<string>> {
+  const { projects } = await fieldsOf(page)
+  const names = new Set<string>()
+  for (const name of Array.isArray(projects) ? listedNames(projects) : linkedNames(page)) {
+    if (name !== undefined) names.add(name)
+    if (pace.isDue) await pace.rest()
+  }
+  return names
+}
+
+function* listedNames(projects: readonly unknown[]): Generator<string> {
+  for (const project of projects) if (isObject(project)) yield stringIn(project.name)
+}
+
+/** undefined: a link that leads to no project. */
+function* linkedNames({ body, url }: OtherDocument): Generator<string | undefined> {
+  for (const { attributes } of htmlTags(body.toString('utf8'), new Set(['a']))) {
+    const path = linkFrom(url, attributes.get('href'))?.pathname ?? ''
+    const below = path.startsWith(url.pathname) ? path.slice(url.pathname.length) : ''
+    yield /^([\w.-]+)(?:\/|\/index\.html)?$/.exec(below)?.[1]
+  }
 }
 
 async function filesOf(registry: OtherRegistry, written: string): Promise<InventoryFile[]> {

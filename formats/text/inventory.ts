@@ -3,7 +3,7 @@ import { unpackList } from '../../protocol/catalogue/unpack-list.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { InventoryFile, InventoryRequest, OtherDocument, OtherRegistry } from '../../protocol/format/inventory.js'
 import type { DocumentSource } from '../../protocol/format/upstream.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { longJsonIn } from '../../protocol/runtime/json-in.js'
 import { isObject, type JsonObject } from './json.js'
 import { isoTime } from './time.js'
 
@@ -22,8 +22,8 @@ export async function requireDocument(
 }
 
 /** Empty for anything but a JSON object. */
-export function fieldsOf(document: OtherDocument | undefined): JsonObject {
-  const value = document && jsonIn(document.body.toString('utf8'))
+export async function fieldsOf(document: OtherDocument | undefined): Promise<JsonObject> {
+  const value = document && (await longJsonIn(document.body))
   return isObject(value) ? value : {}
 }
 

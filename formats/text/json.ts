@@ -4,6 +4,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import { checkJsonBudget } from '../../protocol/reading/json-budget.js'
+import { parseInSlices } from '../../protocol/reading/json-slices.js'
 import { describeJsonError } from '../../protocol/runtime/json-error.js'
 import { printable } from '../../protocol/runtime/printable.js'
 
@@ -23,6 +24,11 @@ export function parseJson(source: string | Uint8Array, what = 'The body', mostVa
     const place = typeof source === 'string' ? ` (${describeJsonError(source)})` : ''
     throw new RegistryError('invalid', `${what} is not JSON${place}`, { cause, code: 'invalid_json' })
   }
+}
+
+/** Like `parseJson`, with pauses in a long document. */
+export function parseLongJson(bytes: Uint8Array, what: string, mostValues?: number): Promise<unknown> {
+  return parseInSlices(bytes, (slice) => parseJson(slice, what, mostValues), what, mostValues)
 }
 
 export function isObject(value: unknown): value is JsonObject {

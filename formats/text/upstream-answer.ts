@@ -3,23 +3,22 @@
 import { RegistryError } from '../../protocol/errors.js'
 import { isOverBudget } from '../../protocol/reading/budget.js'
 import type { UpstreamAnswer } from '../../protocol/serving/upstream-questions.js'
-import { parseJson } from './json.js'
+import { parseLongJson } from './json.js'
 
 /** The status codes with which registries refuse an unknown route. */
 const NOT_OFFERED = new Set([404, 405, 410, 501])
-/** Answers are parsed in place. */
 const MOST_VALUES = 500_000
 
 /**
  * Returns undefined when the upstream does not support the question. Throws `upstream` for any other refusal, and for a body that is not
  * JSON.
  */
-export function parseAnswer({ status, body }: UpstreamAnswer): unknown {
+export async function parseAnswer({ status, body }: UpstreamAnswer): Promise<unknown> {
   if (NOT_OFFERED.has(status)) return undefined
   if (status < 200 || status > 299)
     throw new RegistryError('upstream', `The upstream refused the question with status ${status}`)
   try {
-    return parseJson(body, "The upstream's answer", MOST_VALUES)
+    return await parseLongJson(body, "The upstream's answer", MOST_VALUES)
   } catch (cause) {
     if (isOverBudget(cause)) throw new RegistryError('upstream', cause.message, { cause })
     throw new RegistryError('upstream', 'The upstream answered with something that is not JSON', { cause })

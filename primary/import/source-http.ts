@@ -8,7 +8,7 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../protocol/errors.js'
-import { jsonIn } from '../../protocol/runtime/json-in.js'
+import { longJsonIn } from '../../protocol/runtime/json-in.js'
 import { Slots } from '../../protocol/runtime/slots.js'
 import { UpstreamClient, type UpstreamClientOptions, type UpstreamReply } from '../packages/upstream/client.js'
 import { authorizationOf, type UpstreamCredential } from '../packages/upstream/credentials.js'
@@ -112,7 +112,7 @@ export class SourceHttp {
   async json(address: string | URL, request: SourceRequest = {}): Promise<unknown> {
     const reply = await this.get(address, { ...request, headers: { accept: 'application/json', ...request.headers } })
     if (reply.status !== 200) throw refusalOf(reply)
-    const document = jsonIn(reply.body.toString('utf8'))
+    const document = await longJsonIn(reply.body)
     if (document !== undefined) return document
     throw new RegistryError('upstream', `The source sent no JSON for ${reply.url.pathname}`)
   }

@@ -38,7 +38,7 @@ export interface UpstreamProtocol {
      * For upstreams with one document for all packages: the part of each package, by name. `ask` is then called once for all packages, and
      * `parse` gets the part.
      */
-    parts?(document: Uint8Array): Iterable<readonly [name: string, part: Uint8Array]>
+    parts?(document: Uint8Array): Iterable<DocumentPart> | AsyncIterable<DocumentPart>
     /** The package that a file with this path would belong to. */
     packageOf(path: string): string | undefined
     /** Whether an upstream may withdraw a package including all files held here (`UpstreamListing.withdrawn`). Default: never. */
@@ -143,6 +143,7 @@ export interface LargeUpstreamListing extends Omit<PackageListing, 'versions'> {
   urls: ReadonlyMap<string, string>
 }
 
+type DocumentPart = readonly [name: string, part: Uint8Array]
 type MaybePromise<T> = T | Promise<T>
 
 /** The upstream that a document came from. */

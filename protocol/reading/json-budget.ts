@@ -6,7 +6,7 @@ import { pastLimit } from './budget.js'
 
 /** Real documents have one value in 25 bytes or more, so that 32 MiB of them stay below this. */
 export const MOST_JSON_VALUES = 2_000_000
-const MOST_LEVELS = 1000
+export const MOST_JSON_LEVELS = 1000
 
 const [QUOTE, COMMA, BACKSLASH] = [0x22, 0x2c, 0x5c]
 /** A curly bracket differs from a square one only in this bit. */
@@ -15,7 +15,7 @@ const [OPENING, CLOSING] = [0x7b, 0x7d]
 
 /** Throws `too_large` for too many values or levels. `what`: the subject of the error. */
 export function checkJsonBudget(text: string, what: string, mostValues: number = MOST_JSON_VALUES): void {
-  if (text.length <= Math.min(MOST_LEVELS, mostValues)) return
+  if (text.length <= Math.min(MOST_JSON_LEVELS, mostValues)) return
   let values = 0
   let level = 0
   for (let at = 0; at < text.length; at++) {
@@ -24,7 +24,7 @@ export function checkJsonBudget(text: string, what: string, mostValues: number =
     else if ((code | CURLY) === CLOSING) level--
     else if (code === COMMA || (code | CURLY) === OPENING) {
       if (++values > mostValues) throw pastLimit(what, mostValues, 'values')
-      if (code !== COMMA && ++level > MOST_LEVELS) throw pastLimit(what, MOST_LEVELS, 'levels of nesting')
+      if (code !== COMMA && ++level > MOST_JSON_LEVELS) throw pastLimit(what, MOST_JSON_LEVELS, 'levels of nesting')
     }
   }
 }

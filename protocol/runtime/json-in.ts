@@ -1,4 +1,5 @@
 import { checkJsonBudget } from '../reading/json-budget.js'
+import { parseInSlices } from '../reading/json-slices.js'
 import { printable } from './printable.js'
 
 /** The value in a JSON text, or in its UTF-8 bytes. undefined: it is not JSON, or past its budget. The caller checks the shape of the value. */
@@ -11,4 +12,14 @@ export function jsonIn(source: string | Uint8Array): unknown {
   } catch {
     return undefined
   }
+}
+
+/** Like `jsonIn`, with pauses in a long document. */
+export function longJsonIn(bytes: Uint8Array): Promise<unknown> {
+  const parse = (slice: Uint8Array): unknown => {
+    const value = jsonIn(slice)
+    if (value === undefined) throw new SyntaxError('not JSON')
+    return value
+  }
+  return parseInSlices(bytes, parse, 'The document').catch(() => undefined)
 }

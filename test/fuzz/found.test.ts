@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { Inflater } from '../../formats/archive/gunzip.js'
-import { versionsIn } from '../../formats/helm/upstream.js'
+import { versionsIn } from '../../formats/helm/index-parts.js'
 import { compareVersions } from '../../formats/maven/version-order.js'
 import { parseJson } from '../../formats/text/json.js'
 import { admitsSemver } from '../../formats/text/semver.js'
@@ -25,8 +25,9 @@ it('a JSON object with a field toString keeps the field, and can be turned into 
     }
 })
 
-it('a version in a Helm index is read however deeply it is indented', () => {
-  assert.deepEqual([...versionsIn(Buffer.from(`${' '.repeat(100_000)}- name: leaf\n`))], [{ name: 'leaf' }])
+it('a version in a Helm index is read however deeply it is indented', async () => {
+  const { value } = await versionsIn(Buffer.from(`${' '.repeat(100_000)}- name: leaf\n`)).next()
+  assert.deepEqual(value, { name: 'leaf' })
 })
 
 it('Maven versions with thousands of hyphens are compared', () => {

@@ -46,7 +46,7 @@ function readFacts(format: string, name: string, offered: OfferedVersion | undef
 function listing(format: string, name: string, ...samples: (string | object)[]): FuzzTarget {
   const { parts, parse } = formatOf(format).upstream?.listing ?? assert.fail(format)
   const read = async (input: Buffer) => {
-    for (const [part, bytes] of parts?.(input) ?? [[name, input] as const])
+    for await (const [part, bytes] of parts?.(input) ?? [[name, input] as const])
       for (const offered of (await parse(part, bytes, SOURCE)).versions) readFacts(format, part, offered)
   }
   return ofBytes(

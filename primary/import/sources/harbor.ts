@@ -69,7 +69,7 @@ async function* imagesOf(place: SourceAddress, project: string, since = ''): Asy
     if ([...pushes.values()].every(({ publishedAt = '' }) => Date.parse(publishedAt) < Date.parse(since))) continue
     // Only the protocol tells the tags of signatures.
     for await (const page of pagesFrom(otherRegistry(place, place.url), `v2/${name}/tags/list`, { subject: name }))
-      for (const tag of stringsIn(fieldsOf(page).tags)) if (!pushes.has(tag)) pushes.set(tag, {})
+      for (const tag of stringsIn((await fieldsOf(page)).tags)) if (!pushes.has(tag)) pushes.set(tag, {})
     yield { name, as, pushes }
   }
 }

@@ -34,7 +34,10 @@ export class WholeDocuments {
     if ('known' in found) return found
     const { reply, headers, before: recorded } = found
     const document = await readDocument(reply, maxDocumentBytes)
-    const packages = await blamingUpstream(reply.url, () => [...(listing.parts?.(document) ?? [])])
+    const packages: (readonly [name: string, part: Uint8Array])[] = []
+    await blamingUpstream(reply.url, async () => {
+      for await (const one of listing.parts?.(document) ?? []) packages.push(one)
+    })
     const source = check.contextOf(reply, headers)
     const changes: { step: Step; key: string; digest: string }[] = []
     for (const [name, part] of packages) {

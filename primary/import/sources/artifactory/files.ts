@@ -74,14 +74,14 @@ export async function* filesOf(
     const after = last ? [beyond(last, '$gt', '$gt')] : []
     const reply = await find(after, `.include(${FIELDS}).sort({"$asc":["path","name"]}).limit(${PAGE})`)
     if (!last && reply.status >= 400) return yield* walk(http, `${root}api/storage/${encodeURIComponent(repo)}`, names)
-    const page = bodyOf(reply, results).results
+    const page = (await bodyOf(reply, results)).results
     const end = page.at(-1)
     if (!end) return
     if (last && pathOf(end) === pathOf(last))
       throw new RegistryError('upstream', `The pages of the files of ${repo} do not end`)
     // AQL neither sorts nor limits a query that includes properties.
     const described = await find([...after, beyond(end, '$lt', '$lte')], '.include("repo","path","name","property.*")')
-    const properties = new Map(bodyOf(described, results).results.map((one) => [pathOf(one), one.properties]))
+    const properties = new Map((await bodyOf(described, results)).results.map((one) => [pathOf(one), one.properties]))
     for (const one of page) yield fileIn(one, properties.get(pathOf(one)) ?? [])
     last = end
   }

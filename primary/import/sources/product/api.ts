@@ -1,7 +1,7 @@
 /** Reads the REST interface of another registry product. Every reply is checked against the shape that the adapter relies on. */
 import { z } from 'zod'
 import { RegistryError } from '../../../../protocol/errors.js'
-import { jsonIn } from '../../../../protocol/runtime/json-in.js'
+import { longJsonIn } from '../../../../protocol/runtime/json-in.js'
 import type { SourceAddress, SourceRepository } from '../../source.js'
 import { refusalOf, type SourceHttp, type SourceReply } from '../../source-http.js'
 
@@ -45,13 +45,13 @@ export async function probe<T>(
   const reply = await http.get(address, JSON_ONLY)
   const { status, headers, body } = reply
   if ((status === 401 || status === 403) && (isNamed || isOwn(headers))) throw refusalOf(reply)
-  const { success, data } = shape.safeParse(status === 200 ? jsonIn(body) : undefined)
+  const { success, data } = shape.safeParse(status === 200 ? await longJsonIn(body) : undefined)
   return success ? { value: data, headers } : undefined
 }
 
-export function bodyOf<T>(reply: SourceReply, shape: z.ZodType<T>): T {
+export async function bodyOf<T>(reply: SourceReply, shape: z.ZodType<T>): Promise<T> {
   if (reply.status !== 200) throw refusalOf(reply)
-  const { success, data, error } = shape.safeParse(jsonIn(reply.body))
+  const { success, data, error } = shape.safeParse(await longJsonIn(reply.body))
   if (success) return data
   const place = error.issues[0]?.path.join('.') || 'its top'
   throw new RegistryError('upstream', `The source's reply for ${reply.url.pathname} is not understood at ${place}`)
@@ -69,7 +69,7 @@ export async function* numberedPages<T>(
   let [seen, total, before] = [0, 0, '']
   for (let page = 1; ; page++) {
     const reply = await http.get(`${address}&page=${page}`, JSON_ONLY)
-    const entries = bodyOf(reply, listOf(shape))
+    const entries = await bodyOf(reply, listOf(shape))
     const now = Number(reply.headers.get('x-total-count') ?? Number.POSITIVE_INFINITY)
     const fingerprint = JSON.stringify(entries)
     if (now < total)

@@ -1,10 +1,12 @@
 /** Adds what only a format's own index tells to the files that a product has listed: tags, deprecations, yanks and entries. */
+
 import { LRUCache } from 'lru-cache'
 import { z } from 'zod'
 import { indexPath } from '../../../../formats/cargo/name.js'
 import { formats } from '../../../../formats/index.js'
 import { eachOf } from '../../../../formats/text/inventory.js'
-import { jsonIn } from '../../../../protocol/runtime/json-in.js'
+import { pace } from '../../../../protocol/reading/pace.js'
+import { jsonIn, longJsonIn } from '../../../../protocol/runtime/json-in.js'
 import type { SourceAddress, SourceItem } from '../../source.js'
 import { refusalOf } from '../../source-http.js'
 import { otherRegistry } from '../own-protocol.js'
@@ -27,7 +29,7 @@ const crateLine = z.object({ name: z.string(), vers: z.string(), yanked: z.boole
 
 const INDEXES: Record<
   string,
-  { nameIn: RegExp; at(name: string): string; read(body: Buffer, name: string): PackageFacts }
+  { nameIn: RegExp; at(name: string): string; read(body: Buffer, name: string): Promise<PackageFacts> }
 > = {
   npm: {
     nameIn: /^((?:@[^/]+\/)?[^/]+)\/-\//,
@@ -53,7 +55,7 @@ export function withIndexFacts(
     fetchMethod: async (name) => {
       const reply = await http.get(root + index.at(name))
       if (reply.status !== 200 && reply.status !== 404) throw refusalOf(reply)
-      return { facts: reply.status === 200 ? index.read(reply.body, name) : new Map(), bytes: reply.body.length }
+      return { facts: reply.status === 200 ? await index.read(reply.body, name) : new Map(), bytes: reply.body.length }
     },
   })
   return eachOf(http, items, async (item) => {
@@ -97,17 +99,18 @@ export function npmItems(name: string, document: z.output<typeof packument>): { 
   })
 }
 
-function npmFacts(body: Buffer, name: string): PackageFacts {
-  const document = packument.safeParse(jsonIn(body)).data
+async function npmFacts(body: Buffer, name: string): Promise<PackageFacts> {
+  const document = packument.safeParse(await longJsonIn(body)).data
   const items = document ? npmItems(name, document) : []
   return new Map(
     items.map(({ item: { path, ...facts } }) => [path.slice(path.lastIndexOf('/') + 1).toLowerCase(), facts]),
   )
 }
 
-function cargoFacts(body: Buffer): PackageFacts {
+async function cargoFacts(body: Buffer): Promise<PackageFacts> {
   const facts: PackageFacts = new Map()
   for (const entry of body.toString('utf8').split('\n')) {
+    if (pace.isDue) await pace.rest()
     const line = crateLine.safeParse(jsonIn(entry)).data
     if (line)
       facts.set(`${line.name}-${line.vers}.crate`.toLowerCase(), { entry, yanked: line.yanked ? '' : undefined })
