@@ -1,13 +1,15 @@
 /** Some distributions name binary packages in their advisories, and others the source packages that these are built from. */
+
 import type { AdvisorySupport } from '../../protocol/format/advisories.js'
+import { stringIn } from '../text/json.js'
+import { fieldsBefore } from './entry.js'
 import { parseFileName } from './name.js'
 
 export const advisories: AdvisorySupport = {
   ecosystems: ['Red Hat', 'AlmaLinux', 'Rocky Linux', 'SUSE', 'openSUSE', 'Mageia', 'openEuler', 'Photon OS'],
   distribution: {
     knownAs: ({ package: name, version, meta }) => {
-      const { sourceRpm = '' } = meta === '' ? {} : (JSON.parse(meta) as { sourceRpm?: string })
-      const source = parseFileName(sourceRpm)
+      const source = parseFileName(stringIn(fieldsBefore(meta, 'dependencies').sourceRpm))
       const own = { package: name, version }
       if (!source || source.name === name) return [own]
       // The name of a file has no epoch. The source package usually has that of its binary packages.

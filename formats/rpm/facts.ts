@@ -1,8 +1,10 @@
 /** What the header of a package says about it. */
+
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records.js'
-import { factsOf, fieldsIn, KEPT_DEPENDENCIES, linksOf, objectsIn, textOr } from '../text/facts.js'
+import { factsOf, KEPT_DEPENDENCIES, linksOf, objectsIn, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
+import { fieldsBefore } from './entry.js'
 
 const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
   ['requires', 'runtime'],
@@ -12,7 +14,7 @@ const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
 const SIGNS: Readonly<Record<string, string>> = { LT: '<', GT: '>', EQ: '=', LE: '<=', GE: '>=' }
 
 export function facts({ meta }: Manifest): VersionFacts {
-  const { summary, description, url, licence, packager, vendor, arch, dependencies } = fieldsIn(meta)
+  const { summary, description, url, licence, packager, vendor, arch, dependencies } = fieldsBefore(meta, 'files')
   const needed = isObject(dependencies) ? dependencies : {}
   const author = textOr(packager) ?? textOr(vendor)
   const platform = textOr(arch)

@@ -104,6 +104,7 @@ export function describePackage(header: RpmHeader, signature: RpmHeader, place: 
         0,
     },
     header: place,
+    // entry.ts relies on these lists coming last.
     dependencies: readDependencies(header, files),
     files,
     changes: readChanges(header),

@@ -44,6 +44,8 @@ import { RecentRows } from './recent-rows.js'
 import { PostgresRows } from './rows.js'
 
 const MAX_BATCH = 64
+/** A batch is hashed and sent without a pause, so it ends with the proposal that brings its entries to this size. */
+const BATCH_CHARACTERS = 1024 * 1024
 /** A commit costs as much as several proposals in it, so a batch that is smaller than this waits a moment for more. */
 const WORTHWHILE_BATCH = 6
 const GATHER_MS = 2
@@ -217,9 +219,10 @@ export class PostgresLedger implements Ledger, GroupLedger {
     const last = this.#queue.findIndex(
       ({ proposals: [first], kind }) => kind !== 'single' || first?.steps.some(configures),
     )
-    if (last < 0) return this.#queue.splice(0, MAX_BATCH)
+    const most = fitting(this.#queue)
+    if (last < 0) return this.#queue.splice(0, most)
     const count = this.#queue[last]?.kind === 'single' ? last + 1 : Math.max(1, last)
-    return this.#queue.splice(0, Math.min(MAX_BATCH, count))
+    return this.#queue.splice(0, Math.min(most, count))
   }
 
   async #write(taken: QueuedProposal[]): Promise<void> {
@@ -395,4 +398,15 @@ function seal(changes: NumberedChange[]): Committed[] {
     const entry = { number, salt: salts.subarray(i * SALT_BYTES, (i + 1) * SALT_BYTES), body: encodeChange(change) }
     return { ...entry, change, leaf: leafOf(entry) }
   })
+}
+
+/** How many of the first proposals fit into one batch. */
+function fitting(queue: readonly QueuedProposal[]): number {
+  let characters = 0
+  for (const [i, { proposals }] of queue.slice(0, MAX_BATCH).entries()) {
+    for (const { steps } of proposals)
+      for (const step of steps) if (step.kind === 'publish') characters += step.manifest.meta.length
+    if (characters >= BATCH_CHARACTERS) return i + 1
+  }
+  return MAX_BATCH
 }
