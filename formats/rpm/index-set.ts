@@ -18,11 +18,11 @@ export const indexSets: IndexSetSupport = {
   lists: () => LISTS.map(pathOfList),
   setOf: () => `${INDEXES}/`,
   followsDocument: (path) => path.endsWith('repomd.xml.asc') || !isMutable(path),
-  *entries(versions) {
+  async *entries(versions) {
     for (const version of versions) {
       const extra = writeExtra(version)
       if (extra !== undefined) yield { list: EXTRAS, content: extra }
-      const listed = listedPackage(version)
+      const listed = await listedPackage(version)
       if (listed) for (const list of LISTS) yield { list: pathOfList(list), content: writeEntry[list](listed) }
     }
   },

@@ -1,9 +1,12 @@
 /** The entries of one package in the three lists of a repository: primary, filelists and other. */
+import { parseInSlices } from '../../protocol/reading/json-slices.js'
 import type { HeldFile, VersionRecord } from '../../protocol/records.js'
 import { DEPENDENCY_KINDS, type Dependency } from './dependencies.js'
 import { type FileList, isCommonlyRequired, PATH_KINDS, pathsOf } from './files.js'
 import type { RpmPackage } from './package.js'
 import { element, tagOf, xmlText } from './xml.js'
+
+const UTF8 = new TextDecoder()
 
 export const LISTS = ['primary', 'filelists', 'other'] as const
 export type ListName = (typeof LISTS)[number]
@@ -15,9 +18,15 @@ export interface ListedPackage {
 }
 
 /** undefined: the version is not a package that was published here. */
-export function listedPackage({ meta, files: [file], publishedAt }: VersionRecord): ListedPackage | undefined {
+export async function listedPackage({
+  meta,
+  files: [file],
+  publishedAt,
+}: VersionRecord): Promise<ListedPackage | undefined> {
   if (!file || 'offered' in file || !file.path.endsWith('.rpm') || meta === '') return undefined
-  return { about: JSON.parse(meta) as RpmPackage, file, publishedAt }
+  const parse = (slice: Uint8Array): unknown => JSON.parse(UTF8.decode(slice))
+  const about = await parseInSlices(Buffer.from(meta), parse, 'The entry', Number.POSITIVE_INFINITY)
+  return { about: about as RpmPackage, file, publishedAt }
 }
 
 type EntryPieces = Generator<string, void, undefined>

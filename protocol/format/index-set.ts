@@ -101,7 +101,7 @@ export interface IndexSetSupport {
   /** Paths of the lists that exist even in an empty repository. */
   lists(record: RepositoryRecord): readonly string[]
   /** `versions`: all versions of one package that may be used, in order of publication. */
-  entries(versions: readonly VersionRecord[], record: RepositoryRecord): Iterable<ListEntry>
+  entries(versions: readonly VersionRecord[], record: RepositoryRecord): Iterable<ListEntry> | AsyncIterable<ListEntry>
   frame?(list: string, entries: number): ListFrame
   /** Lists that clients expect beside others, even if they are empty. `present`: all lists, also those of upstreams. */
   alongside?(lists: readonly string[], present: readonly string[]): readonly string[]

@@ -18,10 +18,18 @@ export function wholeLength(items: readonly LogItem[]): number {
   return items.findLastIndex((item) => 'body' in item && groupEndOf(item) !== end) + 1
 }
 
-/** Divides items into runs of `length`. A run that would end within a group goes on to the end of the group. */
-export function* wholeRuns(items: readonly LogItem[], length: number): Generator<{ start: number; end: number }> {
+/** A run ends early with the entry that brings it to this size. */
+const RUN_BYTES = 1024 * 1024
+
+/** Divides items into runs of up to `most`. A run that would end within a group goes on to the end of the group. */
+export function* wholeRuns(items: readonly LogItem[], most: number): Generator<{ start: number; end: number }> {
   const first = items[0]?.number ?? 0
   for (let start = 0; start < items.length; ) {
+    let length = 0
+    for (let bytes = 0; length < most && bytes < RUN_BYTES; length++) {
+      const item = items[start + length]
+      if (item && 'body' in item) bytes += item.body.length
+    }
     const last = openGroupEnd(items.slice(start, start + length))
     const end = Math.min(items.length, last === undefined ? start + length : last - first + 1)
     yield { start, end }

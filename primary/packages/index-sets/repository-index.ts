@@ -177,7 +177,7 @@ export class RepositoryIndex {
     const { support, record } = this.#parts
     const contents = new Map<string, Uint8Array[]>()
     if (versions.length > 0)
-      for (const { list, content } of support.entries(versions, record)) {
+      for await (const { list, content } of support.entries(versions, record)) {
         const bytes = await entryBytes(content)
         const known = contents.get(list)
         if (known) known.push(bytes)

@@ -56,8 +56,9 @@ type TimeOf = (offer: OfferedVersion) => Promise<string>
 
 const WHOLE_BYTES = 16 * 1024 * 1024
 const PACKED_BYTES = 256 * 1024 * 1024
-/** A listing with more versions is written in pieces. */
+/** A listing with more versions, or with longer entries, is written in pieces. */
 const AT_ONCE = 2000
+const CHARACTERS_AT_ONCE = 8 * 1024 * 1024
 /** Lines are joined into chunks of about this length. */
 const CHUNK = 256 * 1024
 
@@ -132,7 +133,11 @@ export async function storeListing(
   { blobs, listings }: ListingParts,
 ): Promise<StoredBlob> {
   const about = { created, modified, meta, tags }
-  if (Symbol.asyncIterator in versions || versions.length > AT_ONCE)
+  if (
+    Symbol.asyncIterator in versions ||
+    versions.length > AT_ONCE ||
+    versions.reduce((sum, one) => sum + one.meta.length, 0) > CHARACTERS_AT_ONCE
+  )
     return blobs.write(lines(encodeAbout(about), versions, timeOf), { limit: PACKED_BYTES })
   const timed: OfferedVersion[] = []
   for (const offer of versions)
