@@ -13,6 +13,7 @@ import type { ReleaseEntry } from '../../protocol/releases/records.js'
 import type { PostgresRows } from '../database/postgres/rows.js'
 import type { Admission } from '../packages/admission/admission.js'
 import type { Indexer } from '../packages/index-sets/indexer.js'
+import { refused } from './overtaken.js'
 import type { RepositoryChange } from './package-change.js'
 
 export interface ReleaseGroupParts {
@@ -45,11 +46,11 @@ export class ReleaseGroup {
 
   /** Throws what the ledger would refuse the group with, such as a quota, a lease or an immutable tag. */
   try(): Promise<void> {
-    return this.#parts.ledger.tryGroup(this.#proposals)
+    return this.#parts.ledger.tryGroup(this.#proposals).catch((error: unknown) => refused(error, this.#changes))
   }
 
   async commit(): Promise<void> {
-    await this.#write()
+    await this.#write().catch((error: unknown) => refused(error, this.#changes))
     for (const proposal of this.#proposals)
       if (proposal.steps.length > 0) await this.#parts.admission.committed(proposal)
   }

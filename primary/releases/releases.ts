@@ -13,6 +13,7 @@ import { prepareRelease, type ReleaseDraft, stageOf } from './creation.js'
 import { ReleaseGroup, type ReleaseGroupParts } from './group.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import { KeptVersions } from './kept.js'
+import { replanning } from './overtaken.js'
 import type { RepositoryChange } from './package-change.js'
 import {
   chosenStage,
@@ -138,7 +139,7 @@ export class Releases {
 
   /** Throws `conflict` with the reasons if the promotion is refused, unless it is a dry run. */
   promote(name: string, request: PromotionRequest, principal: Principal): Promise<PromotionResult> {
-    return this.#turn.run(async () => this.#promote(await this.get(name, principal), request, principal))
+    return this.#plannedChange(async () => this.#promote(await this.get(name, principal), request, principal))
   }
 
   /** Promotes versions as a release whose name follows from them. That release remains if the promotion is refused, so it can be approved. */
@@ -147,7 +148,7 @@ export class Releases {
     request: PromotionRequest,
     principal: Principal,
   ): Promise<PromotionResult> {
-    return this.#turn.run(async () => {
+    return this.#plannedChange(async () => {
       const [next, ...others] = this.context.stages.following(stageOf(this.context, { versions }, principal).id)
       const to = request.to ?? (others.length === 0 ? next?.id : undefined)
       const { release } = await (request.isDryRun
@@ -163,7 +164,7 @@ export class Releases {
     request: { release?: string | undefined; isDryRun: boolean },
     principal: Principal,
   ): Promise<RollbackResult> {
-    return this.#turn.run(async () => {
+    return this.#plannedChange(async () => {
       const stage = this.context.stage(stageName, principal)
       const { release, promotion, plans, remarks } = await prepareRollback(
         this.context,
@@ -176,6 +177,10 @@ export class Releases {
       await (request.isDryRun ? group.try() : group.commit())
       return { release, changes: plans, remarks }
     })
+  }
+
+  #plannedChange<T>(attempt: () => Promise<T>): Promise<T> {
+    return this.#turn.run(() => replanning(attempt))
   }
 
   async #create(draft: ReleaseDraft, principal: Principal): Promise<{ release: Release; isNew: boolean }> {

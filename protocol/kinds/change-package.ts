@@ -54,7 +54,7 @@ export async function changePackage(
       return OVERTAKEN
     }
   }
-  const key = `${call.repository.record.scope}\0${name}`
+  const key = lineOf({ scope: call.repository.record.scope, package: name })
   let result = await lines.first(key, attempt)
   for (let attempts = 1; result === OVERTAKEN; attempts++) {
     if (attempts === ATTEMPTS)
@@ -62,4 +62,18 @@ export async function changePackage(
     result = await lines.again(key, attempt)
   }
   return result
+}
+
+export interface ScopedPackage {
+  scope: string
+  package: string
+}
+
+/** For writers that change several packages at once: runs a further attempt while the other writers of these packages wait. */
+export function inTurn<T>([first, ...others]: readonly ScopedPackage[], attempt: () => Promise<T>): Promise<T> {
+  return first ? lines.again(lineOf(first), () => inTurn(others, attempt)) : attempt()
+}
+
+function lineOf({ scope, package: name }: ScopedPackage): string {
+  return `${scope}\0${name}`
 }

@@ -9,7 +9,7 @@ import { affected, imported, osv, rated } from '../advisories/osv.js'
 import { about, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
-import { installing, pluginSource } from '../support/plugin.js'
+import { installing, openPluginServer, pluginSource } from '../support/plugin.js'
 import { openReceiver } from '../support/receiver.js'
 import { tar } from '../support/tar-writer.js'
 import { type Commands, StagedFleet } from './staged-fleet.js'
@@ -342,6 +342,26 @@ describe('conditions', () => {
       /The validator even objects \(web@1.0.0: It is odd\); web@1.0.0 is refused in npm-p2: even: It is odd/,
     )
     await admin.run('release promote npm-p1/web@2.0.0')
+  })
+})
+
+describe('a promotion beside publishes', () => {
+  it('a promotion succeeds although a version of the same package is published in its target meanwhile', async (t) => {
+    await staged.stages('busy', ['npm'])
+    await staged.npm('npm-busy1', 'hive', '1.0.0')
+    // The validator is asked after the promotion has read the package in its target.
+    const server = await openPluginServer()
+    t.after(() => server.close())
+    let published: Promise<void> | undefined
+    server.answer = (response) => {
+      published ??= staged.npm('npm-busy2', 'hive', '0.9.0')
+      void published.finally(() => response.end())
+    }
+    const code = `export async function validate({ version }, host) { if (version === '1.0.0') await host.fetch('${server.url}') }`
+    const source = pluginSource({ name: 'slow', hosts: [server.host] }, code)
+    await staged.fleet.api('POST', '/api/v1/plugins', installing(source, { repositories: ['npm-busy2'] }))
+    await admin.run('release promote npm-busy1/hive@1.0.0')
+    assert.equal(await staged.npmState('npm-busy2', 'hive'), '0.9.0 1.0.0 latest=1.0.0')
   })
 })
 
