@@ -106,13 +106,18 @@ async function create(
           onProgress: (done, unit) => done % 1000 === 0 && progress(terminal, `${done} ${unit}`),
         }),
       )
-      const { id, isFull, changes, added, addedBytes, absent, damaged } = made
+      const { id, isFull, changes, added, addedBytes, absent, damaged, lost } = made
+      const harmless = absent - new Set(lost.map(({ digest }) => digest).filter((one) => !damaged.includes(one))).size
       const { count, bytes } = (await vault.backup(id)).manifest.blobs
       print(terminal, flags, { ...made, keys, blobs: hasBlobs ? { count, bytes, added } : null }, () =>
         [
           `${isFull ? 'Full' : 'Incremental'} backup ${id}: ${changes} changes; ${added} new blobs, ${size(addedBytes)} read.`,
           ...(own ? [`The key is in ${vault.place}, too: keep that folder as safe as the primary.`] : []),
-          ...(absent > 0 ? [leftOutSentence(absent)] : []),
+          ...(harmless > 0 ? [leftOutSentence(harmless)] : []),
+          ...(lost.length > 0
+            ? ['The primary has lost these files, so the backup lacks them. Upload them again, or remove them:']
+            : []),
+          ...lost.map(({ repository, path }) => `  ${repository}/${path}`),
           ...(damaged.length > 0 ? [`Damaged at the primary, and left out: ${damaged.join(', ')}.`] : []),
         ].join('\n'),
       )
@@ -129,7 +134,7 @@ async function create(
 }
 
 function leftOutSentence(count: number): string {
-  return `${count} recorded blobs were not at the primary and were left out. Those of replaced and removed files are deleted in time; the job scrub names those that are lost.`
+  return `${count} recorded blobs were not at the primary and were left out. That is usual for replaced and removed files, old indexes and files of upstreams; the job scrub checks all files.`
 }
 
 async function list(folder: string | undefined, flags: Flags, terminal: Terminal): Promise<void> {
@@ -169,14 +174,18 @@ async function verify(
       onProgress: (files) => files % 1000 === 0 && progress(terminal, `${files} files`),
     })
     const count = without.includes('blobs') ? null : blobs.count
-    const { leftOut = 0 } = blobs
-    const found = { ...report, fleet, at, changes, keys: !without.includes('keys'), blobs: count, leftOut }
+    const { leftOut = 0, lost = [] } = blobs
+    const found = { ...report, fleet, at, changes, keys: !without.includes('keys'), blobs: count, leftOut, lost }
     print(terminal, flags, found, () =>
       [
         report.damaged.length === 0
-          ? `The backup ${report.backup} is whole: ${report.files} files, ${changes} changes, ${count ?? 'no'} blobs`
+          ? `The backup ${report.backup} is ${lost.length > 0 ? 'undamaged, but incomplete' : 'whole'}: ${report.files} files, ${changes} changes, ${count ?? 'no'} blobs`
           : `Missing or damaged in the backup ${report.backup}:\n${report.damaged.join('\n')}`,
-        ...(leftOut > 0 ? [leftOutSentence(leftOut)] : []),
+        ...(leftOut > lost.length ? [leftOutSentence(leftOut - lost.length)] : []),
+        ...(lost.length > 0
+          ? ['It lacks files that the primary had lost; `cairn backup create` names them. Their digests:']
+          : []),
+        ...lost.map(({ digest }) => `  ${digest}`),
       ].join('\n'),
     )
     if (report.damaged.length > 0) ended(EXIT.mismatch)

@@ -16,6 +16,8 @@ export interface AddedBlobs {
   /** Number of recorded blobs that the content store lacks, because they were evicted or lost. */
   absent: number
   damaged: Digest[]
+  /** The absent and the damaged blobs. */
+  leftOut: Digest[]
 }
 
 export interface AddBlobsOptions extends Pick<SealingSetup, 'content' | 'key' | 'sealing'> {
@@ -62,7 +64,16 @@ export async function listBlobs(vault: Vault, client: pg.Client, after: number):
 
 export async function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<AddedBlobs> {
   const { recorded, isFull, signal, onProgress, ...setup } = options
-  const done: AddedBlobs = { count: 0, bytes: 0, lists: [], added: 0, addedBytes: 0, absent: 0, damaged: [] }
+  const done: AddedBlobs = {
+    count: 0,
+    bytes: 0,
+    lists: [],
+    added: 0,
+    addedBytes: 0,
+    absent: 0,
+    damaged: [],
+    leftOut: [],
+  }
   const threads = new Sealing({ place: vault.place, allow: vault.allow, ...setup })
   const add = async (batch: ComparedBlob[]): Promise<[RecordedBlob, SealingOutcome | 'known'][]> => {
     signal?.throwIfAborted()
@@ -82,7 +93,10 @@ export async function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<
         for (const [blob, outcome] of batch) {
           if (outcome === 'absent') done.absent++
           if (outcome === 'damaged') done.damaged.push(blob.digest)
-          if (outcome === 'absent' || outcome === 'damaged') continue
+          if (outcome === 'absent' || outcome === 'damaged') {
+            done.leftOut.push(blob.digest)
+            continue
+          }
           if (outcome === 'added') {
             done.added++
             done.addedBytes += blob.size

@@ -17,6 +17,7 @@ import { type AddedBlobs, addBlobs, listBlobs } from './blobs.js'
 import type { VaultManifest, VaultTable } from './contents/manifest.js'
 import { FileSealer } from './contents/sealed-file.js'
 import { gained, isBackedUp, rowChunks } from './contents/table-rows.js'
+import { type LostPackageFile, lostFiles } from './lost-files.js'
 import { withVaultLock } from './place/lock.js'
 import { readKeys } from './rescue/key-files.js'
 import { ahead } from './streams.js'
@@ -45,6 +46,8 @@ export interface VaultReport extends Pick<AddedBlobs, 'added' | 'addedBytes' | '
   isFull: boolean
   /** Position in the log. */
   changes: number
+  /** Files of local repositories that the backup lacks, because the primary has lost their bytes. */
+  lost: LostPackageFile[]
 }
 
 interface DatabasePart extends Omit<VaultManifest, 'layout' | 'cairn' | 'fleet' | 'at' | 'reason' | 'blobs' | 'keys'> {
@@ -79,11 +82,19 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
     const files = without.includes('keys') ? {} : await readKeys(join(data, 'keys'))
     const keys = await vault.addRows(key, Buffer.from(JSON.stringify(files)), sealer)
     const content = { place, data, allow: storage?.allow ?? [], database: url }
+    // Bytes that somebody has uploaded again have no new record.
+    const retried = base?.blobs.lost ?? []
+    if (retried.length > 0) {
+      recorded.push(await vault.addList(retried))
+      await vault.files.settle()
+    }
     const blobs = await addBlobs(vault, { content, key, sealing, recorded, isFull: !base, signal, onProgress })
+    const lost = blobs.leftOut.length === 0 ? [] : await withSnapshot(url, (client) => lostFiles(client, blobs.leftOut))
+    const lostBlobs = [...new Map(lost.map(({ digest, size }) => [digest, { digest, size }])).values()]
     checkLock()
     const before = base?.blobs ?? { count: 0, bytes: 0, lists: [] }
     const { added, absent, damaged } = blobs
-    const leftOut = (base?.blobs.leftOut ?? 0) + absent + damaged.length
+    const leftOut = (base?.blobs.leftOut ?? 0) - retried.length + blobs.leftOut.length
     const id = await vault.add({
       ...{ layout: 2, cairn, fleet, at, reason, ...database, keys: keys.digest },
       blobs: {
@@ -91,11 +102,12 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
         bytes: before.bytes + (base ? blobs.addedBytes : blobs.bytes),
         lists: [...before.lists, ...blobs.lists],
         ...(leftOut > 0 && { leftOut }),
+        ...(lost.length > 0 && { lost: lostBlobs }),
       },
     })
     if (without.length === 0) await vault.removeCopy()
     const addedBytes = blobs.addedBytes + bytes + keys.bytes
-    return { id, isFull: !base, changes: database.number, added, addedBytes, absent, damaged }
+    return { id, isFull: !base, changes: database.number, added, addedBytes, absent, damaged, lost }
   })
 }
 

@@ -141,7 +141,7 @@ export function defineVaultJobs(
       schedule: { everySeconds: DAY_S, atMinute: AT_MINUTE, firstSeconds: FIRST_S },
       run: ({ full }, job) =>
         watch.use(async (vault, { keep }) => {
-          const { damaged, ...report } = await addBackup(vault, {
+          const { damaged, lost, ...report } = await addBackup(vault, {
             ...{ settings, database: urlOf(storage.pool), version, isFull: full },
             reason: job.by === 'schedule' ? 'schedule' : 'request',
             now: () => new Date(nowMs()),
@@ -150,8 +150,10 @@ export function defineVaultJobs(
           })
           watch.note(report.id)
           for (const digest of damaged.slice(0, SHOWN)) job.log(`${digest} is damaged here and was left out`)
+          for (const { repository, path } of lost.slice(0, SHOWN))
+            job.log(`${repository}/${path} is lost here and was left out`)
           const { removed } = await pruneVault(vault, keep, job.signal)
-          return { ...report, damaged: damaged.length, removed: removed.length }
+          return { ...report, damaged: damaged.length, lost: lost.length, removed: removed.length }
         }),
     }),
   )
@@ -176,7 +178,10 @@ export function defineVaultJobs(
         watch.use(async (vault) => {
           const id = asked ?? (await vault.ids())[0]
           if (id === undefined) throw new RegistryError('missing', 'There is no backup yet')
-          const { damaged, ...report } = await verifyBackup(vault, await vault.backup(id), {
+          const backup = await vault.backup(id)
+          for (const { digest } of backup.manifest.blobs.lost?.slice(0, SHOWN) ?? [])
+            job.log(`${digest} is not in the backup, because the primary had lost it`)
+          const { damaged, ...report } = await verifyBackup(vault, backup, {
             signal: job.signal,
             onProgress: (done) => job.progress({ done, unit: 'files' }),
           })

@@ -42,6 +42,7 @@ interface Created {
   added: number
   addedBytes: number
   absent: number
+  lost: { repository: string; path: string }[]
 }
 
 describe('backups at a place', () => {
@@ -51,6 +52,7 @@ describe('backups at a place', () => {
   let first: Created
   let second: Created
   let moment: string
+  const lostBytes = randomBytes(5000)
 
   const node = (): Part => fleet.nodes[0] ?? assert.fail()
   const health = async ({ url }: Part) =>
@@ -135,7 +137,7 @@ describe('backups at a place', () => {
   })
 
   it('backups are made by a job, too, and leave out a file that the primary has lost', async () => {
-    const lost = await book.put(fleet.primary.url, 'lost', randomBytes(5000))
+    const lost = await book.put(fleet.primary.url, 'lost', lostBytes)
     await rm(join(fleet.primary.settings.data, 'store', 'blobs', lost.digest.slice(0, 2), lost.digest))
     const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind: 'backup' })) as { id: string }
     const job = async () =>
@@ -149,11 +151,20 @@ describe('backups at a place', () => {
     assert.equal(items[0]?.id, result?.id)
   })
 
+  it('backups name a lost file until it has been uploaded again, and then have it', async () => {
+    assert.match((await run('verify')).out, /is undamaged, but incomplete.*It lacks files that the primary had lost/s)
+    const { out, err } = await run('create', '--data', fleet.primary.settings.data)
+    assert.match(out, RegExp(`has lost these files.*\n  ${BOOK_REPOSITORIES.generic}/lost\n`), err)
+    await book.put(fleet.primary.url, 'lost', lostBytes)
+    const made = await create()
+    assert.deepEqual([made.isFull, made.added, made.lost], [false, 1, []])
+  })
+
   it('backups are verified with and without the recovery key, and damage is named', async () => {
     for (const more of [[], ['--recovery-key-file', 'recovery.key']]) {
       const whole = await run('verify', ...more)
       assert.deepEqual([whole.code, /is whole/.test(whole.out)], [0, true], whole.err)
-      assert.match(whole.out, /^1 recorded blobs were not at the primary/m)
+      assert.doesNotMatch(whole.out, /left out|lost/)
     }
     const all = (await readdir(join(dir, 'place'), { recursive: true })).filter((path) =>
       /(rows|blobs)\/..\/\w+/.test(path),

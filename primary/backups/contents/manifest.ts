@@ -51,9 +51,16 @@ const shape = z.object({
   keys: digestShape,
   /**
    * `lists`: files with a line for each blob, with its digest and size. A blob can be in several of them. `leftOut`: how many recorded blobs
-   * were absent or damaged at the primary, if any. Earlier releases did not say so.
+   * were absent or damaged at the primary, if any. `lost`: those of them that are files of local repositories; the next backup tries them
+   * again. Earlier releases said neither.
    */
-  blobs: z.object({ count: whole, bytes: whole, lists: z.array(digestShape), leftOut: whole.optional() }),
+  blobs: z.object({
+    count: whole,
+    bytes: whole,
+    lists: z.array(digestShape),
+    leftOut: whole.optional(),
+    lost: z.array(z.object({ digest: digestShape, size: whole })).optional(),
+  }),
 })
 
 export type VaultManifest = z.infer<typeof shape>
