@@ -80,7 +80,7 @@ async function requestReports(
   names: string[],
   body: (told: readonly string[]) => Promise<Uint8Array>,
 ): Promise<JsonObject[]> {
-  const audit = call.audit()
+  const audit = call.audit({ isRequested: true })
   const asking = call.consult(names, async (ask, told) => {
     const report = await parseAnswer(
       await ask({

@@ -65,7 +65,7 @@ export async function vulnerabilitiesOf(audit: RepositoryAudit, request: HttpReq
 }
 
 function auditOf(call: RouteCall<unknown>): RepositoryAudit {
-  const audit = call.audit()
+  const audit = call.audit({ isRequested: true })
   if (audit) return audit
   throw new RegistryError('missing', 'This registry knows no advisories about Python packages: nothing was audited', {
     code: 'audit_unavailable',

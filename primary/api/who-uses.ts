@@ -25,7 +25,7 @@ import { lockFileQuery, readLockFile } from './lock-file.reader.js'
 
 export interface WhoUsesEndpointParts {
   whoUses: WhoUses
-  advisories: Pick<Advisories, 'withId'>
+  advisories: Pick<Advisories, 'withId' | 'known'>
   formats: readonly Format[]
   nowMs: () => number
 }
@@ -100,7 +100,7 @@ function questionOf(
 ): Promise<UseQuestion> {
   const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
   if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
-  const question = parseQuestion(q, chosen, (id) => advisories.withId(id))
+  const question = parseQuestion(q, chosen, (id) => advisories.withId(id), advisories.known.lists.failing.length > 0)
   return withTaggedImages(question, whoUses.metadata, sightOf(whoUses, principal))
 }
 

@@ -7,7 +7,7 @@ import type pg from 'pg'
 import { Advisor } from '../../protocol/advisories/advisor.js'
 import { isAtLeast } from '../../protocol/advisories/advisory.js'
 import { type AdvisorySubject, subjectOf } from '../../protocol/advisories/affects.js'
-import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
+import { type AdvisoryLists, sourcesCovering } from '../../protocol/advisories/lists.js'
 import { DEFAULT_POLICY } from '../../protocol/advisories/records.js'
 import type { Format } from '../../protocol/format.js'
 import type { Metadata } from '../../protocol/ports.js'
@@ -71,7 +71,11 @@ export async function advisoryCondition(
         continue
       }
       if (parts.lists.coverage(format.name) === 'none')
-        doubts.add(`No source of advisories covers ${format.name}, or its list cannot be read`)
+        doubts.add(
+          sourcesCovering(parts.metadata, format.name).length > 0
+            ? `A list of advisories about ${format.name} packages cannot be read`
+            : `No source of advisories covers ${format.name}`,
+        )
       for (const { advisory, blocks, isCertain } of advisorOf(repository, format).findingsOn(name, subject, least)) {
         const line = `${label}: ${advisory.id} (${advisory.severity})`
         if (blocks) affected.add(line)
@@ -79,7 +83,12 @@ export async function advisoryCondition(
       }
     }
   }
-  if (parts.lists.digests().length === 0) doubts.add('No source of advisories is known; add one with cairn advisory')
+  if (parts.lists.digests().length === 0)
+    doubts.add(
+      parts.lists.behind > 0
+        ? 'No list of advisories can be read'
+        : 'No source of advisories is known; add one with cairn advisory',
+    )
   const what = isAtLeast(least, 'malware') ? 'malware' : `${least} or higher severity`
   const details = [...affected, ...doubts, ...uncovered, ...remarks]
   if (affected.size > 0)

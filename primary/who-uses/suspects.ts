@@ -34,17 +34,20 @@ const ADVISORY_ID = /^(?:CVE|GHSA|MAL|PYSEC|RUSTSEC|GO|OSV|DSA|DLA|USN|RHSA)-\w{
 
 /**
  * `text`: the id of an advisory, `name`, `name@versions`, `name==version` or `name versions`. Throws `invalid`, and `missing` for an
- * advisory that is not known, since an empty answer would be an all-clear.
+ * advisory that is not known, since an empty answer would be an all-clear; `unavailable` if it may be in a list that cannot be read.
  */
 export function parseQuestion(
   text: string,
   formats: readonly Format[],
   withId: (id: string) => Advisory[],
+  isListUnreadable: boolean,
 ): UseQuestion {
   const advisories = withId(text)
   if (advisories.length > 0) return { suspects: suspectsOf(advisories, formats), advisories, versions: undefined }
   if (ADVISORY_ID.test(text))
-    throw new RegistryError('missing', `No list of advisories that can be read here has ${text}`)
+    throw isListUnreadable
+      ? new RegistryError('unavailable', `A list of advisories cannot be read, and no other one has ${text}`)
+      : new RegistryError('missing', `No source of advisories here has ${text}`)
   const [, name, versions] = /^(@?[^@\s=<>*\0]+)(?:(?:@|==|\s+(?!\s)|(?=[<>]))([^\0]+))?$/.exec(text) ?? []
   if (name === undefined)
     throw new RegistryError('invalid', 'Name an advisory, or one package as NAME or NAME@VERSIONS', { code: 'usage' })

@@ -27,6 +27,11 @@ const RETRY_MS = 2000
 /** Limit for unpacked advisories in memory. */
 const REMEMBERED = 20_000
 
+/** The sources that cover a format according to the log, whether or not this machine can read their lists. */
+export function sourcesCovering(metadata: Pick<MetadataState, 'accessAll'>, format: string) {
+  return metadata.accessAll('advisorySource').filter(({ list }) => list?.counts.exclusive[format])
+}
+
 export class AdvisoryLists {
   /** Grows with each change of the lists in memory. */
   revision = 0
@@ -100,9 +105,7 @@ export class AdvisoryLists {
 
   /** `none` also while this machine has no list of a source that covers the format. */
   coverage(format: string): AdvisoryCoverage {
-    const sources = this.#parts.metadata
-      .accessAll('advisorySource')
-      .filter(({ list }) => list?.counts.exclusive[format])
+    const sources = sourcesCovering(this.#parts.metadata, format)
     if (sources.length === 0 || !sources.every(({ id }) => this.#held.has(id))) return 'none'
     return sources.some(({ list }) => list?.hasArchive) ? 'archive' : 'documents'
   }

@@ -66,8 +66,11 @@ export interface RouteCall<P = Record<string, string>> {
   readable(format: string): ReadableRepository[]
   /** A file with this digest in any repository of this format where the principal may read it. Only for write routes. */
   copyOf(digest: Digest): Promise<HeldFile | undefined>
-  /** What advisories say about packages of this format. undefined: no source covers it, so nothing may be called free of them. */
-  audit(): RepositoryAudit | undefined
+  /**
+   * What advisories say about packages of this format. undefined: no source covers it, or this machine cannot read the list of one, so
+   * nothing may be called free of them. `isRequested`: the client has asked for an audit, so an unreadable list throws `unavailable`.
+   */
+  audit(options?: { isRequested: boolean }): RepositoryAudit | undefined
   /** Searches the packages behind the repository that the client may read. For routes with `lists`. */
   search(search: ClientSearch): Promise<ClientMatches>
   /**

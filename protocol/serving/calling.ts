@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
+import { sourcesCovering } from '../advisories/lists.js'
 import { RegistryError } from '../errors.js'
 import type { ClientMatches, ClientSearch } from '../format/client-search.js'
 import type { ReadableRepository, RenderedIndex, RouteCall } from '../format/route.js'
@@ -34,7 +35,7 @@ interface CallParts {
   count: CountDownload | undefined
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
-  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head'>
+  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll'>
   address: RepositoryAddress
   holders: ((digest: Digest) => Promise<{ scope: string; path: string }[]>) | undefined
   consult: RouteCall['consult']
@@ -158,8 +159,12 @@ export class RepositoryCall implements RouteCall {
     return this.#parts.search(this.#plain, search, { mayRead, signal: this.request.signal })
   }
 
-  audit(): RepositoryAudit | undefined {
-    return this.#parts.audit()
+  audit({ isRequested = false } = {}): RepositoryAudit | undefined {
+    const { name } = this.#format
+    const audit = this.#parts.audit()
+    if (audit || !isRequested || sourcesCovering(this.#parts.metadata, name).length === 0) return audit
+    const sentence = `A list of advisories about ${name} packages cannot be read on this machine: nothing was audited`
+    throw new RegistryError('unavailable', sentence, { code: 'audit_unavailable' })
   }
 
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]> {

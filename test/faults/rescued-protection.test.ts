@@ -154,6 +154,11 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     assert.match(await ready(), /advisories of files cannot be read/)
     assert.match(JSON.stringify(await api('GET', 'doctor')), /"state":"failure","text":"The advisories of files/)
     assert.match(await run('advisory sources'), /^files .*cannot read the list/m)
+    await assert.rejects(
+      fleet.api('POST', '/repository/own/-/npm/v1/security/advisories/bulk', { evil: ['1.0.0'] }),
+      / 503 .*A list of advisories about npm packages cannot be read/,
+    )
+    assert.match(await staged.admin.refused('who-uses MAL-2026-9999'), /A list of advisories cannot be read/)
     await fleet.startNode(0)
     await until(() => isBlocked('evil'))
     assert.doesNotMatch(await ready(), /advisories/)
