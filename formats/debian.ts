@@ -8,6 +8,7 @@ import type { Format } from '../protocol/format.js'
 import { advisories } from './debian/advisories.js'
 import { bareFiles } from './debian/bare-file.js'
 import { clients } from './debian/clients.js'
+import { places } from './debian/entry.js'
 import { facts } from './debian/facts.js'
 import { receive } from './debian/incoming.js'
 import { indexSets } from './debian/index-sets.js'
@@ -57,6 +58,7 @@ export const debian: Format = {
   indexSets,
   grammar: { name: canonicalName, path: packagePath, compare: compareVersions, mentioned: packageBeside },
   facts,
+  places,
   installed,
   advisories,
   purl,

@@ -9,6 +9,7 @@ import type { Format } from '../protocol/format.js'
 import { text } from '../protocol/http/reply.js'
 import { MODULE } from './go/address.js'
 import { bareFiles } from './go/bare-file.js'
+import { retractions } from './go/choose.js'
 import { clients } from './go/clients.js'
 import { escapeCase } from './go/escape.js'
 import { facts } from './go/facts.js'
@@ -42,6 +43,7 @@ export const go: Format = {
   upstream,
   grammar: { path: escapeCase, compare: compareTexts, enclosing: enclosingPaths, mentioned: moduleLookedUp },
   facts,
+  retractions,
   installed,
   advisories: { ecosystems: ['Go'], comparable: (version) => version.replace(/\+incompatible$/, '') },
   purl: { type: 'golang' },

@@ -19,6 +19,7 @@ import { SETTINGS } from './maven/policy.js'
 import { promotion } from './maven/promotion.js'
 import { put } from './maven/put.js'
 import { remove, removedWith, restoredWith } from './maven/remove.js'
+import { places } from './maven/snapshot.js'
 import { upkeep } from './maven/upkeep.js'
 import { upstream } from './maven/upstream.js'
 import { compareVersions } from './maven/version-order.js'
@@ -51,6 +52,7 @@ export const maven: Format = {
   purl: { name: (coordinates) => coordinates.replace(':', '/') },
   isVersion: ({ version }) => !isPluginVersion(version),
   isComplete,
+  places,
   lock,
   // Maven reads MAVEN_ARGS since version 3.9.
   environment: ({ base, key, token, folder }) => ({

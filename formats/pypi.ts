@@ -11,6 +11,7 @@ import { readProvenance } from './pypi/attestations.js'
 import { provenance } from './pypi/attested.js'
 import { bareFiles } from './pypi/bare-file.js'
 import { clients } from './pypi/clients.js'
+import { places } from './pypi/entry.js'
 import { facts } from './pypi/facts.js'
 import { installed } from './pypi/installed.js'
 import { readProjectJson, readVersionJson } from './pypi/json-api.js'
@@ -74,6 +75,7 @@ export const pypi: Format = {
 
   grammar: { name: normalName, compare: compareTexts },
   facts,
+  places,
   purl: { name: normalName },
   installed,
   advisories: { ecosystems: ['PyPI'] },

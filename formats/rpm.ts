@@ -14,7 +14,7 @@ import { putExtra, removeExtra } from './rpm/extras.js'
 import { facts } from './rpm/facts.js'
 import { indexSets } from './rpm/index-set.js'
 import { installed } from './rpm/installed.js'
-import { INDEXES, parseFileName } from './rpm/name.js'
+import { INDEXES, parseFileName, places } from './rpm/name.js'
 import { put, upload } from './rpm/publish.js'
 import { purl } from './rpm/purl.js'
 import { get, getIndex, remove } from './rpm/serve.js'
@@ -41,6 +41,7 @@ export const rpm: Format = {
   indexSets,
   // What people write about the packages stays until they remove it.
   retainable: async (repository, name) => (name.startsWith(`${INDEXES}/`) ? undefined : eachVersion(repository, name)),
+  places,
   upstream,
   grammar: {
     path: () => undefined,

@@ -139,6 +139,13 @@ export interface Format {
    * contents go with those of another package. Default: every version by itself, together with `removedWith`.
    */
   retainable?(repository: PackageRecords, name: string): Promise<RetainablePackage | undefined>
+  /**
+   * The places in which clients look for this version, such as a suite with an architecture. Retention keeps the newest versions of each
+   * place. A pure function that never throws. Default: the platforms in its facts.
+   */
+  places?(version: Manifest): readonly string[]
+  /** For ecosystems in which one version withdraws others: tells which of a package's versions are withdrawn in that way. Default: none. */
+  retractions?(versions: readonly Manifest[]): (version: string) => boolean
   /** What goes with a version to another repository. Default: its own record. */
   readonly promotion?: PromotionSupport
 

@@ -126,6 +126,13 @@ export interface PublishTarget {
    * when the quota is exceeded.
    */
   receive(body: AsyncIterable<Uint8Array>, options: WriteOptions & { length?: number }): Promise<StoredBlob>
+  /**
+   * Like `receive`, for the bytes of a recorded file, which the content store may have lost or damaged. They need no room in the quota. The
+   * body must throw instead of ending if it has other bytes.
+   */
+  receiveAgain(known: StoredBlob, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void>
+  /** Whether the content store lacks the bytes of a recorded file. Always false at a node, which holds only some files. */
+  hasLost(file: StoredBlob): Promise<boolean>
   /** The same target for bodies that may be a blob of the content store: `receive` does not write that blob again. */
   knowing(stored: StoredBlob): PublishTarget
   /** The same target, which tells the listener why a version that it has committed is held for review. */

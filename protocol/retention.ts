@@ -82,14 +82,12 @@ export function heldFiles({ files }: Pick<VersionRecord, 'files'>): HeldFile[] {
   return files.filter((file): file is HeldFile => !('offered' in file))
 }
 
-export interface RetentionInput {
+export interface RetentionInput extends Pick<VersionOrder, 'unusable' | 'places'> {
   /** The time when each version was last downloaded, in milliseconds since 1970. undefined: never, as far as anybody knows. */
   lastUses: (versions: readonly LabelledVersion[]) => Promise<ReadonlyMap<LabelledVersion, number>>
   /** The time when a tag was last moved to each version, in milliseconds since 1970. Versions that never had a tag are left out. */
   lastTags: () => Promise<ReadonlyMap<string, number>>
   nowMs: number
-  /** See `VersionOrder`. */
-  unusable?: VersionOrder['unusable']
 }
 
 interface ReadyRule {
@@ -132,13 +130,13 @@ export class Retention {
   async victims(
     name: string,
     versions: readonly LabelledVersion[],
-    { lastUses, lastTags, nowMs, unusable }: RetentionInput,
+    { lastUses, lastTags, nowMs, unusable, places }: RetentionInput,
   ): Promise<Map<LabelledVersion, RetentionRule>> {
     const victims = new Map<LabelledVersion, RetentionRule>()
     const isFree = new Set(versions.filter((version) => !this.#alwaysStays(name, version)))
     if (isFree.size === 0) return victims
     const grammar = this.#grammar.release?.(name) ? undefined : this.#grammar
-    const order = { grammar, lastTags: await lastTags(), unusable }
+    const order = { grammar, lastTags: await lastTags(), unusable, places }
     const chosen = this.#rules
       .filter(({ rule }) => this.#isOf(rule, name))
       .map((ready) => ({ rule: ready.rule, versions: this.#chosenBy(ready, versions, order, nowMs) }))

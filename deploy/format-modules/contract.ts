@@ -71,6 +71,8 @@ const FIELDS = {
   removedWith: callable.optional(),
   restoredWith: callable.optional(),
   retainable: callable.optional(),
+  places: callable.optional(),
+  retractions: callable.optional(),
   promotion: having({ relations: callable, notes: callable, check: callable }).partial().optional(),
   upstream: having({ listing: having({ ask: callable, parse: callable, packageOf: callable }).optional() }).optional(),
   indexSets: having({ lists: callable, entries: callable, setOf: callable, files: callable }).optional(),

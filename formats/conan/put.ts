@@ -37,7 +37,8 @@ export async function putFile(call: FileCall): Promise<Reply> {
   if (/^true$/i.test(request.headers.get('x-checksum-deploy') ?? '')) {
     // The manifest is always sent, because it completes the revision.
     const known = file === MANIFEST ? undefined : await fileWithDigests(repository, revision.reference, expected)
-    if (!known) throw new RegistryError('missing', 'These bytes are not here; send them')
+    if (!known || (await target.hasLost(known)))
+      throw new RegistryError('missing', 'These bytes are not here; send them')
     if (!isFinal) await keep(call, revision, known, isPublished)
     return empty(201)
   }

@@ -1,24 +1,40 @@
 /**
  * An upload to a revision that exists, as `conan upload --force` sends it. A revision is named after its contents, so that nothing has to be
- * stored: archives may have been packed anew, with other bytes, and everything else must be as it is.
+ * stored: archives may have been packed anew, with other bytes, and everything else must be as it is. Only a file whose bytes the content
+ * store has lost is stored again, and for that it must have the same bytes.
  */
 import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
+import type { FileRecord } from '../../protocol/records.js'
+import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { checkDigests, Digesting, type Digests } from '../generic/digests.js'
+import { storeAgain } from '../generic/repeated.js'
 import { FILE_LIMIT, kindOf } from './archive.js'
 import { haveSameFiles, MANIFEST, MANIFEST_LIMIT, parseManifest } from './manifest.js'
-import { filePath, labelOf, type Revision } from './reference.js'
+import { filePath, labelOf, type Revision, textOf, versionOf } from './reference.js'
 
 export async function compareWithPublished(
-  { request, repository }: Pick<RouteCall<unknown>, 'request' | 'repository'>,
+  call: Pick<RouteCall<unknown>, 'request' | 'repository' | 'target'>,
   revision: Revision,
   file: string,
   expected: Digests,
 ): Promise<Reply> {
+  const { request, repository } = call
   const known = await repository.file(filePath(revision, file))
+  const published = known ?? (await archiveLike(repository, revision, file))
+  if (published && (await call.target().hasLost(published))) {
+    const sentence = `The bytes of ${file} in ${labelOf(revision)} are lost, and these are not the same; remove the revision, then upload it again`
+    await storeAgain(
+      call,
+      published,
+      expected,
+      () => new RegistryError('conflict', sentence, { code: 'revision_taken' }),
+    )
+    return empty(200)
+  }
   const digesting = new Digesting(['sha256', 'sha1', 'md5', 'sha512'])
   const body = digesting.watch(request.body)
   let isSame = kindOf(file) !== undefined
@@ -32,4 +48,13 @@ export async function compareWithPublished(
   if (isSame || digests.sha256 === known?.digest) return empty(200)
   const sentence = `${labelOf(revision)} is already here with other contents`
   throw new RegistryError('conflict', sentence, { code: 'revision_taken' })
+}
+
+/** The published archive with the same contents as `file`, in another compression. */
+async function archiveLike(repository: Repository, revision: Revision, file: string): Promise<FileRecord | undefined> {
+  const kind = kindOf(file)
+  if (kind === undefined) return undefined
+  const { files = [] } = (await repository.version(textOf(revision.reference), versionOf(revision))) ?? {}
+  const archive = files.find(({ path }) => kindOf(path.slice(filePath(revision, '').length)) === kind)
+  return archive && repository.file(archive.path)
 }

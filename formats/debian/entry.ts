@@ -3,7 +3,7 @@
  *
  *     {"artifacts":{"hello_2.10-3_amd64.deb":{"text":"Package: hello\n…","places":["stable/main"]}}}
  */
-import type { HeldFile, VersionRecord } from '../../protocol/records.js'
+import type { HeldFile, Manifest, VersionRecord } from '../../protocol/records.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import type { Place } from './place.js'
@@ -43,4 +43,12 @@ export function* listArtifacts({
     const artifact = entry[file.path.slice(file.path.lastIndexOf('/') + 1)]
     if (artifact && 'digest' in file) yield { file, ...artifact }
   }
+}
+
+/** The lists that have a version, such as 'stable/main amd64'. */
+export function places({ meta }: Manifest): string[] {
+  return Object.entries(readEntry(meta)).flatMap(([file, artifact]) => {
+    const architecture = file.endsWith('.dsc') ? 'source' : file.slice(file.lastIndexOf('_') + 1, file.lastIndexOf('.'))
+    return artifact.places.map((place) => `${place} ${architecture}`)
+  })
 }

@@ -2,25 +2,16 @@
  * PUT /{path}: stores the request body as a file, sent in one request or in several (upload.ts). The status is 201 for a new file, 200 when
  * the same bytes are already stored, and 409 when other bytes are and the repository does not allow files to be replaced.
  */
-import { bounded } from '../../protocol/blobs/bounded.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { FileRecord } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import {
-  bodyDigests,
-  checkDigests,
-  Digesting,
-  type Digests,
-  digestsOf,
-  fileDigests,
-  hashesFor,
-  mergeDigests,
-} from './digests.js'
+import { bodyDigests, checkDigests, type Digests, digestsOf, fileDigests, hashesFor, mergeDigests } from './digests.js'
 import { checkPath } from './path.js'
 import { checkPreconditions } from './preconditions.js'
 import { recordFile, refuseOtherBytes, storedReply } from './record.js'
+import { storeAgain } from './repeated.js'
 import { putPart } from './upload.js'
 
 type FileCall = RouteCall<{ path: string }>
@@ -39,9 +30,10 @@ export async function put(call: FileCall): Promise<Reply> {
   if (/^true$/i.test(request.headers.get('x-checksum-deploy') ?? '')) return deployByChecksum(call, present)
   if (request.headers.has('content-range')) return putPart(call, target, present)
   const expected = mergeDigests(fileDigests(request.headers), bodyDigests(request.headers))
-  return present && !target.record.redeploy
-    ? compareWithStored(call, present, expected)
-    : storeNew(call, target, present, expected)
+  if (!present || target.record.redeploy) return storeNew(call, target, present, expected)
+  if (expected.sha256 !== undefined && expected.sha256 !== present.digest) throw refuseOtherBytes(present)
+  await storeAgain(call, present, expected)
+  return storedReply(call, present, 200)
 }
 
 async function storeNew(
@@ -62,25 +54,11 @@ async function storeNew(
   return recordFile(call, target, stored, present)
 }
 
-/** The path is taken and files here are never replaced. The body is therefore only compared with the stored file, and not stored. */
-async function compareWithStored(call: FileCall, present: FileRecord, expected: Digests): Promise<Reply> {
-  const { body, length, signal } = call.request
-  if (length !== undefined && length !== present.size) throw refuseOtherBytes(present)
-  if (expected.sha256 !== undefined && expected.sha256 !== present.digest) throw refuseOtherBytes(present)
-  const digesting = new Digesting(['sha256', ...hashesFor(expected)])
-  for await (const _ of bounded(digesting.watch(body), FILE_LIMIT, signal))
-    if (digesting.size > present.size) throw refuseOtherBytes(present)
-  const digests = digesting.digests()
-  checkDigests(expected, digests)
-  if (digests.sha256 !== present.digest) throw refuseOtherBytes(present)
-  return storedReply(call, present, 200)
-}
-
 /**
  * Conan and other clients first ask whether the registry has the bytes, and send them only if it has not. Only this path is checked: a
  * digest alone must not let a client copy a file out of a repository that it may not read.
  */
-function deployByChecksum(call: FileCall, present: FileRecord | undefined): Reply {
+async function deployByChecksum(call: FileCall, present: FileRecord | undefined): Promise<Reply> {
   const expected = fileDigests(call.request.headers)
   if (expected.sha256 === undefined && expected.sha1 === undefined)
     throw new RegistryError('invalid', 'X-Checksum-Deploy needs X-Checksum-Sha256 or X-Checksum-Sha1')
@@ -88,7 +66,8 @@ function deployByChecksum(call: FileCall, present: FileRecord | undefined): Repl
   const isHere =
     known &&
     (['sha256', 'sha1'] as const).every((name) => expected[name] === undefined || expected[name] === known[name])
-  if (!present || !isHere) throw new RegistryError('missing', 'These bytes are not here; send them')
+  if (!present || !isHere || (await call.target().hasLost(present)))
+    throw new RegistryError('missing', 'These bytes are not here; send them')
   return storedReply(call, present, 201)
 }
 

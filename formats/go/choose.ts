@@ -2,6 +2,8 @@
  * Chooses which versions of a module are listed and which one is the latest, by the rules that the go command applies to a version control
  * system.
  */
+import type { Manifest } from '../../protocol/records.js'
+import { readEntry } from './entry.js'
 import { compareVersions, type GoVersion, parseVersion, pseudoOf } from './version.js'
 
 /** A published version, with the facts from its go.mod. */
@@ -29,6 +31,19 @@ export function latestVersion(known: readonly KnownVersion[]): KnownVersion | un
   const ranked = rank(known)
   const { retracted = [] } = ranked[0] ?? {}
   return ranked.find(({ version }) => !isWithin(version, retracted)) ?? ranked[0]
+}
+
+/** Tells which versions of a module are retracted. The go command reads that from the go.mod of the highest version only. */
+export function retractions(versions: readonly Manifest[]): (version: string) => boolean {
+  const known = versions.flatMap(({ version: text, meta }) => {
+    const version = parseVersion(text)
+    return version ? [{ version, ...readEntry(meta) }] : []
+  })
+  const { retracted = [] } = rank(known)[0] ?? {}
+  return (text) => {
+    const version = parseVersion(text)
+    return version !== undefined && isWithin(version, retracted)
+  }
 }
 
 /** Finds the version for a commit hash or a part of one. Returns undefined also when several versions match. */

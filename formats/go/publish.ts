@@ -8,6 +8,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { waivableReading } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import type { Bytes } from '../../protocol/ports.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { HeldFile, Step } from '../../protocol/records.js'
@@ -34,19 +35,31 @@ export async function putZip(call: ModuleFileCall): Promise<Reply> {
   const sent = await receive(call, target, what)
   const present = target.record.redeploy ? undefined : await call.repository.version(what.module, what.version)
   // Older versions of Cairn stored archives unchanged, with a checksum that differs from the go command's.
-  if (present?.files.some((file) => 'digest' in file && file.digest === sent.digest))
-    return publishedReply(call, what, readEntry(present.meta), 200)
+  const isSame = present?.files.some((file) => 'digest' in file && file.digest === sent.digest)
+  const isLost = await hasLostFiles(target, present)
+  if (present && isSame && !isLost) return publishedReply(call, what, readEntry(present.meta), 200)
   const bytes = await call.repository.open(sent)
   return inZipTurn(bytes, clientOf(call.request, call.principal), async () => {
     const read = await readSource(bytes, what.module, `${what.module}@${what.version}/`, call.request.signal)
     const source = keptVerbatim(call, read)
     const entry = await entryOf(call, what, bytes, source)
     if (!present) return publish(call, target, what, { sent, bytes, source, entry })
-    if (entry.sum === readEntry(present.meta).sum) return publishedReply(call, what, entry, 200)
-    throw new RegistryError('conflict', `${what.version} is published already, and a version never changes`, {
-      code: 'version_taken',
-    })
+    const published = readEntry(present.meta)
+    if (!isSame && entry.sum !== published.sum)
+      throw versionTaken(`${what.version} is published already, and a version never changes`)
+    if (isLost) {
+      await storeFiles(call, target, what, { sent, bytes, source })
+      if (await hasLostFiles(target, present))
+        throw versionTaken(
+          `The zip of ${what.version} is lost, and this one has other bytes; send the one that was published`,
+        )
+    }
+    return publishedReply(call, what, published, 200)
   })
+}
+
+function versionTaken(sentence: string): RegistryError {
+  return new RegistryError('conflict', sentence, { code: 'version_taken' })
 }
 
 /** The file that the path names. Throws `invalid` unless it is a zip file. */
@@ -113,12 +126,13 @@ interface Upload {
   entry: GoEntry
 }
 
-async function publish(
+/** Returns the zip and the go.mod as clients get them. */
+async function storeFiles(
   call: ModuleFileCall,
   target: PublishTarget,
   what: ModuleFile,
-  { sent, bytes, source, entry }: Upload,
-): Promise<Reply> {
+  { sent, bytes, source }: Omit<Upload, 'entry'>,
+): Promise<HeldFile[]> {
   const { signal } = call.request
   const { module, version } = what
   const goMod = source.goMod ?? generatedGoMod(what)
@@ -129,10 +143,15 @@ async function publish(
     path: pathOf(module, version, 'mod'),
     ...(await target.receive(singleChunk(goMod), { limit: goMod.length, length: goMod.length, signal })),
   }
+  return [zip, mod]
+}
+
+async function publish(call: ModuleFileCall, target: PublishTarget, what: ModuleFile, upload: Upload): Promise<Reply> {
+  const { entry } = upload
   const manifest = {
-    package: module,
-    version,
-    files: [zip, mod],
+    package: what.module,
+    version: what.version,
+    files: await storeFiles(call, target, what, upload),
     meta: writeEntry(entry),
     publishedAt: target.now(),
   }

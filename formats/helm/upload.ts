@@ -7,11 +7,13 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
+import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { FileRecord, StoredBlob } from '../../protocol/records.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { digestOf } from '../oci/digest.js'
 import { parseManifest } from '../oci/manifest.js'
+import { blobPath } from '../oci/name.js'
 import { recordBlob } from '../oci/record-blob.js'
 import { readForm } from '../text/form.js'
 import { ChartReader, type ReadChart, readChart } from './archive.js'
@@ -132,19 +134,33 @@ async function store(call: RouteCall<unknown>, archive: Archive, signed: Buffer 
   const before = await repository.file(archivePath(metadata))
   refuseOtherBytes(repository, metadata, before, stored)
   const isHere = before?.digest === stored.digest
-  if (isHere && !signed) return
   const receive = (bytes: Buffer) =>
     call.target().receive(singleChunk(bytes), { limit: bytes.length, length: bytes.length, signal: request.signal })
   const provenance = signed && (await receive(signed))
-  if (isHere && (await repository.file(provenancePath(metadata)))?.digest === provenance?.digest) return
+  const recorded = isHere ? await repository.file(provenancePath(metadata)) : undefined
+  const isRepeated = isHere && (!provenance || provenance.digest === recorded?.digest)
+  if (isRepeated && !(await hasLostParts(call, before, metadata))) return
   const config = await receive(configOf(metadata))
-  const bytes = manifestOf(archive, { config, archive: stored, provenance })
+  const bytes = manifestOf(archive, { config, archive: stored, provenance: provenance ?? recorded })
+  if (isRepeated) return void (await receive(bytes))
   const { name } = metadata
   for (const blob of [stored, config, ...(provenance ? [provenance] : [])])
     await recordBlob(call, { name, digest: `sha256:${blob.digest}`, stored: blob })
   const document = parseManifest(bytes, MANIFEST)
   const manifest = { name, digest: digestOf(bytes), bytes, document, tags: [tagOf(metadata.version)] }
   await publishChart(call, { metadata, archive: stored, provenance, manifest })
+}
+
+/** Whether the content store lacks the manifest or the configuration by which OCI clients get a chart. */
+async function hasLostParts(
+  call: RouteCall<unknown>,
+  { package: name, version }: FileRecord,
+  metadata: Archive['metadata'],
+): Promise<boolean> {
+  const { repository } = call
+  const config = await repository.file(blobPath(name, digestOf(configOf(metadata))))
+  const { files = [] } = (await repository.version(name, version)) ?? {}
+  return hasLostFiles(call.target(), { files: config ? [config, ...files] : files })
 }
 
 function checkName(file: string, expected: string): void {

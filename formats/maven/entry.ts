@@ -3,6 +3,7 @@
  *
  *     {"base":"1.1","packaging":"jar","about":{…}}      with facts from the POM
  *     {"base":"1.1-SNAPSHOT","packaging":"jar"}         without `packaging`, the version is still being deployed, and indexes omit it
+ *     {"base":"1.1","packaging":"jar","isEarly":true}   the POM came before the main file, so it may not be the newest yet (announced.ts)
  *     {"base":"1.1","packaging":""}                     packaging unknown: listed by an upstream, or deployed without a POM
  *     {"prefix":"hello","artifactId":"…","name":"…"}    a plugin of a group, under the version 'plugin:{artifactId}'
  *     {"versioning":{"latest":"…","release":"…"}}       for a package as a whole: the newest versions according to an upstream
@@ -19,6 +20,8 @@ const PLUGIN = 'plugin:'
 export interface MavenEntry {
   base: string
   packaging: string | undefined
+  /** The POM arrived before the main file, and nothing has ended the deploy since. */
+  isEarly?: boolean
   /** Facts from the POM (facts.ts). */
   about?: VersionFacts | undefined
 }
@@ -37,9 +40,9 @@ export interface PluginEntry {
 
 /** Returns undefined when the record is not that of an artifact's version. */
 export function readEntry(meta: string): MavenEntry | undefined {
-  const { base, packaging } = fields(meta)
+  const { base, packaging, isEarly } = fields(meta)
   return typeof base === 'string'
-    ? { base, packaging: typeof packaging === 'string' ? packaging : undefined }
+    ? { base, packaging: typeof packaging === 'string' ? packaging : undefined, ...(isEarly === true && { isEarly }) }
     : undefined
 }
 
@@ -54,11 +57,12 @@ export function isComplete({ meta, files }: Manifest): boolean {
 }
 
 /** `before`: an existing record, whose other fields are kept. */
-export function writeEntry({ base, packaging, about }: MavenEntry, before = ''): string {
+export function writeEntry({ base, packaging, isEarly, about }: MavenEntry, before = ''): string {
   return JSON.stringify({
     ...fields(before),
     base,
     ...(packaging === undefined ? {} : { packaging }),
+    ...(isEarly === undefined ? {} : { isEarly: isEarly || undefined }),
     ...(about ? encodeFacts(about) : {}),
   })
 }

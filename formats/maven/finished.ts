@@ -1,16 +1,20 @@
 /**
  * Clients end a deploy by sending maven-metadata.xml. The document is not stored, but the versions that it names are complete. If one of
- * them has no POM by then (because another machine adds only a classifier, or because of `-DgeneratePom=false`), it will not get any, so
- * indexes list it from then on.
+ * them lacks its POM or its main file by then (because another machine adds only a classifier, or because of `-DgeneratePom=false`), it will
+ * not get any, so indexes offer it from then on. sbt and scripts send no metadata, so the wait for a main file also ends after an hour.
  */
 
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { Step, VersionRecord } from '../../protocol/records.js'
+import type { Repository } from '../../protocol/repository.js'
+import { awaitsMainFile, SIGNATURE } from './announced.js'
 import { readEntry, writeEntry } from './entry.js'
-import { packageAt, snapshotAt } from './layout.js'
+import { isSnapshot, packageAt, snapshotAt } from './layout.js'
 import { readNamedVersions } from './pom.reader.js'
+
+const PATIENCE_MS = 3_600_000
 
 /** `folder`: see `metadataFolder`. A document that cannot be parsed names no versions. */
 export async function showFinishedVersions(
@@ -23,9 +27,7 @@ export async function showFinishedVersions(
   const name = packageAt(snapshotAt(folder)?.folder ?? folder)
   await changePackage(call, name, async ({ package: known }) => {
     const hidden: VersionRecord[] = []
-    if (known)
-      for await (const version of repository.versions(name))
-        if (readEntry(version.meta)?.packaging === undefined) hidden.push(version)
+    if (known) for await (const version of repository.versions(name)) if (isUnfinished(version)) hidden.push(version)
     if (hidden.length === 0) return undefined
     const named = new Set(await readNamedVersions(document, undefined, clientOf(call.request, call.principal)))
     const steps = hidden.filter(({ version }) => named.has(version)).flatMap(showSteps)
@@ -33,7 +35,26 @@ export async function showFinishedVersions(
   })
 }
 
+/** A snapshot build that is only a POM was interrupted, and must not displace the build before it. */
+export async function showOverdueSteps(repository: Repository, name: string, nowMs: number): Promise<Step[]> {
+  const steps: Step[] = []
+  for await (const version of repository.versions(name)) {
+    const entry = readEntry(version.meta)
+    if (!entry || !awaitsMainFile({ version, entry }) || Date.parse(version.publishedAt) > nowMs - PATIENCE_MS) continue
+    const isOnlyPom = version.files.every(({ path }) => path.replace(SIGNATURE, '').endsWith('.pom'))
+    if (!(isOnlyPom && isSnapshot(entry.base))) steps.push(...showSteps(version))
+  }
+  return steps
+}
+
+function isUnfinished(version: VersionRecord): boolean {
+  const entry = readEntry(version.meta)
+  return entry?.packaging === undefined || awaitsMainFile({ version, entry })
+}
+
 function showSteps({ package: name, version, meta }: VersionRecord): Step[] {
   const entry = readEntry(meta)
-  return entry ? [{ kind: 'amend', package: name, version, meta: writeEntry({ ...entry, packaging: '' }, meta) }] : []
+  if (!entry) return []
+  const shown = { ...entry, packaging: entry.packaging ?? '', isEarly: false }
+  return [{ kind: 'amend', package: name, version, meta: writeEntry(shown, meta) }]
 }

@@ -7,6 +7,7 @@ import type { RenderedIndex } from '../../protocol/format/route.js'
 import type { Package } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 import { escapeXml } from '../text/xml.js'
+import { announced, announcedBases, type DescribedVersion } from './announced.js'
 import { isPluginVersion, type PluginEntry, readEntry, readPlugin, readVersioning, type Versioning } from './entry.js'
 import { buildVersion, isSnapshot, packageAt, snapshotAt, splitRest } from './layout.js'
 import { buildsOf, fileSuffixes, type SnapshotBuild } from './snapshot.js'
@@ -66,15 +67,16 @@ async function hasOnlyPlugins(repository: Repository, name: string): Promise<boo
 async function renderFolder(repository: Repository, name: string): Promise<RenderedIndex | undefined> {
   const known = await repository.package(name)
   if (!known) return undefined
-  const versions = new Set<string>()
+  const described: DescribedVersion[] = []
   const plugins: PluginEntry[] = []
-  for await (const { meta } of repository.versions(name)) {
+  for await (const { meta, files } of repository.versions(name)) {
     const entry = readEntry(meta)
-    if (entry?.packaging !== undefined) versions.add(entry.base)
+    if (entry?.packaging !== undefined) described.push({ version: { files: files }, entry })
     const plugin = readPlugin(meta)
     // When two members have a plugin for the same prefix, the first member wins, as for packages.
     if (plugin && !plugins.some(({ prefix }) => prefix === plugin.prefix)) plugins.push(plugin)
   }
+  const versions = new Set(described.map(({ entry }) => entry.base))
   if (versions.size + plugins.length === 0) return undefined
   // The newest versions according to an upstream are used unchanged, unless other members add versions that it does not know.
   const members = (await repository.answering?.(name)) ?? []
@@ -82,7 +84,9 @@ async function renderFolder(repository: Repository, name: string): Promise<Rende
   const list = said ? [...versions] : sortVersions(versions)
   if (!said) plugins.sort((a, b) => (a.artifactId < b.artifactId ? -1 : 1))
   const parts = [
-    ...(versions.size === 0 ? [] : [coordinates(name), versioning(list, newestOf(versions, said), known)]),
+    ...(versions.size === 0
+      ? []
+      : [coordinates(name), versioning(list, newestOf(announcedBases(described), said), known)]),
     ...(plugins.length === 0 ? [] : [pluginList(plugins)]),
   ]
   return renderDocument(parts, known)
@@ -90,7 +94,7 @@ async function renderFolder(repository: Repository, name: string): Promise<Rende
 
 async function renderSnapshot(repository: Repository, name: string, base: string): Promise<RenderedIndex | undefined> {
   const known = await repository.package(name)
-  const builds = (await buildsOf(repository, name, base)).filter(({ entry }) => entry.packaging !== undefined)
+  const builds = announced(await buildsOf(repository, name, base))
   // Old clients and Gradle look for all files in this one build, and request its POM first.
   const newest = builds.find(({ entry }) => entry.packaging !== '') ?? builds[0]
   if (!known || !newest) return undefined

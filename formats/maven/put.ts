@@ -10,18 +10,10 @@ import { waivable, waivableReading } from '../../protocol/format/imported-file.j
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import type { FileRecord, StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import {
-  bodyDigests,
-  checkDigests,
-  Digesting,
-  type Digests,
-  digestsOf,
-  fileDigests,
-  mergeDigests,
-} from '../generic/digests.js'
-import { refuseOtherBytes } from '../generic/record.js'
+import { bodyDigests, checkDigests, type Digests, digestsOf, fileDigests, mergeDigests } from '../generic/digests.js'
+import { storeAgain } from '../generic/repeated.js'
 import { putChecksum } from './checksum.js'
 import { showFinishedVersions } from './finished.js'
 import { type ArtifactPath, checksumOf, metadataFolder, parseArtifact } from './layout.js'
@@ -49,7 +41,10 @@ export async function put(call: FileCall): Promise<Reply> {
   waivable(call.request, () => checkVersionPolicy(target.record, at.base))
   const expected = mergeDigests(fileDigests(call.request.headers), bodyDigests(call.request.headers))
   const present = await call.repository.file(path)
-  if (present && !target.record.redeploy) return compareWithStored(call, present, expected)
+  if (present && !target.record.redeploy) {
+    await storeAgain(call, present, expected)
+    return empty(200)
+  }
   const { stored, pom } = await receive(call, target, at, expected)
   return recordFile(call, target, at, stored, pom)
 }
@@ -66,18 +61,6 @@ async function endDeploy(call: FileCall, folder: string | undefined): Promise<Re
   }
   if (folder !== undefined && size <= POM_LIMIT) await showFinishedVersions(call, folder, Buffer.concat(chunks))
   return empty(201)
-}
-
-/** The path is taken and files here are never replaced. The body is therefore only compared with the stored file, and not stored. */
-async function compareWithStored({ request }: FileCall, present: FileRecord, expected: Digests): Promise<Reply> {
-  const { body, length, signal } = request
-  if (length !== undefined && length !== present.size) throw refuseOtherBytes(present)
-  const digesting = new Digesting(['sha256'])
-  for await (const _ of bounded(digesting.watch(body), FILE_LIMIT, signal))
-    if (digesting.size > present.size) throw refuseOtherBytes(present)
-  if (digesting.digests().sha256 !== present.digest) throw refuseOtherBytes(present)
-  checkDigests(expected, digestsOf(present))
-  return empty(200)
 }
 
 async function receive(

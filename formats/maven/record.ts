@@ -1,6 +1,6 @@
 /**
  * Records a received file. The first file of a version publishes the version, and the others, which clients send in parallel, are added to
- * it. Indexes list the version once its POM has arrived. A snapshot file that was sent without a build gets one.
+ * it. Indexes list the version once its POM has arrived (but see announced.ts). A snapshot file that was sent without a build gets one.
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
@@ -9,13 +9,12 @@ import { changePackage, type PackageChange } from '../../protocol/kinds/change-p
 import type { HeldFile, PackageFile, Step, StoredBlob, VersionRecord } from '../../protocol/records.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { refuseOtherBytes } from '../generic/record.js'
+import { lacksMainFile, SIGNATURE } from './announced.js'
 import { readEntry, writeEntry } from './entry.js'
 import { type ArtifactPath, buildVersion, isSnapshot, pathInBuild } from './layout.js'
 import { PLUGIN, pluginSteps, readDescriptor } from './plugin.js'
 import type { Pom } from './pom.js'
 import { buildsOf } from './snapshot.js'
-
-export const SIGNATURE = /\.(?:asc|sig|sigstore(?:\.json)?)$/
 
 export async function recordFile(
   call: RouteCall<{ path: string }>,
@@ -50,7 +49,10 @@ async function changeFor(
     request.imported.waive(error.message)
     return undefined
   })
-  const steps = before ? addSteps(before, at, file, pom) : [publishStep(at, file, pom, target.now())]
+  // A version that was announced stays so, and an import announces what its source has.
+  const isFirstPom = pom && !request.imported && readEntry(before?.meta ?? '')?.packaging === undefined
+  const said = isFirstPom ? { ...pom, isEarly: lacksMainFile(pom.packaging, before?.files ?? []) } : pom
+  const steps = before ? addSteps(before, at, file, said) : [publishStep(at, file, said, target.now())]
   if (plugin) steps.push(...(await pluginSteps(repository, at, plugin, target.now())))
   // The lock covers two races. A plugin's jar and POM must not each be recorded without seeing the other. And where a version may be
   // published again, two first files sent in parallel would each replace the version of the other.
@@ -60,7 +62,7 @@ async function changeFor(
 }
 
 function publishStep(at: ArtifactPath, file: HeldFile, pom: Pom | undefined, publishedAt: string): Step {
-  const meta = writeEntry({ base: at.base, packaging: pom?.packaging, about: pom?.about })
+  const meta = writeEntry({ base: at.base, packaging: undefined, ...pom })
   return { kind: 'publish', manifest: { package: at.package, version: at.version, files: [file], meta, publishedAt } }
 }
 

@@ -1,7 +1,7 @@
 /** Each file of a version has its OpenPGP signature beside it, as the GPG plugin of Maven and Gradle's signing plugin deploy it. */
 import { documentAt, type SignatureSupport, storedFilesWhere } from '../../protocol/format/signatures.js'
+import { SIGNATURE } from './announced.js'
 import { artifactAt } from './layout.js'
-import { SIGNATURE } from './record.js'
 
 export const signatures: SignatureSupport = {
   schemes: ['openpgp'],

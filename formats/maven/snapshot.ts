@@ -1,6 +1,8 @@
 /** The builds of a snapshot version, in order, and the newest build that has a given file. */
-import type { VersionRecord } from '../../protocol/records.js'
+import { isAttachment } from '../../protocol/format/attachment.js'
+import type { Manifest, VersionRecord } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
+import { announced } from './announced.js'
 import { type MavenEntry, readEntry } from './entry.js'
 import { type ArtifactPath, artifactAt, type Build, buildOf, isSnapshot, pathInBuild } from './layout.js'
 
@@ -38,8 +40,8 @@ export async function newestPath(
   asked: ArtifactPath,
   { alsoHidden = false } = {},
 ): Promise<string | undefined> {
-  for (const { version, entry } of await buildsOf(repository, asked.package, asked.base)) {
-    if (entry.packaging === undefined && !alsoHidden) continue
+  const builds = await buildsOf(repository, asked.package, asked.base)
+  for (const { version } of alsoHidden ? builds : announced(builds)) {
     const path = pathInBuild(asked, version.version)
     if (version.files.some((file) => file.path === path)) return path
   }
@@ -47,8 +49,14 @@ export async function newestPath(
 }
 
 /** The part of each file name after the version. */
-export function fileSuffixes(version: VersionRecord): string[] {
+export function fileSuffixes(version: Manifest): string[] {
   return version.files.flatMap(({ path }) => artifactAt(path)?.rest ?? [])
+}
+
+/** Clients look for releases and for snapshots apart, and take each file of a snapshot from the newest build that has it. */
+export function places(version: Manifest): string[] {
+  if (!isSnapshot(readEntry(version.meta)?.base ?? version.version)) return ['release']
+  return fileSuffixes({ ...version, files: version.files.filter((file) => !isAttachment(file)) })
 }
 
 function compareBuilds(a: Build, b: Build): number {

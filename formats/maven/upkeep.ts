@@ -1,12 +1,15 @@
 /**
  * Removes builds of snapshots that are neither among the newest of their version nor recent, according to the repository's settings. A
  * build without a POM, in which a machine only adds its classifier, is compared with the builds that have the same classifier. A build
- * whose deploy has not ended does not count as one of the newest, and is kept for a day because more files may arrive.
+ * whose deploy has not ended does not count as one of the newest, and is kept for a day because more files may arrive. Upkeep also ends
+ * deploys whose main file has not come (finished.ts).
  */
 import { removeSurplus } from '../../protocol/kinds/surplus.js'
 import type { Principal } from '../../protocol/ports.js'
 import type { Step } from '../../protocol/records.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
+import { announced } from './announced.js'
+import { showOverdueSteps } from './finished.js'
 import { type Retention, retentionOf } from './policy.js'
 import { allBuilds, fileSuffixes, type SnapshotBuild } from './snapshot.js'
 
@@ -14,8 +17,13 @@ const DEPLOY_MS = 86_400_000
 
 export async function upkeep(repository: Repository, by: Principal): Promise<void> {
   const retention = retentionOf(repository.record)
-  if (!retention) return
-  await removeSurplus(repository, by, { surplus: (name, target) => surplus(repository, target, name, retention) })
+  await removeSurplus(repository, by, {
+    surplus: async (name, target) => {
+      const shown = await showOverdueSteps(repository, name, Date.parse(target.now()))
+      // Builds are counted in the next run, when those that are shown now count, too.
+      return shown.length > 0 || !retention ? shown : surplus(repository, target, name, retention)
+    },
+  })
 }
 
 async function surplus(
@@ -27,10 +35,11 @@ async function surplus(
   const nowMs = Date.parse(target.now())
   const steps: Step[] = []
   for (const builds of (await allBuilds(repository, name)).values()) {
-    const newest = newestOf(builds, most)
+    const shown = new Set(announced(builds))
+    const newest = newestOf([...shown], most)
     for (const build of builds) {
-      const { version, entry } = build
-      const keptMs = entry.packaging === undefined ? Math.max(ms, DEPLOY_MS) : ms
+      const { version } = build
+      const keptMs = shown.has(build) ? ms : Math.max(ms, DEPLOY_MS)
       if (!newest.has(build) && Date.parse(version.publishedAt) <= nowMs - keptMs)
         steps.push({ kind: 'remove', package: name, version: version.version })
     }
@@ -38,9 +47,8 @@ async function surplus(
   return steps
 }
 
-/** `builds`: newest first. */
-function newestOf(builds: readonly SnapshotBuild[], most: number): ReadonlySet<SnapshotBuild> {
-  const shown = builds.filter(({ entry }) => entry.packaging !== undefined)
+/** `shown`: newest first. */
+function newestOf(shown: readonly SnapshotBuild[], most: number): ReadonlySet<SnapshotBuild> {
   const whole = shown.filter(({ entry }) => entry.packaging !== '').slice(0, most)
   const counts = new Map<string, number>()
   const count = (rest: string): number => {

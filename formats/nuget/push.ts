@@ -2,12 +2,14 @@
  * PUT: `nuget push`. The package streams into the store, and is published after all checks have passed. Publishing the same bytes again
  * succeeds and changes nothing. A package of symbols (.snupkg) is added to the version that it belongs to.
  */
+
 import { RegistryError } from '../../protocol/errors.js'
 import { waivable } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { boundaryOf, type FormPart, readParts } from '../../protocol/http/multipart.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
+import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import type { HeldFile, Package, Step, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
@@ -70,7 +72,8 @@ async function publish(call: RouteCall<unknown>, target: PublishTarget, received
   if (writeEntry(archive.nuspec.entry).length > MAX_ENTRY)
     throw invalidNuspec(`has texts of more than ${MAX_ENTRY} characters`)
   const path = packagePath(id, version)
-  if (await isHeld(call, target, { path, ...stored })) return false
+  const isRepeated = await isHeld(call, target, { path, ...stored })
+  if (isRepeated && !(await hasLostFiles(target, await call.repository.version(id, version)))) return false
   const { document } = archive
   const options = { limit: NUSPEC_LIMIT, length: document.length, signal: call.request.signal }
   const files = [

@@ -15,7 +15,7 @@ export async function getBlob(call: BlobCall): Promise<Reply> {
   const path = pathOf(call)
   refuseBackwards(call.request.headers.get('range'))
   const reply = await call.send(path)
-  if (!reply) throw unknownBlob(name, digest)
+  if (!reply || (await asksForLostBlob(call, path))) throw unknownBlob(name, digest)
   const own = { 'content-type': 'application/octet-stream', 'docker-content-digest': digest, etag: `"${digest}"` }
   return { ...reply, headers: { ...reply.headers, ...VERSION_HEADER, ...own } }
 }
@@ -33,6 +33,13 @@ export async function removeBlob(call: BlobCall): Promise<Reply> {
     return { steps: [{ kind: 'remove', package: file.package, version: file.version }] }
   })
   return empty(202, VERSION_HEADER)
+}
+
+/** Clients upload a blob only if HEAD says that it is missing. */
+async function asksForLostBlob({ request, repository }: BlobCall, path: string): Promise<boolean> {
+  if (request.method !== 'HEAD' || repository.record.type !== 'local') return false
+  const file = await repository.file(path)
+  return file !== undefined && (await repository.target?.hasLost(file)) === true
 }
 
 function pathOf({ params }: BlobCall): string {

@@ -5,6 +5,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
+import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { HeldFile, Step, VersionKey } from '../../protocol/records.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
@@ -64,7 +65,9 @@ export async function readManifest(call: ManifestCall): Promise<PushedManifest> 
 async function changeFor(call: ManifestCall, pushed: PushedManifest): Promise<PackageChange | undefined> {
   const { name, digest, document, bytes, tags } = pushed
   const { revived, present } = await checkReferences(call, name, document)
-  if (await call.repository.version(name, digest)) {
+  const known = await call.repository.version(name, digest)
+  if (known) {
+    if (await hasLostFiles(call.target(), known)) await storeManifest(call, pushed)
     const steps = await tagSteps(call, pushed)
     return steps.length === 0 ? undefined : { steps, isLocked: false }
   }
@@ -167,7 +170,8 @@ export async function checkReferences(
     if (pace.isDue) await pace.rest()
     const blob = await repository.file(blobPath(name, digest))
     const found = blob ?? (await returning.addBlob(digest))
-    if (!found) throw failure('missing', 'MANIFEST_BLOB_UNKNOWN', `The blob ${digest} is not in ${name}; push it first`)
+    if (!found || (blob && (await call.target().hasLost(blob))))
+      throw failure('missing', 'MANIFEST_BLOB_UNKNOWN', `The blob ${digest} is not in ${name}; push it first`)
     if (found.size !== size)
       throw failure('invalid', 'MANIFEST_INVALID', `The blob ${digest} has ${found.size} bytes, not ${size}`)
     if (blob) present.push(blob)

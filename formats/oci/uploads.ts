@@ -25,7 +25,7 @@ export async function beginUpload(call: ImageCall): Promise<Reply> {
   if (digest !== null) return takeWhole(call, name, checkDigest(digest))
   if (mounted !== null) {
     const source = await mountable(call, checkDigest(mounted), asked.get('from') ?? undefined)
-    if (source) {
+    if (source && !(await target.hasLost(source))) {
       await recordBlob(call, { name, digest: mounted, stored: source })
       return blobReply(call, name, mounted)
     }

@@ -5,7 +5,7 @@
  *      "about":{"description":"…",…}}
  */
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { FileRecord, PackageFile, PromisedHashes, VersionRecord } from '../../protocol/records.js'
+import type { FileRecord, Manifest, PackageFile, PromisedHashes, VersionRecord } from '../../protocol/records.js'
 import { isObject, own, parseJson } from '../text/json.js'
 import { isDistribution, metadataPath, provenancePath } from './name.js'
 
@@ -108,4 +108,13 @@ function readNote({ uploaded, requiresPython, blake2, size, yanked }: Record<str
     ...(typeof size === 'number' ? { size } : {}),
     ...(typeof yanked === 'string' ? { yanked } : {}),
   }
+}
+
+/** The tags of a version's wheels, such as 'cp312-abi3-win_amd64', and 'source' for a source archive. */
+export function places({ files }: Manifest): string[] {
+  return files
+    .filter(({ path }) => isDistribution(path))
+    .map(({ path }) =>
+      path.endsWith('.whl') ? path.slice(0, -'.whl'.length).split('-').slice(-3).join('-') : 'source',
+    )
 }

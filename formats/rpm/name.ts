@@ -1,5 +1,6 @@
 /** Names of packages and files. Only what rpmbuild accepts gets in, and paths that clients request without encoding anything. */
 import { RegistryError } from '../../protocol/errors.js'
+import type { Manifest } from '../../protocol/records.js'
 import { checkPath } from '../generic/path.js'
 import type { RpmPackage } from './package.js'
 
@@ -26,6 +27,12 @@ export function pathOf({ name, version, release, arch }: RpmPackage): string {
 export function parseFileName(path: string): { name: string; version: string } | undefined {
   const [, name, version] = /(?:^|\/)([^/]+)-([^-/]+-[^-/]+\.[^-./]+)\.rpm$/.exec(path) ?? []
   return name !== undefined && version !== undefined && isName(name) ? { name, version } : undefined
+}
+
+/** A package's architecture, with which its version ends, and its folder, by which people keep distributions apart. */
+export function places({ version, files }: Manifest): string[] {
+  const architecture = version.slice(version.lastIndexOf('.') + 1)
+  return files.slice(0, 1).map(({ path }) => path.slice(0, path.lastIndexOf('/') + 1) + architecture)
 }
 
 /** Throws `invalid` unless a package may be stored under the path. */

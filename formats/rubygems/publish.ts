@@ -7,6 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
+import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { Package, Step, StoredBlob } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
@@ -65,7 +66,10 @@ async function stepsFor(
   const version = versionKey(spec)
   const present = await call.repository.version(spec.name, version)
   if (present) {
-    if (present.files.some((file) => 'digest' in file && file.digest === stored.digest)) return undefined
+    if (present.files.some((file) => 'digest' in file && file.digest === stored.digest)) {
+      if (await hasLostFiles(target, present)) await target.receive(once(specFile(spec)), { limit: MAX_SPEC })
+      return undefined
+    }
     if (!target.record.redeploy)
       throw new RegistryError(
         'conflict',
@@ -75,8 +79,11 @@ async function stepsFor(
   }
   const publishedAt = target.now()
   // A yanked gem comes back with the specification that it had, even if an earlier version of Cairn wrote it.
+  const earlier = await target.restorable(specPath(spec))
   const described =
-    (await target.restorable(specPath(spec))) ?? (await target.receive(once(specFile(spec)), { limit: MAX_SPEC }))
+    earlier && !(await target.hasLost(earlier))
+      ? earlier
+      : await target.receive(once(specFile(spec)), { limit: MAX_SPEC })
   const publishing: Step = {
     kind: 'publish',
     manifest: {

@@ -43,7 +43,7 @@ export function openRepositories({
   const open: RegistryOptions['open'] = (record) => {
     const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
     if (record.type === 'local' && !record.snapshot)
-      return new HostedRepository(record, state, { ...hosted, nameOf: grammar?.name })
+      return new HostedRepository(record, state, { ...hosted, isCache: true, nameOf: grammar?.name })
     if (record.type !== 'remote' || !upstream)
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
     const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }

@@ -12,6 +12,8 @@ import { RecordedRepository } from './recorded.js'
 
 export interface HostedParts {
   blobs: Blobs
+  /** `blobs` has only some of the recorded files, as at a node. */
+  isCache?: true
   ledger: Ledger
   /** ISO 8601. */
   now: () => string
@@ -88,6 +90,15 @@ class HostedTarget implements PublishTarget {
     return this.#known
       ? writeUnlessSame(blobs, this.#known, this.record.scope, limited, options)
       : blobs.write(limited, options)
+  }
+
+  async receiveAgain({ size }: StoredBlob, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+    await this.#parts.blobs.write(body, { limit: size, signal })
+  }
+
+  async hasLost({ digest, size }: StoredBlob): Promise<boolean> {
+    const { blobs, isCache } = this.#parts
+    return !isCache && size > 0 && !(await blobs.has(digest))
   }
 
   begin(id: string): Promise<Upload> {

@@ -52,7 +52,6 @@ describe('backups at a place', () => {
   let first: Created
   let second: Created
   let moment: string
-  const lostBytes = randomBytes(5000)
 
   const node = (): Part => fleet.nodes[0] ?? assert.fail()
   const health = async ({ url }: Part) =>
@@ -137,7 +136,7 @@ describe('backups at a place', () => {
   })
 
   it('backups are made by a job, too, and leave out a file that the primary has lost', async () => {
-    const lost = await book.put(fleet.primary.url, 'lost', lostBytes)
+    const lost = await book.put(fleet.primary.url, 'lost', randomBytes(5000))
     await rm(join(fleet.primary.settings.data, 'store', 'blobs', lost.digest.slice(0, 2), lost.digest))
     const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind: 'backup' })) as { id: string }
     const job = async () =>
@@ -152,19 +151,21 @@ describe('backups at a place', () => {
   })
 
   it('backups name a lost file until it has been uploaded again, and then have it', async () => {
-    assert.match((await run('verify')).out, /is undamaged, but incomplete.*It lacks files that the primary had lost/s)
+    const bytes = randomBytes(5000)
+    const { digest } = await book.put(fleet.primary.url, 'mislaid', bytes)
+    await rm(join(fleet.primary.settings.data, 'store', 'blobs', digest.slice(0, 2), digest))
     const { out, err } = await run('create', '--data', fleet.primary.settings.data)
-    assert.match(out, RegExp(`has lost these files.*\n  ${BOOK_REPOSITORIES.generic}/lost\n`), err)
-    await book.put(fleet.primary.url, 'lost', lostBytes)
+    assert.match(out, /has lost these files.*\n {2}\S+\/lost\n {2}\S+\/mislaid\n/, err)
+    await book.put(fleet.primary.url, 'mislaid', bytes)
     const made = await create()
-    assert.deepEqual([made.isFull, made.added, made.lost], [false, 1, []])
+    assert.deepEqual([made.isFull, made.added, made.lost.map(({ path }) => path)], [false, 1, ['lost']])
   })
 
   it('backups are verified with and without the recovery key, and damage is named', async () => {
     for (const more of [[], ['--recovery-key-file', 'recovery.key']]) {
       const whole = await run('verify', ...more)
-      assert.deepEqual([whole.code, /is whole/.test(whole.out)], [0, true], whole.err)
-      assert.doesNotMatch(whole.out, /left out|lost/)
+      assert.deepEqual([whole.code, /is undamaged, but incomplete/.test(whole.out)], [0, true], whole.err)
+      assert.match(whole.out, /^It lacks files that the primary had lost.*\n {2}[0-9a-f]{64}\n$/m)
     }
     const all = (await readdir(join(dir, 'place'), { recursive: true })).filter((path) =>
       /(rows|blobs)\/..\/\w+/.test(path),

@@ -111,6 +111,7 @@ export const mavenScript: Script = {
       run: async (place) => {
         for (const version of ['2.10', '2.10-rc1', '2.2.Final'])
           await stored(place, `${APP}/${version}/app-${version}.pom`, pom('org.matrix', 'app', version))
+        await stored(place, `${APP}/2.10/app-2.10.jar`, content)
         const build = `${APP}/3.0-SNAPSHOT/app-3.0-20261120.042440-1.pom`
         await stored(place, build, pom('org.matrix', 'app', '3.0-SNAPSHOT'))
       },

@@ -22,6 +22,68 @@ import { type TestDatabase, testDatabase } from '../support/postgres.js'
 
 const DAY_MS = 86_400_000
 
+type Published = [version: string, path: string, meta?: object]
+
+const rpm = (version: string, arch: string, folder = 'Packages'): Published => [
+  `${version}-1.${arch}`,
+  `${folder}/a-${version}-1.${arch}.rpm`,
+  { arch },
+]
+const deb = (version: string, ending: string, place: string): Published => {
+  const file = `a_${version}${ending}`
+  return [version, `pool/${file}`, { artifacts: { [file]: { text: 'Package: a\n', places: [place] } } }]
+}
+const gem = (version: string): Published => [version, `a/a-${version}.gem`]
+const wheel = (version: string, tags: string): Published => [version, `a/${version}/a-${version}-${tags}.whl`]
+const jar = (base: string, version = base, classifier = ''): Published => [
+  version,
+  `g/a/${base}/a-${version}${classifier}.jar`,
+  { base, packaging: classifier ? '' : 'jar' },
+]
+const build = (number: number, classifier = '') => jar('2-SNAPSHOT', `2-20260101.000000-${number}`, classifier)
+const go = (version: string, ...retracted: string[][]): Published => [version, `a/@v/${version}.zip`, { retracted }]
+
+const PLACES: [title: string, format: string, versions: Published[], gone: string[]][] = [
+  [
+    'an RPM for each architecture and folder',
+    'rpm',
+    [rpm('1', 'aarch64'), rpm('2', 'aarch64'), rpm('2', 'x86_64'), rpm('3', 'x86_64', 'el8'), rpm('4', 'x86_64')],
+    ['1-1.aarch64', '2-1.x86_64'],
+  ],
+  [
+    'a Debian package for each suite, component and architecture, and a source package',
+    'debian',
+    [
+      deb('1', '_amd64.deb', 'old/main'),
+      deb('2', '.dsc', 'old/main'),
+      deb('3', '_arm64.deb', 'old/main'),
+      deb('4', '_amd64.deb', 'old/main'),
+      deb('5', '_amd64.deb', 'old/contrib'),
+      deb('6', '_amd64.deb', 'new/main'),
+    ],
+    ['1'],
+  ],
+  ['a gem for each platform', 'rubygems', ['1', '1-java', '2', '3-x86_64-linux'].map(gem), ['1']],
+  [
+    'a wheel for each platform',
+    'pypi',
+    [wheel('1', 'cp312-abi3-win_amd64'), wheel('2', 'cp312-abi3-win_amd64'), wheel('3', 'cp312-abi3-linux_x86_64')],
+    ['1'],
+  ],
+  [
+    'a Maven release beside snapshots, and a build for each classifier',
+    'maven',
+    [jar('1.0'), jar('1.1'), build(1), build(2), build(3, '-win')],
+    ['1.0', '2-20260101.000000-1'],
+  ],
+  [
+    'the last Go version that a later go.mod does not retract',
+    'go',
+    [go('v1.0.0'), go('v1.1.0'), go('v1.2.0'), go('v1.3.0', ['v1.2.0', 'v1.3.0'])],
+    ['v1.0.0', 'v1.2.0'],
+  ],
+]
+
 describe('retention', () => {
   let database: TestDatabase
   let dir: string
@@ -124,6 +186,21 @@ describe('retention', () => {
       assert.deepEqual(
         (await victims(record)).map(([label]) => label),
         ['1.0'],
+      )
+    })
+
+  for (const [i, [title, format, versions, gone]] of PLACES.entries())
+    it(`a rule for the newest version keeps ${title}`, async () => {
+      const record = await create(`places-${i}`, [{ newest: 1 }], { format })
+      for (const [version, path, meta = {}] of versions) {
+        nowMs++
+        const files = [{ path, ...(await blobs.write(once(path), { limit: 99 })) }]
+        const manifest = { package: 'a', version, files, meta: JSON.stringify(meta), publishedAt: now() }
+        await ledger.commit({ scope: record.scope, steps: [{ kind: 'publish', manifest }], by: 'ann' })
+      }
+      assert.deepEqual(
+        (await victims(record)).map(([label]) => label),
+        gone,
       )
     })
 

@@ -2,6 +2,7 @@
 
 import type pg from 'pg'
 import type { Format } from '../../../protocol/format.js'
+import type { VersionOrder } from '../../../protocol/newest-versions.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type {
@@ -136,7 +137,7 @@ export class Victims {
       lastUses: (versions) => this.#lastUses(versions),
       lastTags: () => lastTags(pool, this.#record.scope, name),
       nowMs: nowMs(),
-      unusable: await this.#unusable(unheld, entry),
+      ...(await this.#standing(unheld, entry)),
     })
     if (chosen.size === 0) return nothing
     // What somebody restored stays: the rules would choose it again every day.
@@ -165,18 +166,30 @@ export class Victims {
     return { package: name, last, victims }
   }
 
-  /** The versions that clients are refused, do not choose by themselves, or cannot use because their publish has not ended. */
-  async #unusable(versions: readonly LabelledVersion[], entry: Package | undefined): Promise<Set<LabelledVersion>> {
+  /**
+   * Tells where clients look for each version, and which versions are unusable: clients are refused them, do not choose them by themselves,
+   * or cannot use them because their publish has not ended.
+   */
+  async #standing(
+    versions: readonly LabelledVersion[],
+    entry: Package | undefined,
+  ): Promise<Pick<VersionOrder, 'unusable' | 'places'>> {
     const format = this.#format
+    const isRetracted = format.retractions?.(versions.map(({ record }) => record))
     const unusable = new Set<LabelledVersion>()
+    const places = new Map<LabelledVersion, readonly string[]>()
     for (const version of versions) {
       const { record } = version
-      const isWithdrawn = format.facts?.(record, entry).withdrawn !== undefined
+      const { withdrawn, platforms = [] } = format.facts?.(record, entry) ?? {}
+      const isWithdrawn = withdrawn !== undefined || isRetracted?.(record.version)
       if (isWithdrawn || format.isComplete?.(record) === false || this.#parts.refuses?.(this.#record, record))
         unusable.add(version)
+      const named = format.places?.(record) ?? platforms
+      // The versions that run everywhere share a place, too.
+      places.set(version, named.length > 0 ? named : [''])
       if (pace.isDue) await pace.rest()
     }
-    return unusable
+    return { unusable, places }
   }
 
   async #lastUses(versions: readonly LabelledVersion[]): Promise<Map<LabelledVersion, number>> {
