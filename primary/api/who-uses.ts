@@ -67,6 +67,11 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       handle: async ({ body, principal, note }) => {
         note.q = body.q
         const question = inOneFormat(await questionOf(parts, body, principal))
+        if (question.suspects.some(({ digests }) => digests?.size === 0))
+          throw new RegistryError(
+            'conflict',
+            `No repository has ${body.q} yet, so nothing was blocked. Name the image by its digest`,
+          )
         if (question.suspects.some(({ format }) => format.advisories?.distribution)) await whoUses.ingredients.catchUp()
         const { is: held } = await findUsers(whoUses, question, sightOf(whoUses, principal), MOST)
         const repositories = await block(whoUses, question, { held, reason: body.reason, by: principal.name })
@@ -101,7 +106,7 @@ function questionOf(
   const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
   if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
   const question = parseQuestion(q, chosen, (id) => advisories.withId(id), advisories.known.lists.failing.length > 0)
-  return withTaggedImages(question, whoUses.metadata, sightOf(whoUses, principal))
+  return withTaggedImages(whoUses, question, sightOf(whoUses, principal))
 }
 
 /** The same name stands for other packages in other ecosystems. */

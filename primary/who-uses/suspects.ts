@@ -2,6 +2,7 @@
 import { type Advisory, packageKey } from '../../protocol/advisories/advisory.js'
 import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../protocol/advisories/affects.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { hasTagsForVersions } from '../../protocol/format/tagged.js'
 import type { Format } from '../../protocol/format.js'
 import { parseRange } from '../../protocol/rules/range.js'
 
@@ -12,11 +13,13 @@ export interface Suspect {
   name: string
   /** `packageKey`. */
   key: string
+  /** The range that was asked for, as rules write it; undefined: none. */
+  versions?: string | undefined
   /** Versions that the question names one by one. */
   named: string[]
   /** `all`: every version is meant. `named`: no others than these are. */
   extent: 'all' | 'named' | 'range'
-  /** The images that have the tags in the question (tagged.ts). undefined: the question names no tags of images. */
+  /** The images that the question means (tagged.ts). undefined: it names no single images. */
   digests?: ReadonlySet<string>
   /** `releases`: as in `AdvisorySubject`. */
   verdict(version: string, releases?: readonly string[]): AdvisoryVerdict
@@ -26,14 +29,13 @@ export interface UseQuestion {
   suspects: Suspect[]
   /** Empty: the question is about a package. */
   advisories: Advisory[]
-  /** The range that was asked for, as rules write it; undefined: none. */
-  versions: string | undefined
 }
 
 const ADVISORY_ID = /^(?:CVE|GHSA|MAL|PYSEC|RUSTSEC|GO|OSV|DSA|DLA|USN|RHSA)-\w{4,5}-[\w-]+$/
 
 /**
- * `text`: the id of an advisory, `name`, `name@versions`, `name==version` or `name versions`. Throws `invalid`, and `missing` for an
+ * `text`: the id of an advisory, `name`, `name@versions`, `name==version`, `name versions` or `image:tag`.
+ * Throws `invalid`, and `missing` for an
  * advisory that is not known, since an empty answer would be an all-clear; `unavailable` if it may be in a list that cannot be read.
  */
 export function parseQuestion(
@@ -43,7 +45,7 @@ export function parseQuestion(
   isListUnreadable: boolean,
 ): UseQuestion {
   const advisories = withId(text)
-  if (advisories.length > 0) return { suspects: suspectsOf(advisories, formats), advisories, versions: undefined }
+  if (advisories.length > 0) return { suspects: suspectsOf(advisories, formats), advisories }
   if (ADVISORY_ID.test(text))
     throw isListUnreadable
       ? new RegistryError('unavailable', `A list of advisories cannot be read, and no other one has ${text}`)
@@ -54,21 +56,23 @@ export function parseQuestion(
   const failures: unknown[] = []
   const suspects = formats.flatMap((format) => {
     try {
-      return packageSuspect(format, canonicalName(format, name), versions)
+      const [, image = name, range = versions] =
+        (versions === undefined && hasTagsForVersions(format) && /^([^:]+):([^:/]+)$/.exec(name)) || []
+      return packageSuspect(format, canonicalName(format, image), range)
     } catch (error) {
       failures.push(error)
       return []
     }
   })
   if (suspects.length === 0 && failures.length > 0) throw failures[0]
-  return { suspects, advisories, versions }
+  return { suspects, advisories }
 }
 
 function packageSuspect(format: Format, name: string, versions: string | undefined): Suspect {
   const includes = versions === undefined ? () => true : parseRange(versions, format.grammar ?? {})
   const isRange = /[<>*]/.test(versions ?? '')
   return {
-    ...{ format, name, key: packageKey(format.name, name) },
+    ...{ format, name, key: packageKey(format.name, name), versions },
     named: isRange ? [] : (versions?.split(/[\s,=]+/).filter(Boolean) ?? []),
     extent: versions === undefined ? 'all' : isRange ? 'range' : 'named',
     verdict: (version) => (includes(version) ? 'affected' : 'clear'),

@@ -1,31 +1,51 @@
-/** People name an image by its tag, while records and rules know it by its digest. A question about a tag is about the images that have it now. */
+/**
+ * People name an image by its tag, while records and rules know it by its digest. A question about a tag is about the images that have it
+ * now. A question about an index is also about the images of its platforms, which clients can pull by their own digests.
+ */
+import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import { hasTagsForVersions, namesOnlyDigests } from '../../protocol/format/tagged.js'
 import type { Metadata } from '../../protocol/ports.js'
+import type { Registry } from '../../protocol/serving/registry.js'
 import type { UseSight } from './sight.js'
 import type { Suspect, UseQuestion } from './suspects.js'
 
-type TagRecords = Pick<Metadata, 'tags' | 'version'>
+export interface TaggedImageParts {
+  metadata: Pick<Metadata, 'tags' | 'version'>
+  registry: Pick<Registry, 'recorded'>
+}
 
 export async function withTaggedImages(
+  parts: TaggedImageParts,
   question: UseQuestion,
-  metadata: TagRecords,
   sight: UseSight,
 ): Promise<UseQuestion> {
-  if (question.versions === undefined || namesOnlyDigests(question.versions)) return question
   const resolve = async (suspect: Suspect): Promise<Suspect> => {
-    if (!hasTagsForVersions(suspect.format)) return suspect
-    const digests = new Set([...suspect.named.filter(namesOnlyDigests), ...(await tagged(suspect, metadata, sight))])
+    const { format, versions, extent } = suspect
+    if (versions === undefined || !hasTagsForVersions(format)) return suspect
+    if (extent === 'range' && namesOnlyDigests(versions)) return suspect
+    const digests = await digestsOf(parts, suspect, sight)
     return { ...suspect, digests, verdict: (version) => (digests.has(version) ? 'affected' : 'clear') }
   }
   return { ...question, suspects: await Promise.all(question.suspects.map(resolve)) }
 }
 
-async function tagged({ format, name, verdict }: Suspect, metadata: TagRecords, sight: UseSight): Promise<string[]> {
-  const digests: string[] = []
-  for (const { record } of sight.repositories.filter((one) => one.record.format === format.name))
-    for (const [tag, digest] of Object.entries(await metadata.tags(record.scope, name))) {
-      const image = verdict(tag) === 'affected' ? await metadata.version(record.scope, name, digest) : undefined
-      if (image?.files.every(({ path }) => sight.seesFile(record, path))) digests.push(digest)
+async function digestsOf(
+  { metadata, registry }: TaggedImageParts,
+  { format, name, named, verdict }: Suspect,
+  sight: UseSight,
+): Promise<Set<string>> {
+  const given = named.filter(namesOnlyDigests)
+  const digests = new Set(given)
+  const images = await format.images?.()
+  for (const { record } of sight.repositories.filter((one) => one.record.format === format.name)) {
+    const tags = Object.entries(await metadata.tags(record.scope, name))
+    const here = new Set([...given, ...tags.flatMap(([tag, digest]) => (verdict(tag) === 'affected' ? digest : []))])
+    for (const digest of here) {
+      const image = await metadata.version(record.scope, name, digest)
+      if (!image?.files.every(({ path }) => sight.seesFile(record, path))) continue
+      const found = await images?.partsOf(registry.recorded(record).held(), image).catch(ignoreRefusal)
+      for (const one of [digest, ...(found?.images ?? []).map(({ version }) => version)]) digests.add(one)
     }
+  }
   return digests
 }

@@ -96,12 +96,7 @@ export class UserWarnings {
       const suspects = suspectsOf([advisory], formats).filter(
         ({ name, format }) => !ownNames.some((glob) => namesPackage(glob, name, format.grammar ?? {})),
       )
-      const found = await findUsers(
-        this.#parts,
-        { suspects, advisories: [advisory], versions: undefined },
-        sight,
-        MOST_USERS,
-      )
+      const found = await findUsers(this.#parts, { suspects, advisories: [advisory] }, sight, MOST_USERS)
       const told = await this.#told(advisory)
       await this.#announce(advisory, [...found.contains, ...found.needs], told)
       for (const [user, what] of this.#parts.mail ? await this.#people(found) : [])

@@ -9,7 +9,7 @@ import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { openMailServer, type TestMailServer } from '../support/mail-server.js'
 import { publishDocument } from '../support/npm-package.js'
-import { digestOf, IMAGE } from '../support/oci-registry.js'
+import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
 import { openReceiver } from '../support/receiver.js'
 import { type Entry, tgz } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
@@ -222,7 +222,7 @@ describe('who uses a version', () => {
     const pull = async (tag: string) =>
       (await fetch(`${fleet.primaryUrl}/v2/images/shop/manifests/${tag}`, { headers: { authorization: fleet.admin } }))
         .status
-    const question = { q: 'shop@bad', format: 'oci' }
+    const question = { q: 'shop:bad', format: 'oci' }
     assert.match(labels((await uses('shop@bad')).held).join(), /^images shop@sha256:\w+$/)
     assert.deepEqual(await api('POST', 'who-uses/block', { ...question, reason: 'Bad' }), { repositories: ['images'] })
     assert.deepEqual([await pull('bad'), await pull('replaced')], [403, 200])
@@ -235,6 +235,29 @@ describe('who uses a version', () => {
     )
     const blocked = [{ name: 'shop', versions: 'bad', reason: 'Bad' }]
     await assert.rejects(api('PATCH', 'repositories/images', { blocked }), /400 .*names an image by its digest/)
+  })
+
+  it('blocks all platforms of a tagged index, and lifts the block by the same words after the tag has moved', async () => {
+    const manifests = `${fleet.primaryUrl}/v2/images/shop/manifests`
+    const pull = (reference: string) => fetch(`${manifests}/${reference}`, { headers: { authorization: fleet.admin } })
+    const tagIndexOf = async (tag: string): Promise<string> => {
+      const bytes = Buffer.from(await (await pull(tag)).arrayBuffer())
+      const part = { mediaType: IMAGE, digest: digestOf(bytes), size: bytes.length }
+      await send(
+        'PUT',
+        '/v2/images/shop/manifests/both',
+        JSON.stringify({ schemaVersion: 2, manifests: [part] }),
+        INDEX,
+      )
+      return part.digest
+    }
+    const question = { q: 'shop:both', format: 'oci' }
+    const platform = await tagIndexOf('bad')
+    await api('POST', 'who-uses/block', { ...question, reason: 'Bad' })
+    await tagIndexOf('replaced')
+    assert.deepEqual([(await pull(platform)).status, (await pull('both')).status], [403, 200])
+    await api('POST', 'who-uses/unblock', question)
+    assert.equal((await pull(platform)).status, 200)
   })
 
   it('blocks the range of an advisory, and compares packages in images with their own release', async () => {
