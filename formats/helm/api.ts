@@ -1,8 +1,9 @@
 /** GET /api/charts: the charts of a repository as ChartMuseum lists them, for CI tools. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import { json, type Reply } from '../../protocol/http/reply.js'
+import type { Reply } from '../../protocol/http/reply.js'
 import { packagesWithin } from '../search/packages.js'
+import { longJson } from '../text/long-json.js'
 import type { ListedChart } from './entry.js'
 import { listedCharts } from './index-set.js'
 import { mirroredLinks } from './mirrored.js'
@@ -47,8 +48,8 @@ export async function describeChart(call: RouteCall<ChartKey>): Promise<Reply> {
   return reply(chart)
 }
 
-function reply(value: unknown, headers: Record<string, string> = {}): Reply {
-  return json(value, 200, { 'cache-control': 'no-store', ...headers })
+function reply(value: object, headers: Record<string, string> = {}): Promise<Reply> {
+  return longJson(value, { 'cache-control': 'no-store', ...headers })
 }
 
 function count(query: URLSearchParams, name: string, without: number): number {

@@ -1,16 +1,13 @@
-/** A JSON reply that passes on what upstreams have answered. It may have tens of megabytes, so it is written with pauses. */
+/** A JSON reply that may have tens of megabytes, such as an upstream's audit report, is written with pauses. */
 import type { Reply } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
-import { isObject, type JsonObject } from './json.js'
+import { isObject } from './json.js'
 
 /** In characters. */
 const CHUNK = 64 * 1024
 
-/** `members`: parsed JSON. Members that are lists or objects are written in pieces, too. */
-export async function longJson(
-  members: JsonObject | ReadonlyMap<string, unknown>,
-  headers: Record<string, string>,
-): Promise<Reply> {
+/** `members`: plain data, or a Map of it. Members that are lists or objects are written in pieces, too. */
+export async function longJson(members: object, headers: Record<string, string>): Promise<Reply> {
   const chunks: Buffer[] = []
   let text = ''
   for (const piece of piecesOf(members, 2)) {
