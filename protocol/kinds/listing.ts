@@ -48,6 +48,9 @@ export interface ReadableListing {
   all(): Iterable<VersionRecord> | AsyncIterable<VersionRecord>
 }
 
+/** In characters: the entries of a listing that are read without a pause. */
+const UNPAUSED = 256 * 1024
+
 /** Equal listings produce equal text. */
 export function encodeListing({ versions, ...about }: PackageListing): string {
   return encodeAbout(about) + versions.map(encodeOffer).join('')
@@ -129,7 +132,13 @@ export class Listing implements ReadableListing {
     return this.versions.get(version)
   }
 
-  all(): Iterable<VersionRecord> {
-    return this.versions.values()
+  /** Readers parse the entries, which may have megabytes together, so they pause between large ones. */
+  async *all(): AsyncGenerator<VersionRecord, void, undefined> {
+    let characters = 0
+    for (const version of this.versions.values()) {
+      characters += version.meta.length
+      if (characters > UNPAUSED && pace.isDue) await pace.rest()
+      yield version
+    }
   }
 }
