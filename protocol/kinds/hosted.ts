@@ -1,5 +1,6 @@
 /** A repository for packages that are published here. Bytes are stored first, then names are committed, then the client is told. */
 import { amount } from '../amount.js'
+import { bounded } from '../blobs/bounded.js'
 import { writeUnlessSame } from '../blobs/compared-write.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
@@ -92,8 +93,14 @@ class HostedTarget implements PublishTarget {
       : blobs.write(limited, options)
   }
 
-  async receiveAgain({ size }: StoredBlob, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
-    await this.#parts.blobs.write(body, { limit: size, signal })
+  async receiveAgain(
+    { digest, size }: StoredBlob,
+    body: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    // This request has stored these bytes already, so the body is only checked.
+    if (this.#known?.digest === digest) for await (const _ of bounded(body, size, signal));
+    else await this.#parts.blobs.write(body, { limit: size, signal })
   }
 
   async hasLost({ digest, size }: StoredBlob): Promise<boolean> {
