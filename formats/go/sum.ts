@@ -1,6 +1,7 @@
 /** The checksums of modules in go.sum (golang.org/x/mod/sumdb/dirhash). All content is unpacked and verified while it is hashed. */
 import { createHash, type Hash } from 'node:crypto'
 import type { Bytes } from '../../protocol/ports.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { readEntries, type ZipVisitor } from '../archive/zip-content.js'
 import type { ZipCopy } from '../archive/zip-copy.js'
@@ -36,12 +37,25 @@ export async function filesSum(bytes: Bytes, files: readonly ZipCopy[], signal: 
   const sums = new EntrySums()
   const entries = files.map(({ entry }) => entry)
   await readEntries(bytes, entries, sums, signal)
-  return hash1(files.map(({ name, entry }) => ({ name, sum: sums.of(entry) })))
+  // The lines are in byte order of the names.
+  const ordered: (ZipCopy & { order: string })[] = []
+  for (const { name, entry } of files) {
+    ordered.push({ name, entry, order: Buffer.from(name).toString('latin1') })
+    if (pace.isDue) await pace.rest()
+  }
+  ordered.sort((a, b) => (a.order < b.order ? -1 : a.order > b.order ? 1 : 0))
+  const hash = createHash('sha256')
+  for (const { name, entry } of ordered) {
+    hash.update(lineOf(name, sums.of(entry)))
+    if (pace.isDue) await pace.rest()
+  }
+  return `h1:${hash.digest('base64')}`
 }
 
 /** 'h1:…' of a go.mod file, as in the 'version/go.mod' lines of go.sum. */
 export function goModSum(goMod: Uint8Array): string {
-  return hash1([{ name: 'go.mod', sum: createHash('sha256').update(goMod).digest('hex') }])
+  const line = lineOf('go.mod', createHash('sha256').update(goMod).digest('hex'))
+  return `h1:${createHash('sha256').update(line).digest('base64')}`
 }
 
 class EntrySums implements ZipVisitor {
@@ -65,12 +79,7 @@ class EntrySums implements ZipVisitor {
   }
 }
 
-/** Hashes the lines that sha256sum would print, in byte order of the names. */
-function hash1(sums: { name: string; sum: string }[]): string {
-  const lines = sums
-    .map(({ name, sum }) => ({ order: Buffer.from(name).toString('latin1'), line: `${sum}  ${name}\n` }))
-    .sort((a, b) => (a.order < b.order ? -1 : a.order > b.order ? 1 : 0))
-  const hash = createHash('sha256')
-  for (const { line } of lines) hash.update(line)
-  return `h1:${hash.digest('base64')}`
+/** The line that sha256sum would print. */
+function lineOf(name: string, sum: string): string {
+  return `${sum}  ${name}\n`
 }
