@@ -4,6 +4,7 @@
  */
 import type { PackageIdentity } from './format/upstream.js'
 import type { Arrival } from './kinds/arrival.js'
+import type { AWAY } from './kinds/checks.js'
 import type { Bytes, OriginCheck, PageRequest, Principal, Upload, WriteOptions } from './ports.js'
 import type {
   FileRecord,
@@ -53,6 +54,11 @@ export interface Repository {
   fileOrArrival?(path: string): Promise<FileRecord | Arrival | undefined>
   /** How fresh the data of a package is. Only for data that can be outdated: in remote repositories, also through virtual ones. */
   freshness?(name: string, reference?: string): UpstreamFreshness | undefined
+  /**
+   * Waits for one of this repository's answers as a client who can do without it: not long, and hardly at all while the origin has problems.
+   * Remote repositories only.
+   */
+  unlessAway?<T>(answer: Promise<T>): Promise<T | typeof AWAY>
   /** Asks the origin about a package, or one reference of it, unless that happened recently. The answer is recorded when this resolves. */
   renew?(name: string, reference?: string): Promise<OriginCheck>
   /**

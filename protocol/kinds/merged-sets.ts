@@ -7,7 +7,7 @@ import { RegistryError } from '../errors.js'
 import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../format/index-set.js'
 import type { VersionRecord } from '../records.js'
 import type { Repository } from '../repository.js'
-import { AWAY, isOutage, unlessLate } from './checks.js'
+import { AWAY, isOutage } from './checks.js'
 import type { ListedFiles } from './listed-files.js'
 
 export interface MergedSetsParts {
@@ -55,10 +55,12 @@ export class MergedSets {
     const answers = await Promise.all(
       this.#remote.map(async (member) => {
         const asked = this.#ask(member, set)
-        const answer = await (addsNothing(before, member) ? unlessLate(asked) : asked).catch((error: unknown) => {
-          if (before || isOutage(error)) return AWAY
-          throw error
-        })
+        const answer = await ((addsNothing(before, member) && member.unlessAway?.(asked)) || asked).catch(
+          (error: unknown) => {
+            if (before || isOutage(error)) return AWAY
+            throw error
+          },
+        )
         return { member, answer }
       }),
     )

@@ -23,7 +23,7 @@ import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
 import type { Absences } from './absences.js'
 import type { Arrival } from './arrival.js'
-import { AWAY, type HeldState, OriginChecks, type OriginInquiry, RETRY_MS } from './checks.js'
+import { AWAY, type HeldState, OriginChecks, type OriginInquiry, RETRY_MS, unlessLate } from './checks.js'
 import { frozenOrigin } from './frozen-origin.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { ListingCache } from './listings.js'
@@ -50,6 +50,8 @@ export interface RemoteParts {
 const REMEMBERED = 100_000
 const REMEMBERED_OFFLINE = 1000
 const TTL_MS = 60_000
+/** An answer from the cache comes within this time. */
+const CACHED_MS = 100
 const ABSENT_MS = 60_000
 /** Maximum size of a listing without versions, in bytes. */
 const LONGEST_EMPTY = 16 * 1024
@@ -128,6 +130,11 @@ export class RemoteRepository extends RecordedRepository {
 
   freshness(name: string, reference?: string): UpstreamFreshness | undefined {
     return this.#checks.freshness(keyOf(this.#askedFor(name), this.#looksUp ? reference : undefined))
+  }
+
+  async unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
+    const cached = await unlessLate(answer, CACHED_MS).catch((): typeof AWAY => AWAY)
+    return cached === AWAY ? this.#checks.unlessAway(answer) : cached
   }
 
   override stamp(name: string, reference?: string): string | Promise<string> {

@@ -18,6 +18,7 @@ import {
 } from '../rules/reason.js'
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
+import type { AWAY } from './checks.js'
 import { UNKNOWN } from './recorded.js'
 
 /** Counts the versions of a package that may be used. */
@@ -145,6 +146,10 @@ export class ScreenedRepository implements SingleRepository {
 
   freshness(name: string, reference?: string): UpstreamFreshness | undefined {
     return this.#inner.freshness?.(name, reference)
+  }
+
+  unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
+    return this.#inner.unlessAway?.(answer) ?? answer
   }
 
   async renew(name: string, reference?: string): Promise<OriginCheck> {

@@ -11,7 +11,7 @@ import type { Bytes, PageRequest } from '../ports.js'
 import type { FileRecord, HeldFile, Package, RepositoryRecord, VersionRecord } from '../records.js'
 import type { Repository, UpstreamFreshness } from '../repository.js'
 import type { Arrival } from './arrival.js'
-import { AWAY, isOutage, unlessLate } from './checks.js'
+import { AWAY, isOutage } from './checks.js'
 import { guardingNames, isKnownUpstream } from './enclosing.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import { UNKNOWN } from './recorded.js'
@@ -270,10 +270,7 @@ export class VirtualRepository implements Repository {
   /** A member that fails or hangs is passed over if its indexes say that it lacks the file. */
   async #unlessListedLater<T>(member: Repository, path: string, answer: Promise<T>): Promise<T | undefined> {
     if (!this.#sets || member === this.#remote.at(-1)) return answer
-    const soon = await unlessLate(answer).catch((error: unknown): typeof AWAY => {
-      if (isOutage(error)) return AWAY
-      throw error
-    })
+    const soon = await (member.unlessAway?.(answer) ?? answer)
     if (soon !== AWAY) return soon
     // Lists that cannot be read say nothing, and the client gets the member's own answer.
     return (await this.#sets.isListedLater(member, path).catch(() => false)) ? undefined : answer

@@ -6,6 +6,7 @@
 import { GrantIndex } from '../access/grants.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Metadata, PageRequest } from '../ports.js'
+import { pace } from '../reading/pace.js'
 import {
   type AccessKind,
   type AccessRecords,
@@ -28,6 +29,8 @@ import { type Rows, rowKey, type Tables } from './rows.js'
 import { VersionLists } from './version-lists.js'
 
 const NAMES_REMEMBERED = 100_000
+/** The bounds of a group of versions that are read together. */
+const [FIRST_ROWS, MOST_ROWS, GROUP_CHARACTERS] = [8, 128, 512 * 1024]
 
 export class MetadataState implements Metadata {
   head: Position
@@ -219,8 +222,17 @@ export class MetadataState implements Metadata {
     for await (const { key, value } of this.#rows.scan('tag', scope, { name })) tags.push([key.sub, value.version])
     // A tag whose version was removed is kept for a restore, but not shown.
     const versions = [...new Set(tags.map(([, version]) => version))]
-    const rows = await Promise.all(versions.map((version) => this.#rows.get(rowKey('version', scope, name, version))))
-    const removed = new Set(versions.filter((_, i) => rows[i]?.removedAt !== undefined))
+    const removed = new Set<string>()
+    // The size of the entries is unknown, so the groups begin small and grow while the entries are.
+    for (let at = 0, count = FIRST_ROWS; at < versions.length; ) {
+      const group = versions.slice(at, at + count)
+      const rows = await Promise.all(group.map((version) => this.#rows.get(rowKey('version', scope, name, version))))
+      for (const row of rows) if (row?.removedAt !== undefined) removed.add(row.version)
+      const characters = rows.reduce((sum, row) => sum + (row?.meta.length ?? 0), 0)
+      at += count
+      count = characters < GROUP_CHARACTERS ? Math.min(2 * count, MOST_ROWS) : FIRST_ROWS
+      if (at < versions.length && pace.isDue) await pace.rest()
+    }
     return Object.fromEntries(tags.filter(([, version]) => !removed.has(version)))
   }
 
