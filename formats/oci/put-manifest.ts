@@ -170,8 +170,12 @@ export async function checkReferences(
     if (pace.isDue) await pace.rest()
     const blob = await repository.file(blobPath(name, digest))
     const found = blob ?? (await returning.addBlob(digest))
-    if (!found || (blob && (await call.target().hasLost(blob))))
-      throw failure('missing', 'MANIFEST_BLOB_UNKNOWN', `The blob ${digest} is not in ${name}; push it first`)
+    if (!found) throw failure('missing', 'MANIFEST_BLOB_UNKNOWN', `The blob ${digest} is not in ${name}; push it first`)
+    if (blob && (await call.target().hasLost(blob))) {
+      // A node tells its clients that it has the blob, so they do not send it there.
+      const sentence = `The primary has lost the bytes of the blob ${digest}; push the image to the primary itself, not through a node`
+      throw failure('missing', 'MANIFEST_BLOB_UNKNOWN', sentence)
+    }
     if (found.size !== size)
       throw failure('invalid', 'MANIFEST_INVALID', `The blob ${digest} has ${found.size} bytes, not ${size}`)
     if (blob) present.push(blob)

@@ -97,9 +97,7 @@ export class RemoteRepository extends RecordedRepository {
   ) {
     super(record, metadata, blobs, nameOf)
     const isFrozen = parts && record.snapshot && !plain
-    this.#parts = isFrozen
-      ? { ...parts, origin: frozenOrigin(parts.origin, metadata, parts.upstream), absences: undefined }
-      : parts
+    this.#parts = isFrozen ? { ...parts, origin: frozenOrigin(parts.origin, metadata, parts.upstream) } : parts
     if (plain) this.#replaced = plain.#replaced
     else if (this.#lists && !record.snapshot) this.#replaced = new ReplacedNotes(metadata, record.scope)
     this.#nameOf = nameOf

@@ -56,4 +56,24 @@ describe('a virtual Maven repository with two upstreams', () => {
     const atPrimary = (name: string) => statusOf(fleet.primaryUrl, pom(name, '1'))
     assert.deepEqual([await atPrimary('rope'), await atPrimary('unasked')], [200, 503])
   })
+
+  it('a node without the primary serves a snapshot’s cached file of the second upstream', async () => {
+    const [first, second] = [await scriptedUpstream(status(404)), open]
+    second.answer('/tool.bin', bytes(Buffer.from('tool')))
+    for (const [key, { url }] of Object.entries({ first, second }))
+      await create(key, { format: 'generic', repo_type: 'remote', upstream_url: url })
+    await create('files', { format: 'generic', repo_type: 'virtual', members: ['first', 'second'] })
+    const read = async (at: string | undefined, key: string) => (await fetch(`${at}/repository/${key}/tool.bin`)).text()
+    try {
+      assert.equal(await read(fleet.primaryUrl, 'files'), 'tool')
+      await fleet.api('POST', '/api/v1/repositories/files/snapshots', { name: 'frozen' })
+      await until(async () => (await read(fleet.nodeUrls[0], 'frozen')) === 'tool')
+    } finally {
+      await first.close()
+    }
+    await fleet.stopNode(0)
+    await fleet.stopPrimary()
+    await fleet.startNode(0)
+    assert.equal(await read(fleet.nodeUrls[0], 'frozen'), 'tool')
+  })
 })
