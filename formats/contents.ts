@@ -35,7 +35,8 @@ const SUMMED = 16 * 1024 * 1024
 /** Ends a walk early. */
 const ENOUGH = new Error('enough was read')
 
-export function archiveReader(): ArchiveReader {
+/** `readMs`: how long one archive may be read. */
+export function archiveReader(readMs: number = READ_MS): ArchiveReader {
   const lists = new LRUCache<string, ArchiveListing>({ maxSize: KEPT, sizeCalculation: costOf })
   const queue = new FairQueue(AT_ONCE)
   const keyOf = ({ digest, name }: ArchiveFile, withSums: boolean) => `${digest} ${withSums} ${name}`
@@ -44,19 +45,24 @@ export function archiveReader(): ArchiveReader {
       const key = keyOf(file, withSums)
       const known = lists.get(key)
       if (known) return known
-      const listing = await queue.run(file.client ?? '', () => list(file, signal, withSums))
+      const listing = await queue.run(file.client ?? '', () => list(file, signal, withSums, readMs))
       if (listing?.isComplete) lists.set(key, listing)
       return listing
     },
     read: async (file, path, most, signal) => {
       const known = lists.get(keyOf(file, false))
       if (known && !known.entries.some((entry) => entry.path === path)) return undefined
-      return queue.run(file.client ?? '', () => read(file, path, most, signal))
+      return queue.run(file.client ?? '', () => read(file, path, most, signal, readMs))
     },
   }
 }
 
-async function list(file: ArchiveFile, signal: AbortSignal, withSums: boolean): Promise<ArchiveListing | undefined> {
+async function list(
+  file: ArchiveFile,
+  signal: AbortSignal,
+  withSums: boolean,
+  readMs: number,
+): Promise<ArchiveListing | undefined> {
   const entries: ArchiveEntry[] = []
   let paths = 0
   const visitor: EntryVisitor = {
@@ -72,7 +78,7 @@ async function list(file: ArchiveFile, signal: AbortSignal, withSums: boolean): 
       if (entry && bytes.length === size) entry.sum = createHash('sha256').update(bytes).digest('base64url')
     },
   }
-  const late = deadline(READ_MS, signal)
+  const late = deadline(readMs, signal)
   try {
     const isArchive = await walk(file, visitor, late)
     return isArchive ? { entries, isComplete: true } : undefined
@@ -87,6 +93,7 @@ async function read(
   path: string,
   most: number,
   signal: AbortSignal,
+  readMs: number,
 ): Promise<EntryBeginning | undefined> {
   let found: EntryBeginning | undefined
   let passed = 0
@@ -100,7 +107,7 @@ async function read(
       throw ENOUGH
     },
   }
-  const late = deadline(READ_MS, signal)
+  const late = deadline(readMs, signal)
   try {
     await walk(file, visitor, late)
   } catch (error) {

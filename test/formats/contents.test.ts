@@ -14,6 +14,8 @@ import { assembled, rpmHeader } from '../support/rpm-package.js'
 import { type Entry, tar, tgz } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 
+/** A busy machine must not end a list before the limit that is tested. */
+const UNHURRIED_MS = 600_000
 const { signal } = new AbortController()
 const FILES: Entry[] = [
   { name: './package/index.js', content: 'let x\n' },
@@ -58,7 +60,7 @@ describe('an archive', () => {
   ]
   for (const [kind, name, bytes, expected] of archives)
     it(`lists and reads its entries: ${kind}`, async () => {
-      const reader = archiveReader()
+      const reader = archiveReader(UNHURRIED_MS)
       const file = fileOf(name, bytes)
       const listing = (await reader.list(file, signal)) ?? assert.fail('no archive')
       const files = listing.entries.filter(({ isFile }) => isFile)
@@ -80,7 +82,7 @@ describe('an archive', () => {
       { name: 'lib', type: '2', target: '/usr/lib' },
       { name: 'lib/systemd/a\\x2db', content: 'x' },
     ])
-    const { entries } = (await archiveReader().list(fileOf('layer', layer), signal)) ?? assert.fail()
+    const { entries } = (await archiveReader(UNHURRIED_MS).list(fileOf('layer', layer), signal)) ?? assert.fail()
     assert.deepEqual(
       entries.map(({ path, isFile }) => [path, isFile]),
       [
@@ -95,7 +97,7 @@ describe('an archive', () => {
     const bomb = fileOf('bomb.gz', gzipSync(Buffer.alloc(100 * 1024 * 1024)))
     // On a busy machine, the reader's time may be up first. Then the list is incomplete.
     const listWhole = async () => {
-      while ((await archiveReader().list(bomb, signal))?.isComplete === false);
+      while ((await archiveReader(UNHURRIED_MS).list(bomb, signal))?.isComplete === false);
     }
     await assert.rejects(listWhole(), { code: 'archive_too_large' })
   })
@@ -103,31 +105,37 @@ describe('an archive', () => {
   it('a truncated archive is refused', async () => {
     const whole = tgz([{ name: 'a', content: Buffer.from(Array.from({ length: 5000 }, (_, i) => (i * 7919) % 251)) }])
     for (const end of [20, whole.length >> 1, whole.length - 9])
-      await assert.rejects(archiveReader().list(fileOf('a.tgz', whole.subarray(0, end)), signal), { kind: 'invalid' })
+      await assert.rejects(archiveReader(UNHURRIED_MS).list(fileOf('a.tgz', whole.subarray(0, end)), signal), {
+        kind: 'invalid',
+      })
   })
 
   it('a file is recognised as an archive by its first bytes, not by its name', async () => {
     for (const text of ['', 'plain', 'x'.repeat(2000)])
-      assert.equal(await archiveReader().list(fileOf('a.tgz', Buffer.from(text)), signal), undefined)
+      assert.equal(await archiveReader(UNHURRIED_MS).list(fileOf('a.tgz', Buffer.from(text)), signal), undefined)
   })
 
   it('the list of an archive ends after 50,000 entries, and says that it is incomplete', async () => {
     const one = tar([{ name: 'a' }], Buffer.alloc(0))
     const many = Buffer.concat([...Array.from({ length: 50_001 }, () => one), Buffer.alloc(1024)])
-    const { entries, isComplete } = (await archiveReader().list(fileOf('a.tar', many), signal)) ?? assert.fail()
+    const { entries, isComplete } =
+      (await archiveReader(UNHURRIED_MS).list(fileOf('a.tar', many), signal)) ?? assert.fail()
     assert.deepEqual([entries.length, isComplete], [50_000, false])
-    await assert.rejects(archiveReader().read(fileOf('a.tar', many), 'none', 10, signal), { kind: 'too_large' })
+    await assert.rejects(archiveReader(UNHURRIED_MS).read(fileOf('a.tar', many), 'none', 10, signal), {
+      kind: 'too_large',
+    })
   })
 
   it('the list of an archive also ends after eight million characters of paths', async () => {
     const one = tar([{ name: 'x', type: 'L', content: 'a'.repeat(4000) }, { name: 'a' }], Buffer.alloc(0))
     const many = Buffer.concat([...Array.from({ length: 2001 }, () => one), Buffer.alloc(1024)])
-    const { entries, isComplete } = (await archiveReader().list(fileOf('a.tar', many), signal)) ?? assert.fail()
+    const { entries, isComplete } =
+      (await archiveReader(UNHURRIED_MS).list(fileOf('a.tar', many), signal)) ?? assert.fail()
     assert.deepEqual([entries.length, isComplete], [2000, false])
   })
 
   it('a client that looks into many archives does not keep others waiting', async () => {
-    const reader = archiveReader()
+    const reader = archiveReader(UNHURRIED_MS)
     const stuck = { ...fileOf('a.tar', tar(FILES)), client: 'greedy', open: () => new Promise<Bytes>(() => {}) }
     for (let i = 0; i < 6; i++) void reader.read(stuck, 'none', 10, signal)
     const file = { ...fileOf('a.tar', tar(FILES)), client: 'modest' }
