@@ -115,7 +115,9 @@ async function create(
           ...(own ? [`The key is in ${vault.place}, too: keep that folder as safe as the primary.`] : []),
           ...(harmless > 0 ? [leftOutSentence(harmless)] : []),
           ...(lost.length > 0
-            ? ['The primary has lost these files, so the backup lacks them. Upload them again, or remove them:']
+            ? [
+                'The primary has lost these files, so the backup lacks them. Send them again with `cairn upload`, or remove them:',
+              ]
             : []),
           ...lost.map(({ repository, path }) => `  ${repository}/${path}`),
           ...(damaged.length > 0 ? [`Damaged at the primary, and left out: ${damaged.join(', ')}.`] : []),

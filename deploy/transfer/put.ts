@@ -124,7 +124,19 @@ class Sending {
   /** Whether the registry has these bytes at the path. Only asked for large files. */
   async #isThere(): Promise<boolean> {
     const reply = await this.#client.raw('HEAD', this.#urlPath, { accept: [401, 403, 404, 405] })
-    return reply.ok && reply.headers.get('x-checksum-sha256') === this.#digest
+    return reply.ok && reply.headers.get('x-checksum-sha256') === this.#digest && !(await this.#isLost())
+  }
+
+  /** A record may have outlived its bytes. The primary says so when it is offered the checksum; any other answer leaves the record as it is. */
+  async #isLost(): Promise<boolean> {
+    const headers = { 'x-checksum-deploy': 'true', 'x-checksum-sha256': this.#digest }
+    try {
+      await drain(await this.#client.raw('PUT', this.#urlPath, { headers, body: '' }))
+      return false
+    } catch (error) {
+      if (!(error instanceof RegistryError)) throw error
+      return error.code === 'bytes_lost'
+    }
   }
 
   /** Bytes that an earlier attempt has uploaded. The request names the digest, so only an attempt with the same bytes counts. */

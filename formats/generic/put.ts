@@ -66,8 +66,9 @@ async function deployByChecksum(call: FileCall, present: FileRecord | undefined)
   const isHere =
     known &&
     (['sha256', 'sha1'] as const).every((name) => expected[name] === undefined || expected[name] === known[name])
-  if (!present || !isHere || (await call.target().hasLost(present)))
-    throw new RegistryError('missing', 'These bytes are not here; send them')
+  if (!present || !isHere) throw new RegistryError('missing', 'These bytes are not here; send them')
+  if (await call.target().hasLost(present))
+    throw new RegistryError('missing', 'These bytes were lost here; send them', { code: 'bytes_lost' })
   return storedReply(call, present, 201)
 }
 

@@ -97,6 +97,22 @@ describe('put', () => {
     assert.deepEqual(registry.files.get('/repository/files/f'), bytes)
   })
 
+  it('sends a large file again if the registry has its record, but has lost its bytes', async () => {
+    const bytes = randomBytes(2500)
+    const path = join(folder, 'f')
+    await writeFile(path, bytes)
+    registry.files.set('/repository/files/f', bytes)
+    let parts = 0
+    registry.intercept = ({ headers }, reply) => {
+      if (/^bytes \d/.test(headers['content-range'] ?? '')) parts++
+      if (!headers['x-checksum-deploy']) return false
+      reply.writeHead(404, { 'content-type': 'application/problem+json' }).end('{"code":"bytes_lost","detail":"Lost"}')
+      return true
+    }
+    await putFile(new Client({ url: registry.url, token: undefined }), '/repository/files/f', path, { partBytes: 1000 })
+    assert.equal(parts, 3)
+  })
+
   it('gives up when the registry accepts no more bytes', async () => {
     const path = join(folder, 'f')
     await writeFile(path, randomBytes(2500))

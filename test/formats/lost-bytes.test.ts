@@ -43,6 +43,8 @@ describe('a package whose bytes are lost', () => {
       const headers = { 'x-checksum-deploy': 'true', 'x-checksum-sha256': sha256 }
       const offer = async () => (await ann(BASE + path, { method: 'PUT', headers })).status
       assert.equal(await offer(), 404, format)
+      if (format === 'generic')
+        assert.match(await (await ann(BASE + path, { method: 'PUT', headers })).text(), /bytes_lost/)
       await ann(BASE + path, { method: 'PUT', body })
       assert.equal(await offer(), 201, format)
     }
