@@ -15,7 +15,7 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import { ofUpstreams } from '../text/audit.js'
-import { readBody } from '../text/body.js'
+import { decodedBody, readBody } from '../text/body.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { longJson } from '../text/long-json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
@@ -29,7 +29,7 @@ const compress = promisify<Uint8Array, Buffer>(gzip)
 
 export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
   const { request, principal } = call
-  const sent = await readAuditedVersions(await readBody(request, AUDIT_BYTES), undefined, clientOf(request, principal))
+  const sent = await readAuditedVersions(decodedBody(request, AUDIT_BYTES), undefined, clientOf(request, principal))
   const versions = new Map(sent)
   const answers = await requestReports(call, BULK, [...versions.keys()], async (told) => {
     await pace.rest()

@@ -12,11 +12,11 @@ import type { HttpRequest } from '../../protocol/http/request.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Principal } from '../../protocol/ports.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import type { HeldFile, VersionRecord } from '../../protocol/records.js'
+import type { HeldFile, StoredBlob, VersionRecord } from '../../protocol/records.js'
 import type { PublishTarget } from '../../protocol/repository.js'
-import { singleChunk } from '../../protocol/runtime/chunks.js'
+import { collect } from '../../protocol/runtime/chunks.js'
 import { asRequest, type BareFilesOptions, refuseFailure } from '../packages/repositories/bare-files.js'
-import { readBill } from './uploaded.reader.js'
+import { BILL_BYTES, readBill } from './uploaded.reader.js'
 
 export interface AttachedBill {
   kind: BillKind
@@ -83,33 +83,32 @@ export async function attachBill(change: BillChange): Promise<{ id: string; kind
   if (!holder || !artifact)
     throw new RegistryError('conflict', 'The version has no file that a bill could be kept with')
   requireAccess(gate, principal, 'write', repository, artifact.path)
-  const { kind, digest, document } = await readBill(request.body, undefined, clientOf(request, principal))
+  const { signal } = request
+  // A document that turns out to be no bill gets no name, and the garbage collector removes it.
+  const stored = await target.receive(request.body, { limit: BILL_BYTES, signal })
+  const bytes = await view.repository.open({ ...stored, path: artifact.path })
+  const kind = await readBill(bytes.read(undefined, signal), undefined, clientOf(request, principal))
+  const { digest } = stored
   const images = await view.format?.images?.()
   if (images)
-    for (const sent of images.attach(holder, document, kind))
+    for (const sent of images.attach(holder, await collect(bytes.read(undefined, signal)), kind))
       refuseFailure(
         await change.handleFor(principal, asRequest(request, `/repository/${repository.key}`, sent, undefined)),
       )
-  else await addFile(change, target, holder, attachmentPath(artifact.path, digest, kind), document)
+  else await addFile(change, target, holder, attachmentPath(artifact.path, digest, kind), stored)
   return { id: idOfBill({ digest }), kind }
 }
 
 async function addFile(
-  { gate, view: { repository }, principal, request }: BillChange,
+  { gate, view: { repository }, principal }: BillChange,
   target: PublishTarget,
   { package: name, version }: VersionRecord,
   path: string,
-  document: Buffer,
+  { digest, size, root, hashes }: StoredBlob,
 ): Promise<void> {
   // Throws if no request could name the file.
   parsePath(`/${encodePath(path)}`)
   requireAccess(gate, principal, 'write', repository.record, path)
-  const { length } = document
-  const { digest, size, root, hashes } = await target.receive(singleChunk(document), {
-    limit: length,
-    length,
-    signal: request.signal,
-  })
   await changePackage({ repository, principal, target: () => target }, name, async () => {
     const attached = (await repository.version(name, version))?.files.filter(isAttachment) ?? []
     if (attached.some((file) => file.path === path)) return undefined

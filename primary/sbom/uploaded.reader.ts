@@ -7,16 +7,9 @@ import { checked } from '../../protocol/reading/checked.js'
 import { checkJsonBudget } from '../../protocol/reading/json-budget.js'
 import { reader } from '../../protocol/reading/reader.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
-import { sha256 } from '../../protocol/runtime/sha256.js'
-
-export interface UploadedBill {
-  kind: BillKind
-  digest: string
-  document: Buffer
-}
 
 const module = new URL('./uploaded.reader.js', import.meta.url)
-const mostBytes = 32 * 1024 * 1024
+export const BILL_BYTES = 32 * 1024 * 1024
 
 /** A schema for each entry would copy the list. */
 const named = z
@@ -35,15 +28,15 @@ const envelope = z.object({ payload: z.string() })
 const bundle = z.object({ dsseEnvelope: envelope })
 const statement = z.object({ predicate: z.custom(isObject) })
 
-/** Throws `invalid`, `too_large`. */
+/** Returns the standard that the bill follows. Throws `invalid`, `too_large`. */
 export const readBill = reader({
   module,
   what: 'The bill of materials',
-  mostBytes,
-  read(document: Buffer, _: undefined): UploadedBill {
+  mostBytes: BILL_BYTES,
+  read(document: Buffer, _: undefined): BillKind {
     const value = valueIn(document.toString().replace(/^\uFEFF/, ''), 'The bill of materials')
     const kind = checked(cyclonedx, value).data ? 'cyclonedx' : checked(spdx, value).data && 'spdx'
-    if (kind) return { kind, digest: sha256(document), document }
+    if (kind) return kind
     throw new RegistryError('invalid', 'The document is neither CycloneDX nor SPDX in JSON', { code: 'invalid_sbom' })
   },
 })
@@ -52,7 +45,7 @@ export const readBill = reader({
 export const readAttestedBill = reader({
   module,
   what: 'The attestation',
-  mostBytes,
+  mostBytes: BILL_BYTES,
   read(attestation: Buffer, _: undefined): Buffer {
     const outer = valueIn(attestation, 'The attestation')
     const signed = checked(bundle, outer).data?.dsseEnvelope ?? checked(envelope, outer).data
