@@ -71,7 +71,7 @@ async function renderFolder(repository: Repository, name: string): Promise<Rende
   const plugins: PluginEntry[] = []
   for await (const { meta, files } of repository.versions(name)) {
     const entry = readEntry(meta)
-    if (entry?.packaging !== undefined) described.push({ version: { files: files }, entry })
+    if (entry?.packaging !== undefined) described.push({ version: { files }, entry })
     const plugin = readPlugin(meta)
     // When two members have a plugin for the same prefix, the first member wins, as for packages.
     if (plugin && !plugins.some(({ prefix }) => prefix === plugin.prefix)) plugins.push(plugin)

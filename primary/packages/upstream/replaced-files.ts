@@ -22,7 +22,7 @@ export interface ReplacedFilesParts {
   by: string
 }
 
-/** By path. undefined: the index does not contradict the file. */
+/** The keys are paths. undefined: the index does not contradict the file. */
 type ComparedFiles = Map<string, ReplacedFile | undefined>
 
 const SUM = /^[0-9a-f]{32,128}$/i
