@@ -71,7 +71,7 @@ describe('the text of a list', () => {
     assert.equal(digests[0], digests[1])
   })
 
-  it('is read with pauses if a package has megabytes of it', async () => {
+  it('a list is read with pauses if one package has megabytes of it', async () => {
     const list = new ListText({ separator: ',', isCompressed: true })
     const entries = ['a', 'b'.repeat(9 * 1024 * 1024), 'c', 'd']
     for (const entry of entries) list.set(entry.slice(0, 1), [entry])

@@ -145,7 +145,7 @@ const DEBIAN_SOURCE: RebuiltPackage = {
 }
 
 describe('a file that the upstream has replaced', () => {
-  it('is fetched again if it belongs to a Debian source package', async () => {
+  it('a replaced file of a Debian source package is fetched again', async () => {
     await fleet.repository('far', 'debian', { type: 'remote', upstream: upstream.url })
     for (const build of ['first', 'second']) {
       publish(DEBIAN_SOURCE, build)
