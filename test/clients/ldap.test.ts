@@ -10,7 +10,7 @@ import type { Browser, Page } from 'playwright-core'
 import { cairn } from '../deploy/scripted.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
-import { dnOf, GROUPS, PEOPLE, READER, SLAPD, type TestSlapd, testSlapd } from '../support/slapd.js'
+import { dnOf, GROUPS, READER, SLAPD, settingsFor, type TestSlapd, testSlapd } from '../support/slapd.js'
 import { CHROMIUM, openBrowser, visit } from './chromium.js'
 import { missing } from './client.js'
 
@@ -54,7 +54,7 @@ describe('log-in with the password of a directory', SKIP, () => {
     fetch(`${url}/api/v1/auth/me`, { headers: { authorization: `Basic ${btoa(`bob:${PASSWORD}`)}` } })
 
   it('the directory is set up from a file, if it works', async () => {
-    const settings = { urls: [corp.ldaps], ca: corp.ca, ...READER, user_base: PEOPLE, group_base: GROUPS }
+    const settings = { ...settingsFor(corp), group_base: GROUPS }
     const file = join(fleet.dir, 'corp.json')
     await writeFile(file, JSON.stringify({ ...settings, bind_password: 'wrong' }))
     const refused = await run('provider', 'add', 'corp', '--kind', 'ldap', '--settings', file)
@@ -84,7 +84,7 @@ describe('log-in with the password of a directory', SKIP, () => {
       ['*', PASSWORD],
     ] as const)
       await logIn(user, password, async (page) => void words.push(await alert(page)))
-    assert.equal(new Set(words).size, 1)
+    assert.deepEqual(words, Array(3).fill('User name or password is wrong.'))
   })
 
   it('the session ends at once, also at a node, when the user is removed from the directory', async () => {

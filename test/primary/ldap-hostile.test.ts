@@ -43,7 +43,7 @@ describe('a faulty directory server', () => {
             [EXTENDED],
           )
         },
-        { allow_plain: false },
+        { allow_plain: false, timeout_seconds: 3 },
       )
   })
 
@@ -89,6 +89,7 @@ describe('a faulty directory server', () => {
         async (ask) => {
           assert.match(await ask(), /^unavailable|no_answer$/, hex)
         },
+        { timeout_seconds: 1 },
       )
   })
 
@@ -99,6 +100,7 @@ describe('a faulty directory server', () => {
         async (ask) => {
           assert.equal(await ask(), 'no_answer')
         },
+        { timeout_seconds: 1 },
       )
     await served(
       (asked) => (asked.operation === SEARCH ? null : result(asked)),
@@ -221,7 +223,7 @@ describe('a faulty directory server', () => {
       await served(
         (asked) => (asked.operation === SEARCH ? said(asked) : result(asked)),
         async (_, __, provider) => {
-          const outcome = await reasonOf(provider.sync?.(true, AbortSignal.timeout(5_000)))
+          const outcome = await reasonOf(provider.sync?.(true, AbortSignal.timeout(60_000)))
           assert.equal(outcome, reason)
           assert.deepEqual(changed, [])
         },
@@ -247,14 +249,14 @@ async function served(
     const settings = ldap.settings.parse({
       urls: [server.url],
       allow_plain: true,
-      timeout_seconds: 1,
+      timeout_seconds: 10,
       bind_dn: 'cn=reader,dc=corp,dc=test',
       bind_password: 'the password of who searches',
       user_base: 'ou=people,dc=corp,dc=test',
       ...more,
     })
     const provider = ldap.open('corp', settings, own)
-    const ask = () => reasonOf(provider.password?.('ann', PASSWORD, AbortSignal.timeout(5_000)))
+    const ask = () => reasonOf(provider.password?.('ann', PASSWORD, AbortSignal.timeout(60_000)))
     await work(ask, server, provider)
   } finally {
     await server.close()

@@ -14,7 +14,7 @@ import { testIdentity } from '../support/identity.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { freePort } from '../support/ports.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
-import { dnOf, GROUPS, PEOPLE, READER, SLAPD, type TestSlapd, testSlapd } from '../support/slapd.js'
+import { dnOf, GROUPS, PEOPLE, SLAPD, settingsFor, type TestSlapd, testSlapd } from '../support/slapd.js'
 import { forbiddenUpstream } from '../support/upstream.js'
 
 const PASSWORD = 'correct horse'
@@ -57,7 +57,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
         kind: 'ldap',
         title: key,
         enabled: true,
-        settings: { ...usual(corp), ...settings },
+        settings: { ...settingsFor(corp), ...settings },
       })
     const login = async (user: string, password = PASSWORD) => {
       await accounts.signIn(user, password)
@@ -107,7 +107,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
           JSON.stringify(password),
         )
       const signal = AbortSignal.timeout(5_000)
-      const provider = ldap.open('x', ldap.settings.parse(usual(corp)), world.parts)
+      const provider = ldap.open('x', ldap.settings.parse(settingsFor(corp)), world.parts)
       for (const password of ['', ' ', '\0'])
         assert.equal(await provider.password?.('ann', password, signal), undefined, JSON.stringify(password))
     } finally {
@@ -154,7 +154,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
   })
 
   it('needs no search account if users may read their own entries', async () => {
-    const { bind_dn: _, bind_password: __, ...rest } = usual(corp)
+    const { bind_dn: _, bind_password: __, ...rest } = settingsFor(corp)
     const settings = { ...rest, user_dn: `uid={user},${PEOPLE}`, group_base: GROUPS }
     await world.providers.create({ key: 'own', kind: 'ldap', title: 'own', enabled: true, settings })
     assert.equal((await world.login('ann')).groups.includes('eng'), true)
@@ -218,7 +218,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
   })
 
   it('is refused if its certificate is not valid for it', async () => {
-    const strangers = { ...usual(corp), ca: undefined }
+    const strangers = { ...settingsFor(corp), ca: undefined }
     for (const urls of [[corp.ldaps], [corp.ldap]])
       assert.equal(await reasonOf(world.configure({ ...strangers, urls })), 'certificate_refused')
     for (const certificate of [{ isOver: true }, { host: 'other.test' }]) {
@@ -353,9 +353,9 @@ describe('an LDAP directory', missing(SLAPD), () => {
     const [dead, hung] = [await freePort(), await hanging()]
     try {
       const urls = [`ldaps://127.0.0.1:${dead}`, `ldaps://127.0.0.1:${hung.port}`, corp.ldaps]
-      const settings = ldap.settings.parse({ ...usual(corp), urls, timeout_seconds: 1 })
+      const settings = ldap.settings.parse({ ...settingsFor(corp), urls, timeout_seconds: 4 })
       const provider = ldap.open('corp', settings, world.parts)
-      assert.equal((await provider.password?.('ann', PASSWORD, AbortSignal.timeout(9_000)))?.subject, ANN)
+      assert.equal((await provider.password?.('ann', PASSWORD, AbortSignal.timeout(60_000)))?.subject, ANN)
     } finally {
       await hung.close()
     }
@@ -439,7 +439,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
         const found = await world.providers.test('corp', `u${i}`)
         await world.federation.admit(found ?? assert.fail())
       }
-      const settings = { ...usual(corp), user_filter: '(&(uid={user})(|(uid=u1)(uid=u10)))' }
+      const settings = { ...settingsFor(corp), user_filter: '(&(uid={user})(|(uid=u1)(uid=u10)))' }
       await world.providers.update('corp', { settings })
       await assert.rejects(world.providers.sync('corp', false), {
         kind: 'conflict',
@@ -463,7 +463,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
       await assert.rejects(world.providers.sync('corp', true), { kind: 'unavailable' })
       await corp.start()
       assert.equal(world.user('ann').disabled, false)
-      const gone = { ...usual(corp), user_filter: '(&(uid={user})(uid=zz))', deactivate: false }
+      const gone = { ...settingsFor(corp), user_filter: '(&(uid={user})(uid=zz))', deactivate: false }
       await world.providers.update('corp', { settings: gone })
       assert.deepEqual(await world.providers.sync('corp', false), { ...NOTHING, accounts: 2 })
       await world.providers.update('corp', { settings: { ...gone, deactivate: true } })
@@ -564,10 +564,6 @@ const COMPANY: Record<string, string[]> = {
 function active(uid: string, control: number, guid: string) {
   const more = ['objectClass: user', 'objectCategory: person', `sAMAccountName: ${uid}`]
   return { uid, password: PASSWORD, more: [...more, `userAccountControl: ${control}`, `objectGUID:: ${guid}`] }
-}
-
-function usual({ ldaps, ca }: TestSlapd) {
-  return { urls: [ldaps], ca, ...READER, user_base: PEOPLE }
 }
 
 /** Accepts connections and never answers. */

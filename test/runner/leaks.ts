@@ -1,10 +1,11 @@
-/** Looks for the secrets that a run used in what primaries and nodes logged meanwhile. */
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+/** Reads what primaries and nodes logged during a run: looks for the secrets that the run used, and for the cause of a failure. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
 import { isTokenText } from '../../protocol/access/token.js'
 
 const MOST_SHOWN = 20
+const MOST_CHARACTERS = 400
 const folder = join(packageRoot(), 'coverage', 'heard')
 
 /** What tests need in their environment to keep logs and secrets. `isContinued`: beside those of an earlier run. */
@@ -32,8 +33,16 @@ export function isWithoutLeaks(): boolean {
   process.stdout.write(
     `${secrets.size} secrets were used; ${leaks.length} lines of ${mebibytes.toFixed(1)} MiB of logs hold one\n`,
   )
-  for (const line of leaks.slice(0, MOST_SHOWN)) process.stdout.write(`  ${line.slice(0, 400)}\n`)
+  for (const line of leaks.slice(0, MOST_SHOWN)) process.stdout.write(`  ${line.slice(0, MOST_CHARACTERS)}\n`)
   return leaks.length === 0 && logs.length > 0
+}
+
+/** The last warnings and errors that were logged in a process of tests. */
+export function warningsOf(pid: number | undefined): string {
+  const path = join(folder, `${pid}.log`)
+  const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : []
+  const warnings = lines.filter((line) => /^\{"level":[456]0,/.test(line)).slice(-MOST_SHOWN)
+  return warnings.map((line) => `${line.slice(0, MOST_CHARACTERS)}\n`).join('')
 }
 
 function read(ending: string): string[] {

@@ -6,11 +6,15 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
+import { warningsOf } from './leaks.js'
 import { isLong } from './long.js'
 import type { FileReport } from './reporter.js'
 
-/** More than there are processors: much of a test's time is spent waiting. */
-const AT_ONCE = 3 * availableParallelism()
+/**
+ * More than there are processors: much of a test's time is spent waiting. Long tests start many processes each, and too many of those
+ * make the product miss its own deadlines.
+ */
+const AT_ONCE = { quick: 3 * availableParallelism(), long: 2 * availableParallelism() }
 /** Tells only a hang, on the slowest machine too. */
 const TIMEOUT_MS = 1_800_000
 const MOST_OUTPUT = 20_000
@@ -42,13 +46,15 @@ export async function runFiles(files: string[], { env, stop, onEnd }: TestRun): 
       env,
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: TIMEOUT_MS,
+      // Linux shares the processors among sessions. In one session, all tests together would get as much as a single client.
+      detached: true,
     })
     let output = ''
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => {
         output = (output + text).slice(-MOST_OUTPUT)
       })
-    const end = (): boolean => child.kill()
+    const end = (): boolean => child.pid !== undefined && process.kill(-child.pid)
     stop.addEventListener('abort', end)
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
     stop.removeEventListener('abort', end)
@@ -58,10 +64,10 @@ export async function runFiles(files: string[], { env, stop, onEnd }: TestRun): 
     if (unfinished !== undefined || (code !== 0 && reports.every(({ failures }) => failures.length === 0)))
       reports.push(withoutReport(unfinished ?? members.join(' '), `The process ended with ${signal ?? code}.`))
     // Only a failure makes it worth reading what the product and its clients wrote.
-    if (reports.some(({ failures }) => failures.length > 0)) process.stdout.write(output)
+    if (reports.some(({ failures }) => failures.length > 0)) process.stdout.write(output + warningsOf(child.pid))
     return reports
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, runNext))
+  await Promise.all(Array.from({ length: files.every(isLong) ? AT_ONCE.long : AT_ONCE.quick }, runNext))
   await rm(folder, { recursive: true, force: true })
 }
 

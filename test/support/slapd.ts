@@ -53,6 +53,11 @@ export interface SlapdDraft {
   certificate?: { host?: string; isOver?: boolean }
 }
 
+/** The settings of a provider for this server. The timeout is the longest allowed, because a busy machine can miss the default. */
+export function settingsFor({ ldaps, ca }: TestSlapd) {
+  return { urls: [ldaps], ca, ...READER, user_base: PEOPLE, timeout_seconds: 10 }
+}
+
 export function dnOf(uid: string): string {
   return `uid=${dnValue(uid)},${PEOPLE}`
 }
