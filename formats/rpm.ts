@@ -9,7 +9,7 @@ import { eachVersion } from '../protocol/retention.js'
 import { advisories } from './rpm/advisories.js'
 import { bareFiles } from './rpm/bare-file.js'
 import { clients } from './rpm/clients.js'
-import { fieldsBefore } from './rpm/entry.js'
+import { firstFields } from './rpm/entry.js'
 import { putExtra, removeExtra } from './rpm/extras.js'
 import { facts } from './rpm/facts.js'
 import { indexSets } from './rpm/index-set.js'
@@ -47,7 +47,7 @@ export const rpm: Format = {
     path: () => undefined,
     mentioned: (path) => parseFileName(fileBeside(path) ?? '')?.name,
     compare: compareVersions,
-    licence: (meta) => (fieldsBefore(meta, 'dependencies') as { licence?: string }).licence,
+    licence: (meta) => (firstFields(meta) as { licence?: string }).licence,
   },
   bareFiles,
   imports: async () => (await import('./rpm/imported.js')).imports,

@@ -2,14 +2,14 @@
 
 import type { AdvisorySupport } from '../../protocol/format/advisories.js'
 import { stringIn } from '../text/json.js'
-import { fieldsBefore } from './entry.js'
+import { firstFields } from './entry.js'
 import { parseFileName } from './name.js'
 
 export const advisories: AdvisorySupport = {
   ecosystems: ['Red Hat', 'AlmaLinux', 'Rocky Linux', 'SUSE', 'openSUSE', 'Mageia', 'openEuler', 'Photon OS'],
   distribution: {
     knownAs: ({ package: name, version, meta }) => {
-      const source = parseFileName(stringIn(fieldsBefore(meta, 'dependencies').sourceRpm))
+      const source = parseFileName(stringIn(firstFields(meta).sourceRpm))
       const own = { package: name, version }
       if (!source || source.name === name) return [own]
       // The name of a file has no epoch. The source package usually has that of its binary packages.

@@ -3,8 +3,8 @@
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records.js'
 import { factsOf, KEPT_DEPENDENCIES, linksOf, objectsIn, textOr } from '../text/facts.js'
-import { isObject, type JsonObject } from '../text/json.js'
-import { fieldsBefore } from './entry.js'
+import type { JsonObject } from '../text/json.js'
+import { firstDependencies, firstFields } from './entry.js'
 
 const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
   ['requires', 'runtime'],
@@ -14,8 +14,8 @@ const KINDS: readonly (readonly [string, VersionDependencyKind])[] = [
 const SIGNS: Readonly<Record<string, string>> = { LT: '<', GT: '>', EQ: '=', LE: '<=', GE: '>=' }
 
 export function facts({ meta }: Manifest): VersionFacts {
-  const { summary, description, url, licence, packager, vendor, arch, dependencies } = fieldsBefore(meta, 'files')
-  const needed = isObject(dependencies) ? dependencies : {}
+  const { summary, description, url, licence, packager, vendor, arch } = firstFields(meta)
+  const needed = firstDependencies(meta, KEPT_DEPENDENCIES)
   const author = textOr(packager) ?? textOr(vendor)
   const platform = textOr(arch)
   return factsOf({
@@ -23,11 +23,7 @@ export function facts({ meta }: Manifest): VersionFacts {
     licence: textOr(licence),
     authors: author === undefined ? [] : [author],
     links: linksOf({ homepage: url }),
-    dependencies: KINDS.flatMap(([field, kind]) =>
-      objectsIn(needed[field])
-        .slice(0, KEPT_DEPENDENCIES)
-        .flatMap((one) => dependencyOf(one, kind)),
-    ),
+    dependencies: KINDS.flatMap(([field, kind]) => objectsIn(needed[field]).flatMap((one) => dependencyOf(one, kind))),
     platforms: platform === undefined || platform === 'noarch' ? [] : [platform],
     readme: textOr(description),
   })

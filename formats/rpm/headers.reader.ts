@@ -18,6 +18,13 @@ export interface Promised {
   headerBytes: number
 }
 
+/** The lists of a package leave the lane only as text, because half a million objects take long to copy. */
+export interface ReadPackage
+  extends Pick<RpmPackage, 'name' | 'epoch' | 'version' | 'release' | 'arch' | 'licence' | 'sourceRpm'> {
+  /** The whole `RpmPackage` as JSON. */
+  entry: string
+}
+
 /** In bytes: the lead and both headers together. */
 export const HEADERS_BYTES = 36 * 1024 * 1024
 
@@ -31,7 +38,7 @@ export const readHeaders = reader({
   module: new URL('./headers.reader.js', import.meta.url),
   what: 'The header of the package',
   mostBytes: HEADERS_BYTES,
-  read(bytes: Buffer, places: HeaderPlaces): { about: RpmPackage; promised: Promised } {
+  read(bytes: Buffer, places: HeaderPlaces): { about: ReadPackage; promised: Promised } {
     const [signature, main] = [headerIn(bytes.subarray(places.signature)), headerIn(bytes.subarray(places.main))]
     const digest = signature.text(SignatureTag.Sha256)
     if (digest !== '' && digest !== createHash('sha256').update(bytes.subarray(places.main)).digest('hex'))
@@ -41,10 +48,12 @@ export const readHeaders = reader({
       payload: payloadDigest(main),
       headerBytes: bytes.length - places.main,
     }
-    const about = describePackage(main, signature, { start: places.main, end: bytes.length })
+    const described = describePackage(main, signature, { start: places.main, end: bytes.length })
+    const entry = JSON.stringify(described)
     // Many tags can point to the same long text.
-    if (JSON.stringify(about).length > MAX_BODY_BYTES) throw pastLimit('The package', MAX_BODY_BYTES, 'metadata bytes')
-    return { about, promised }
+    if (entry.length > MAX_BODY_BYTES) throw pastLimit('The package', MAX_BODY_BYTES, 'metadata bytes')
+    const { name, epoch, version, release, arch, licence, sourceRpm } = described
+    return { about: { name, epoch, version, release, arch, licence, sourceRpm, entry }, promised }
   },
 })
 

@@ -19,7 +19,12 @@ export function isPartOfVersion(text: string): boolean {
   return text.length <= MAX_NAME && /^[\w.+~^]+$/.test(text)
 }
 
-export function pathOf({ name, version, release, arch }: RpmPackage): string {
+export function pathOf({
+  name,
+  version,
+  release,
+  arch,
+}: Pick<RpmPackage, 'name' | 'version' | 'release' | 'arch'>): string {
   return `${PACKAGES}/${name}-${version}-${release}.${arch}.rpm`
 }
 

@@ -15,8 +15,8 @@ import type { Repository } from '../../protocol/repository.js'
 import { bodyDigests, checkDigests, digestsOf, fileDigests, hashesFor, mergeDigests } from '../generic/digests.js'
 import { encodePath, refuseOtherBytes } from '../generic/record.js'
 import { readForm } from '../text/form.js'
+import type { ReadPackage } from './headers.reader.js'
 import { checkPackagePath, pathOf } from './name.js'
-import type { RpmPackage } from './package.js'
 import { RpmReader } from './reader.js'
 import { versionOf } from './version.js'
 
@@ -25,7 +25,7 @@ const FILE_LIMIT = 1024 ** 4
 const FORM_LIMITS = { parts: 100, header: 8192, fields: 64 * 1024 }
 
 interface Received {
-  about: RpmPackage
+  about: ReadPackage
   file: HeldFile
 }
 
@@ -46,7 +46,7 @@ export async function upload(call: RouteCall<unknown>): Promise<Reply> {
   const { request, principal } = call
   // A request without credentials is refused before its body is read, unless anybody may write to the whole repository.
   if (!principal.user) call.requireAccess('write', '')
-  const choosePath = (about: RpmPackage): string => {
+  const choosePath = (about: ReadPackage): string => {
     const path = pathOf(about)
     call.requireAccess('write', path)
     return path
@@ -67,7 +67,7 @@ export async function upload(call: RouteCall<unknown>): Promise<Reply> {
 async function receive(
   call: RouteCall<unknown>,
   { body, length }: Pick<HttpRequest, 'body' | 'length'>,
-  choosePath: (about: RpmPackage) => string,
+  choosePath: (about: ReadPackage) => string,
 ): Promise<Received> {
   const { headers, signal } = call.request
   const expected = mergeDigests(fileDigests(headers), length === undefined ? {} : bodyDigests(headers))
@@ -98,7 +98,7 @@ async function publish(call: RouteCall<unknown>, { about, file }: Received): Pro
       package: name,
       version,
       files: [file],
-      meta: JSON.stringify(about),
+      meta: about.entry,
       publishedAt: target.now(),
     }
     return { steps: [...replaced(present, name, version), { kind: 'publish', manifest }] }

@@ -2,13 +2,13 @@
 
 import type { PackageUrlRules } from '../../protocol/format/purl.js'
 import { textOr } from '../text/facts.js'
-import { fieldsBefore } from './entry.js'
+import { firstFields } from './entry.js'
 
 export const purl: PackageUrlRules = {
   isOfDistribution: true,
   details: ({ version: recorded, meta }) => {
     const [, epoch, version = recorded, arch] = /^(?:(\d+):)?(.[^-]*-.+)\.(\w+)$/.exec(recorded) ?? []
-    const source = textOr(fieldsBefore(meta, 'dependencies').sourceRpm)
+    const source = textOr(firstFields(meta).sourceRpm)
     return { version, qualifiers: { arch, epoch, upstream: source?.endsWith('.rpm') ? source : undefined } }
   },
 }

@@ -9,8 +9,7 @@ import { pastLimit } from '../../protocol/reading/budget.js'
 import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { headerSize, INTRO_BYTES, invalidRpm } from './header.js'
-import { HEADERS_BYTES, type Promised, readHeaders } from './headers.reader.js'
-import type { RpmPackage } from './package.js'
+import { HEADERS_BYTES, type Promised, type ReadPackage, readHeaders } from './headers.reader.js'
 
 export const LEAD_BYTES = 96
 export const LEAD = Buffer.from('edabeedb', 'hex')
@@ -33,7 +32,7 @@ export class RpmReader {
   }
 
   /** Reads no more than the headers. Throws `invalid`. */
-  async begin(client: ReadingClient = { client: 'RPM packages' }): Promise<RpmPackage> {
+  async begin(client: ReadingClient = { client: 'RPM packages' }): Promise<ReadPackage> {
     const lead = await this.#take(0, LEAD_BYTES)
     if (!lead.subarray(0, LEAD.length).equals(LEAD)) throw invalidRpm('is no RPM package')
     const main = await this.#endOfHeader(LEAD_BYTES, ALIGNMENT)

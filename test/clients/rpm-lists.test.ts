@@ -101,7 +101,7 @@ async function entryOf(folder: string, name: string, list: ListName): Promise<st
   // Small pieces cut every header somewhere.
   const pieces = Array.from({ length: Math.ceil(bytes.length / 100) }, (_, i) => bytes.subarray(100 * i, 100 * i + 100))
   const reader = new RpmReader(iterable(pieces))
-  const about = await reader.begin()
+  const about = JSON.parse((await reader.begin()).entry)
   const read: Uint8Array[] = []
   for await (const chunk of reader.content()) read.push(chunk)
   assert.ok(bytes.equals(Buffer.concat(read)))

@@ -1,6 +1,7 @@
 /** Packages that rpmbuild no longer makes, and those of other versions of rpm. What is refused is in test/bad-inputs/rpm.rows.ts. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { firstDependencies } from '../../../formats/rpm/entry.js'
 import type { RpmPackage } from '../../../formats/rpm/package.js'
 import { RpmReader } from '../../../formats/rpm/reader.js'
 import { assembled, rpmHeader, rpmPackage, type TagDraft } from '../../support/rpm-package.js'
@@ -13,11 +14,11 @@ async function read(bytes: Buffer, size = bytes.length): Promise<RpmPackage> {
       for (let at = 0; at < bytes.length; at += size) yield buffer.subarray(0, bytes.copy(buffer, 0, at, at + size))
     })(),
   )
-  const about = await reader.begin()
+  const { entry } = await reader.begin()
   const passed: Buffer[] = []
   for await (const chunk of reader.content()) passed.push(Buffer.from(chunk))
   assert.ok(Buffer.concat(passed).equals(bytes))
-  return about
+  return JSON.parse(entry)
 }
 
 const withTags = (...tags: TagDraft[]) => read(rpmPackage({ name: 'moss', tags }))
@@ -80,5 +81,42 @@ describe('the header of an RPM package', () => {
         [2, 'd'],
       ],
     )
+  })
+})
+
+describe('the first dependencies in the entry of an RPM package', () => {
+  const names = ['plain', 'a,{', 'b],', 'c]},"files":', '],"requires":[{"name":', ',"dependencies":', 'last']
+  const kind = (tags: number[]): TagDraft[] => {
+    const [name = 0, flags = 0, version = 0] = tags
+    return [
+      [name, names.map((one) => `${name}${one}`)],
+      [flags, names.map(() => 8)],
+      [version, names],
+    ]
+  }
+
+  it('are those of the whole entry, whatever their names contain', async () => {
+    const about = await withTags(...kind([1054, 1053, 1055]), ...kind([1049, 1048, 1050]))
+    for (let most = 1; most <= names.length + 1; most++) {
+      const { provides, conflicts = [], requires = [] } = about.dependencies
+      assert.deepEqual([conflicts.length, requires.length], [names.length, names.length])
+      assert.deepEqual(firstDependencies(JSON.stringify(about), most), {
+        provides,
+        conflicts: conflicts.slice(0, most),
+        requires: requires.slice(0, most),
+      })
+    }
+  })
+
+  it("are found in the entry of an upstream's package, which lists no files", () => {
+    const requires = names.map((name) => ({ name }))
+    const meta = JSON.stringify({ arch: 'noarch', dependencies: { requires } })
+    assert.deepEqual(firstDependencies(meta, 3), { requires: requires.slice(0, 3) })
+  })
+
+  it('are none for a package without any, and for an entry without lists', async () => {
+    const about = { ...(await withTags()), dependencies: {} }
+    for (const meta of [JSON.stringify(about), '{"licence":"MIT"}', ''])
+      assert.deepEqual(firstDependencies(meta, 5), {})
   })
 })

@@ -92,9 +92,9 @@ describe('the text of a list', () => {
       [1116, zeros],
       [1118, ['/usr/share/']],
     ]
-    const about = await new RpmReader(singleChunk(rpmPackage({ name: 'wide', tags }))).begin()
+    const { entry } = await new RpmReader(singleChunk(rpmPackage({ name: 'wide', tags }))).begin()
     const file = { path: 'wide.rpm', digest: '0'.repeat(64) as Digest, size: 1, root: '', hashes: {} }
-    const listed = { about, file, publishedAt: '2025-01-01T00:00:00Z' }
+    const listed = { about: JSON.parse(entry), file, publishedAt: '2025-01-01T00:00:00Z' }
     assert.ok((await pausesOf(() => entryBytes(writeEntry.primary(listed)))) > 1000)
     assert.ok((await pausesOf(() => entryBytes(writeEntry.filelists(listed)))) > 500)
   })
