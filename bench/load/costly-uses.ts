@@ -51,6 +51,17 @@ export const COSTLY_USES: readonly CostlyUse[] = [
     },
   },
   {
+    what: 'an RPM package with 499,000 files',
+    requests(copy) {
+      const names = many(499_000, (at) => `f${at}`)
+      return rpm(`wide-${copy}`, [
+        [1117, names],
+        [1116, names.map(() => 0)],
+        [1118, ['/usr/bin/']],
+      ])
+    },
+  },
+  {
     what: 'an npm package with 300 versions of 50 kB',
     requests(copy) {
       const config = Object.fromEntries(many(5000, (at) => [`k${at}`, 1]))

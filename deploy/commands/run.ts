@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Command } from 'commander'
 import type { RunningPart } from '../../protocol/settings.js'
+import { limitHeapGrowth } from '../allocator.js'
 import { claim, type PartName } from '../claim.js'
 import { nodeSettings, primarySettings } from '../config/parts.js'
 import type { SettingValues } from '../config/table.js'
@@ -116,6 +117,7 @@ async function runPart<R extends RunningPart>(
   const claimed = await claim(data, part)
   try {
     const running = await start()
+    limitHeapGrowth()
     ready(running)
     await ending.first
     if (drainSeconds > 0) {

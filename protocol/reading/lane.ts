@@ -31,6 +31,8 @@ export type ReadingMessage =
 export interface LaneLimits {
   heapMiB: number
   deadlineMs: number
+  /** How long the process, and with it its memory, is kept for the next input. Default: ten seconds. */
+  idleMs?: number
 }
 
 export class HeapExhausted extends RegistryError {
@@ -61,7 +63,7 @@ export class Lane {
       try {
         return await this.#ask(this.#process, order)
       } finally {
-        this.#idle = setTimeout(() => this.#retire(), IDLE_MS).unref()
+        this.#idle = setTimeout(() => this.#retire(), this.#limits.idleMs ?? IDLE_MS).unref()
       }
     })
   }

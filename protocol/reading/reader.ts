@@ -48,7 +48,7 @@ const IN_PLACE_BYTES = 64 * 1024
 const ARRIVAL_MS = 300_000
 /** Ordinary inputs have a lane of their own, so that they never wait for large ones. The two heaps bound the memory of all reading. */
 const ordinary = new Lane({ heapMiB: 96, deadlineMs: 20_000 })
-const large = new Lane({ heapMiB: 224, deadlineMs: 60_000 })
+const large = new Lane({ heapMiB: 224, deadlineMs: 60_000, idleMs: 2000 })
 
 export function reader<Options, Result>(given: ReaderDefinition<Options, Result>): DocumentReader<Options, Result> {
   const definition = withDepthLimit(given)
