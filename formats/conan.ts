@@ -96,6 +96,12 @@ export const conan: Format = {
       const reference = parseReference(name)
       return reference && recipeOf(reference)
     },
+    // Searches ignore case, so `ZLIB` would tell an upstream the private name `zlib`.
+    enclosing: (name) => {
+      const reference = parseReference(name)
+      const recipe = reference ? recipeOf(reference).package : name
+      return recipe === recipe.toLowerCase() ? [] : [recipe.toLowerCase()]
+    },
     revisions: ({ package: name, version }) => {
       const reference = parseRecipe(name)?.(version)
       return reference && textOf(reference)

@@ -8,7 +8,7 @@ import { get } from './generic/get.js'
 import { put } from './generic/put.js'
 import { remove } from './generic/remove.js'
 import { readUpload } from './generic/upload.js'
-import { fileBeside } from './text/beside.js'
+import { filesBeside } from './text/beside.js'
 
 export const generic: Format = {
   name: 'generic',
@@ -26,7 +26,7 @@ export const generic: Format = {
   ],
   // Each path is requested from the upstream as it is, and its bytes never change.
   upstream: { whereToFind: 'The address of a folder on a web server' },
-  grammar: { mentioned: fileBeside },
+  grammar: { mentioned: filesBeside },
   bareFiles,
   imports: async () => (await import('./generic/imported.js')).imports,
   clients,

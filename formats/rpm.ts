@@ -20,7 +20,7 @@ import { purl } from './rpm/purl.js'
 import { get, getIndex, remove } from './rpm/serve.js'
 import { upstream } from './rpm/upstream.js'
 import { compareVersions } from './rpm/version.js'
-import { fileBeside } from './text/beside.js'
+import { filesBeside } from './text/beside.js'
 
 export const rpm: Format = {
   name: 'rpm',
@@ -45,7 +45,7 @@ export const rpm: Format = {
   upstream,
   grammar: {
     path: () => undefined,
-    mentioned: (path) => parseFileName(fileBeside(path) ?? '')?.name,
+    mentioned: (path) => filesBeside(path).flatMap((file) => parseFileName(file)?.name ?? []),
     compare: compareVersions,
     licence: (meta) => (firstFields(meta) as { licence?: string }).licence,
   },

@@ -11,6 +11,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { pace } from '../../protocol/reading/pace.js'
+import { namesIn } from '../search/names.js'
 import { packagesWithin } from '../search/packages.js'
 import { literalStart, matcherFor, widened } from './pattern.js'
 import { folderOf, parseRecipe, type Reference, textOf } from './reference.js'
@@ -34,7 +35,7 @@ export async function searchRecipes(call: RouteCall<unknown>): Promise<Reply> {
   const name = nameIn(pattern)
   const start = name ?? literalStart(pattern)
   // Names are in lowercase, unless their authors insist on something else.
-  const recipes = await recipesHere(call, ignoresCase && start !== start.toLowerCase() ? '' : start)
+  const recipes = await recipesHere(call, start !== start.toLowerCase() ? '' : start)
   const references =
     name === undefined ? await versionsOf(call, recipes) : await versionsWithin(call, name, ownerIn(pattern), recipes)
   const others = name === undefined ? await searchUpstreams(call, pattern, recipes) : []
@@ -86,14 +87,14 @@ async function versionsWithin(
   recipes: string[],
 ): Promise<Reference[]> {
   const asked = owner === undefined ? name : `${name}/${owner}`
-  const others = recipes.filter((recipe) => recipe !== asked && recipe.split('/', 1)[0] === name)
+  const others = recipes.filter((recipe) => recipe !== asked && lowerNameOf(recipe) === name.toLowerCase())
   const isAsked = recipes.includes(asked) || !(await isOnlyLocal(call, name, others))
   return [...(isAsked ? await referencesTo(call, asked) : []), ...(await versionsOf(call, others))]
 }
 
 /**
- * Whether local members have the name, with a user, and no upstream has it. A local `zlib/*@corp/stable` must not hide the public `zlib`,
- * and a private name must not be told. So the upstreams are asked for all names with the same first character.
+ * Whether local members have the name, with a user or in another case, and no upstream has it. A local `zlib/*@corp/stable` must not hide
+ * the public `zlib`, and a private name must not be told. So the upstreams are asked for all names with the same first character.
  */
 async function isOnlyLocal({ repository }: RouteCall<unknown>, name: string, recipes: string[]): Promise<boolean> {
   const { members = [] } = repository
@@ -130,9 +131,8 @@ async function referencesTo({ repository }: RouteCall<unknown>, recipe: string):
 async function searchUpstreams(call: RouteCall<unknown>, pattern: string, recipes: string[]): Promise<Reference[]> {
   const query = new URLSearchParams({ q: widened(pattern) })
   const known = new Set(recipes.map((recipe) => recipe.split('/', 1)[0]))
-  const start = literalStart(pattern)
-  const named = recipes.filter((recipe) => recipe.split('/', 1)[0]?.toLowerCase() === start.toLowerCase())
-  const names = [...new Set([start, start.toLowerCase(), ...named])]
+  const words = new Set([literalStart(pattern), ...namesIn(widened(pattern))])
+  const names = [...new Set([...words, ...recipes.filter((recipe) => words.has(lowerNameOf(recipe)))])]
   try {
     const answers = await call.consult(names, async (ask, told) =>
       told.length < names.length ? [] : parseResults((await ask({ path: `v2/conans/search?${query}` })).body),
@@ -143,6 +143,10 @@ async function searchUpstreams(call: RouteCall<unknown>, pattern: string, recipe
     if (recipes.length > 0 && error instanceof RegistryError) return []
     throw error
   }
+}
+
+function lowerNameOf(recipe: string): string {
+  return recipe.split('/', 1)[0]?.toLowerCase() ?? ''
 }
 
 function inOrder(a: Reference, b: Reference): number {

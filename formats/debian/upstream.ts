@@ -9,7 +9,7 @@ import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
 import type { Digest, HashName } from '../../protocol/records.js'
 import { readBeginning } from '../archive/beginning.js'
-import { fileBeside } from '../text/beside.js'
+import { filesBeside } from '../text/beside.js'
 import { signedText } from '../text/clear-signed.js'
 import { sourceEntry } from './advisories.js'
 import { DebReader } from './deb.js'
@@ -120,9 +120,11 @@ function setOf(path: string): string | undefined {
 }
 
 /** The package whose checksum or signature has this path. */
-export function packageBeside(path: string): string | undefined {
-  const [, name] = PACKAGE.exec(fileBeside(path) ?? '') ?? []
-  return name && canonicalName(name)
+export function packageBeside(path: string): string[] {
+  return filesBeside(path).flatMap((file) => {
+    const [, name] = PACKAGE.exec(file) ?? []
+    return (name && canonicalName(name)) || []
+  })
 }
 
 function packageAt(path: string): { package: string; version: string } {

@@ -78,10 +78,10 @@ function offer(text: string, time?: string): OfferedVersion[] {
 }
 
 /** The module whose checksums a path asks a database for. */
-export function moduleLookedUp(path: string): string | undefined {
+export function moduleLookedUp(path: string): string[] {
   const at = path.startsWith('sumdb/') ? path.indexOf(LOOKUP) : -1
   const [escaped] = at < 0 ? [] : path.slice(at + LOOKUP.length).split('@', 1)
-  return escaped === undefined ? undefined : (unescapeCase(escaped) ?? escaped)
+  return escaped === undefined ? [] : [unescapeCase(escaped) ?? escaped]
 }
 
 interface FileAt {

@@ -10,6 +10,7 @@ import type { ClientMatch, ClientSearch } from '../../protocol/format/client-sea
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
 import type { JsonObject } from '../text/json.js'
+import { namesIn } from './names.js'
 
 export interface UpstreamMatches {
   objects: JsonObject[]
@@ -17,7 +18,7 @@ export interface UpstreamMatches {
 }
 
 export interface MergedSearch<T> extends ClientSearch {
-  /** The words of the search, as names. */
+  /** The words of the search, as names. Names within them count too (names.ts). */
   names: readonly string[]
   skip: number
   take: number
@@ -34,9 +35,13 @@ const NOTHING: UpstreamMatches = { objects: [], total: 0 }
 /** Returns one page. `elsewhere`: results of the upstreams that follow the local ones. */
 export async function searchFor<T>(
   call: RouteCall<unknown>,
-  { names, skip, take, describe, askUpstream, nameOf, ...search }: MergedSearch<T>,
+  { names: words, skip, take, describe, askUpstream, nameOf, ...search }: MergedSearch<T>,
 ): Promise<{ here: T[]; elsewhere: JsonObject[]; total: number }> {
   const { found, total } = await call.search(search)
+  const spelled = new Set([...words, ...words.flatMap(namesIn)])
+  // A name may have been published with capital letters.
+  for (const { name } of found) if (spelled.has(name.toLowerCase())) spelled.add(name)
+  const names = [...spelled]
   const upstream = await call
     .consult(names, async (ask, told) =>
       told.length < names.length ? NOTHING : askUpstream(ask, Math.max(0, skip - total)),

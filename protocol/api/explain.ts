@@ -119,7 +119,8 @@ async function each(
       continue
     }
     if (within !== undefined && !isLocal(member)) {
-      const sentence = `${asked.name} lies within ${within}, which a local member has. Merged names are exempt`
+      const relation = within === asked.name.toLowerCase() ? 'is another spelling of' : 'lies within'
+      const sentence = `${asked.name} ${relation} ${within}, which a local member has. Merged names are exempt`
       explained.set(member, notAsked(member, sentence, null))
       continue
     }

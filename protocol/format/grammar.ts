@@ -25,15 +25,16 @@ export interface Grammar {
    */
   release?(name: string): VersionKey | undefined
   /**
-   * For ecosystems in which clients ask for a part of a package as if it were a package: the names that this one may be a part of. If one of
-   * them is private (a local member has it, or it is reserved), no upstream is asked for this name either. Default: none.
+   * For ecosystems in which clients ask for a part of a package as if it were a package: the names that this one may be a part of, or
+   * another spelling of. If one of them is private (a local member has it, or it is reserved), no upstream is asked for this name either.
+   * Default: none.
    */
   enclosing?(name: string): readonly string[]
   /**
-   * The package that a path names without being one of its files, such as the path of a checksum. If that package is private, no upstream is
-   * asked for the path. Default: none.
+   * The packages that a path names without being one of their files, such as the path of a checksum. If one of them is private, no upstream
+   * is asked for the path. Default: none.
    */
-  mentioned?(path: string): string | undefined
+  mentioned?(path: string): readonly string[]
   /** The reverse of `release`: the package with the revisions of a version. */
   revisions?(version: VersionKey): string | undefined
   /**

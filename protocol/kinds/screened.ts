@@ -273,7 +273,7 @@ export class ScreenedRepository implements SingleRepository {
 
   /** Checks what is known about the version of a path and refuses it if that is enough to decide. undefined: no file can have this path. */
   async #admit(path: string): Promise<JudgedVersion | undefined> {
-    const names = [this.packageOf(path), this.#grammar.mentioned?.(path)]
+    const names = [this.packageOf(path), ...(this.#grammar.mentioned?.(path) ?? [])]
     const isReserved = names.some((name) => name !== undefined && this.reserves(name))
     const owner = isReserved ? undefined : await this.#inner.owner(path)
     if (!owner) return undefined

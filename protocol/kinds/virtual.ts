@@ -324,9 +324,9 @@ export class VirtualRepository implements Repository {
 
   async #mentionsPrivateName(path: string): Promise<boolean> {
     const { grammar } = this.#parts
-    const name = grammar?.mentioned?.(path)
-    if (name === undefined || !(await this.#isTaken(name))) return false
-    return !(await isKnownUpstream(this.#remote, grammar, name, path))
+    for (const name of grammar?.mentioned?.(path) ?? [])
+      if ((await this.#isTaken(name)) && !(await isKnownUpstream(this.#remote, grammar, name, path))) return true
+    return false
   }
 
   async #isTaken(name: string): Promise<boolean> {

@@ -12,12 +12,15 @@ import { bytes, scriptedUpstream } from '../support/upstream.js'
 
 const [HOSTED, RESERVED, OTHER] = ['violet', 'orchid', 'daisy'] as const
 const SIDES = ['primary', 'node'] as const
-const BESIDE = ['.sha256', '.asc']
+const BESIDE = ['.sha256', '.asc', '.asc.sha1', '.SHA256']
 
 /** Requests that name a package in another way than by its own path. */
 const INDIRECT: Record<string, (name: string) => string[]> = {
-  cargo: (name) => [`/api/v1/crates?q=${name.toUpperCase()}`],
-  conan: (name) => [`${name}/*`, name, `${name}*`, `${name.toUpperCase()}*`].map((q) => `/v2/conans/search?q=${q}`),
+  cargo: (name) => [name.toUpperCase(), `"${name}"`, `${name}@1.0.0`].map((q) => `/api/v1/crates?q=${q}`),
+  conan: (name) =>
+    [`${name}/*`, name, `${name}*`, `${name.toUpperCase()}*`, name.toUpperCase(), `*${name}*`].map(
+      (q) => `/v2/conans/search?q=${q}`,
+    ),
   go: (name) => [
     `/sumdb/sum.example.com/lookup/example.com/${name}@v1.0.0`,
     `/sumdb/sum.example.com/lookup/example.com/${name}/billing@v1.0.0`,
@@ -30,7 +33,11 @@ const INDIRECT: Record<string, (name: string) => string[]> = {
       ['', '.sha1'].map((end) => `/com/example/${name}${folder}/maven-metadata.xml${end}`),
     ),
   npm: (name) => [name, name.toUpperCase()].map((text) => `/-/v1/search?text=${text}`),
-  nuget: (name) => [`/v3/search?q=packageid:${name.toUpperCase()}`, `/v3/autocomplete?id=${name}`],
+  nuget: (name) => [
+    `/v3/search?q=packageid:${name.toUpperCase()}`,
+    `/v3/search?q=${name}.1.0.0.nupkg`,
+    `/v3/autocomplete?id=${name}`,
+  ],
   pypi: (name) => [`/simple/${name.toUpperCase()}/`, `/pypi/${name.toUpperCase()}/json`],
 }
 

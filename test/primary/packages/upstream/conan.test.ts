@@ -181,6 +181,17 @@ describe('recipes from an upstream', () => {
       )
     })
 
+    it('the upstream is not told a private name in capitals or between wildcards', async () => {
+      await together()
+      await publish(conanRecipe('zebu/1.0/_/_'), conanRecipe('zebra/1.0/corp/stable'))
+      for (const [name, reference] of Object.entries({ zebu: 'zebu/1.0', zebra: 'zebra/1.0@corp/stable' }))
+        for (const pattern of [name.toUpperCase(), `*${name}*`, `*${name.toUpperCase()}/1.*`]) {
+          const { text } = await get(`/v2/conans/search?q=${pattern}`, 'primary', 'all')
+          assert.deepEqual(JSON.parse(text), { results: [reference] }, pattern)
+        }
+      assert.doesNotMatch(upstream.asked.map(({ path }) => path).join(), /zeb/i)
+    })
+
     it('a merged name has the revisions and binaries of both', async () => {
       await together({ mergedNames: ['zlib'] })
       await publish(recipe, binary)

@@ -232,6 +232,17 @@ describe('queries that only an upstream can answer', () => {
       assert.equal(upstream.asked.length, 0)
     })
 
+    it('a search is not sent to the upstream with a private name in quotes, capitals or a longer word', async () => {
+      for (const name of ['secret', '@acme/ui', 'Legacy']) await publishOwn(name)
+      const search = (text: string) => get(`/-/v1/search?${new URLSearchParams({ text })}`, { key: 'all' })
+      const hidden = ['secret@1.0.0', '"SECRET"', 'keywords:a,secret', 'secret/lib', 'secret-1.0.0.tgz', 'secret.']
+      for (const text of [...hidden, '@acme/ui@^1', 'npm:@acme/ui/button', 'legacy']) await search(text)
+      assert.deepEqual(upstream.asked, [])
+      const others = ['secret-sharing', '@other/secret']
+      for (const text of others) await search(text)
+      assert.equal(upstream.asked.length, others.length)
+    })
+
     it('a search is refused if the upstream cannot search and nothing is found here', async () => {
       assert.equal((await get('/-/v1/search?text=tree', { key: 'all' })).status, 404)
       upstream.answer('/-/v1/search?text=tree&size=20&from=0', status(429, { 'retry-after': '9' }))
