@@ -4,6 +4,8 @@
  * they come: callers decode and verify them.
  *
  * Only the primary asks upstreams, so that each file is requested once for the whole fleet, and each host has one budget.
+ * Several upstreams may share a host. Server errors and replies that never begin pause only the upstream that was asked. A host that cannot
+ * be reached, or asks for a pause, is spared as a whole.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -28,6 +30,8 @@ export interface UpstreamGetOptions {
   method?: 'HEAD' | undefined
   /** The quota that the request counts towards (budget.ts). */
   quota?: string
+  /** The configured address of the upstream or mirror that the request is for. Default: it is for the host as a whole. */
+  upstream?: string | undefined
   headers?: Record<string, string>
   /** An Authorization value, for the URL's own origin only. */
   authorization?: string | undefined
@@ -54,7 +58,10 @@ export interface UpstreamReply {
 
 interface KnownHost {
   budget: HostBudget
+  /** The circuit breakers of the upstreams on this host, by their addresses. They set no other limits. */
+  circuits: Map<string, HostBudget>
   notes: HostNotes
+  hasLastFailed: boolean
 }
 
 const MAX_REDIRECTS = 5
@@ -105,16 +112,20 @@ export class UpstreamClient {
     throw new RegistryError('upstream', `The upstream ${address.host} redirects without end`)
   }
 
-  /** undefined: the host was not asked since this process started. */
-  status({ origin }: URL): HostStatus | undefined {
+  /** The state of an upstream, by its configured address. undefined: its host was not asked since this process started. */
+  status({ origin, href }: URL): HostStatus | undefined {
     const host = this.#hosts.get(origin)
-    return host && { answeredAt: host.notes.answeredAt, problem: host.notes.problem, ...host.budget.load }
+    if (!host) return undefined
+    const [load, own] = [host.budget.load, host.circuits.get(href)?.load]
+    const failed = load.failed + (own?.failed ?? 0)
+    const pausedUntilMs = Math.max(load.pausedUntilMs ?? 0, own?.pausedUntilMs ?? 0) || undefined
+    return { answeredAt: host.notes.answeredAt, problem: host.notes.problem, ...load, failed, pausedUntilMs }
   }
 
   hosts(): HostTraffic[] {
-    return [...this.#hosts].map(([origin, { notes, budget }]) => {
-      const { waiting, failed, pausedUntilMs } = budget.load
-      return { ...notes.counts, origin, waiting, isFailing: failed > 0 || pausedUntilMs !== undefined }
+    return [...this.#hosts].map(([origin, { notes, budget, circuits, hasLastFailed }]) => {
+      const isFailing = hasLastFailed || [budget, ...circuits.values()].some(({ paused }) => paused)
+      return { ...notes.counts, origin, waiting: budget.load.waiting, isFailing }
     })
   }
 
@@ -129,7 +140,9 @@ export class UpstreamClient {
       try {
         return await this.#once(url, first, options)
       } catch (error) {
-        if (attempt === ATTEMPTS || !isPassing(error) || this.#host(url).budget.paused) throw error
+        const host = this.#host(url)
+        const isPaused = host.budget.paused || this.#circuit(host, options).paused
+        if (attempt === ATTEMPTS || !isPassing(error) || isPaused) throw error
         const { signal } = options
         await delay(RETRY_MS * attempt * (0.5 + this.#random()), undefined, signal && { signal })
       }
@@ -142,14 +155,15 @@ export class UpstreamClient {
     const { method = 'GET', quota, spare } = options
     const request = new AbortController()
     const signal = options.signal ? AbortSignal.any([options.signal, request.signal]) : request.signal
-    let leaveHost: (() => void) | undefined
+    const turns: (() => void)[] = []
     const leave = () => {
       this.#running.delete(request)
-      leaveHost?.()
+      for (const end of turns) end()
     }
     this.#running.add(request)
     try {
-      leaveHost = await host.budget.enter(url.host, { signal, quota, spare })
+      for (const budget of [this.#circuit(host, options), host.budget])
+        turns.push(await budget.enter(url.host, { signal, quota, spare }))
       const sentMs = this.#nowMs()
       const reply = await this.#egress.to(url).request({
         origin: url.origin,
@@ -173,7 +187,7 @@ export class UpstreamClient {
         request.abort()
         leave()
       }
-      const trouble = this.#trouble({ status: reply.statusCode, headers, url }, host, quota)
+      const trouble = this.#trouble({ status: reply.statusCode, headers, url }, host, options)
       if (trouble) {
         cancel()
         throw trouble
@@ -188,12 +202,13 @@ export class UpstreamClient {
 
   #trouble(
     { status, headers, url }: Pick<UpstreamReply, 'status' | 'headers' | 'url'>,
-    { budget, notes }: KnownHost,
-    quota: string | undefined,
+    host: KnownHost,
+    options: UpstreamGetOptions,
   ): RegistryError | undefined {
+    const { budget, notes } = host
     const wait = retryAfterMs(headers.get('retry-after'), this.#nowMs())
     if (status === 429 || (status === 503 && wait !== undefined)) {
-      budget.throttled(wait, status === 429 ? quota : undefined)
+      budget.throttled(wait, status === 429 ? options.quota : undefined)
       notes.failed(`It answered ${status}: too many requests`)
       return new RegistryError('unavailable', `The upstream ${url.host} asks to be left alone for a while`, {
         retryAfter: Math.max(1, Math.ceil((wait ?? 1000) / 1000)),
@@ -201,12 +216,14 @@ export class UpstreamClient {
       })
     }
     // 501 says that the server never does this, not that it is in trouble.
-    if (status < 500 || status === 501) {
+    host.hasLastFailed = status >= 500 && status !== 501
+    if (!host.hasLastFailed) {
       budget.succeeded()
+      this.#circuit(host, options).succeeded()
       notes.answered()
       return undefined
     }
-    budget.failed()
+    this.#circuit(host, options).failed()
     notes.failed(`It answered ${status}`)
     return new RegistryError('unavailable', `The upstream ${url.host} answered ${status}`, {
       retryAfter: 5,
@@ -243,14 +260,17 @@ export class UpstreamClient {
   }
 
   /** Errors of the guard, the caller and the budget are passed on; any other means that the host cannot be reached. */
-  #explained(error: unknown, url: URL, { budget, notes }: KnownHost, options: UpstreamGetOptions): unknown {
+  #explained(error: unknown, url: URL, host: KnownHost, options: UpstreamGetOptions): unknown {
     if (options.signal?.aborted) return options.signal.reason
     if (this.#stopped) return this.#stopped
     const own = ownError(error)
     if (own) return own
-    budget.failed()
-    const hung = error instanceof Error && /Timeout/.test(error.name + ('code' in error ? String(error.code) : ''))
-    notes.failed(hung ? 'It does not answer' : 'It cannot be reached', error)
+    const kind = error instanceof Error ? error.name + ('code' in error ? String(error.code) : '') : ''
+    const hung = kind.includes('Timeout')
+    const blamed = kind.includes('HeadersTimeout') ? this.#circuit(host, options) : host.budget
+    blamed.failed()
+    host.hasLastFailed = true
+    host.notes.failed(hung ? 'It does not answer' : 'It cannot be reached', error)
     return new RegistryError(
       'unavailable',
       `The upstream ${url.host} ${hung ? 'does not answer' : 'cannot be reached'}`,
@@ -266,10 +286,22 @@ export class UpstreamClient {
     const known = this.#hosts.get(origin)
     if (known) return known
     if (this.#hosts.size >= HOSTS_REMEMBERED) this.#hosts.clear()
-    const budget = new HostBudget({ ...BUDGET, ...this.#options.budget, nowMs: this.#nowMs, random: this.#random })
-    const host = { budget, notes: new HostNotes(this.#nowMs) }
+    const notes = new HostNotes(this.#nowMs)
+    const host: KnownHost = { budget: this.#newBudget(), circuits: new Map(), notes, hasLastFailed: false }
     this.#hosts.set(origin, host)
     return host
+  }
+
+  #circuit({ circuits }: KnownHost, { upstream }: UpstreamGetOptions): HostBudget {
+    const key = upstream === undefined ? '' : new URL(upstream).href
+    const circuit =
+      circuits.get(key) ?? this.#newBudget({ concurrency: Number.POSITIVE_INFINITY, perSecond: undefined })
+    circuits.set(key, circuit)
+    return circuit
+  }
+
+  #newBudget(limits: Partial<BudgetOptions> = {}): HostBudget {
+    return new HostBudget({ ...BUDGET, ...this.#options.budget, ...limits, nowMs: this.#nowMs, random: this.#random })
   }
 }
 

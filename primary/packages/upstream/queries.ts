@@ -67,6 +67,7 @@ export class UpstreamQueries implements UpstreamGateway {
       authorization,
       own,
       quota: quotaOf('questions', { authorization, own }),
+      upstream: address,
       body,
       signal,
     })

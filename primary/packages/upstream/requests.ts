@@ -64,11 +64,14 @@ export class UpstreamRequests {
     const { href } = this.baseOf(repository)
     const mirrors = url.href.startsWith(href) && !spare ? (repository.mirrors ?? []) : []
     const format = this.formatOf(repository)
-    const others = mirrors.map((mirror) => new URL(baseAddress(mirror, format).href + url.href.slice(href.length)))
+    const others = mirrors.map((mirror) => ({
+      upstream: mirror,
+      url: new URL(baseAddress(mirror, format).href + url.href.slice(href.length)),
+    }))
     let unavailable: unknown
-    for (const one of [url, ...others]) {
+    for (const one of [{ upstream: repository.upstream, url }, ...others]) {
       try {
-        return await this.#getAt(repository, { ...request, url: one })
+        return await this.#getAt(repository, one.upstream, { ...request, url: one.url })
       } catch (error) {
         if (!(error instanceof RegistryError && error.kind === 'unavailable')) throw error
         unavailable ??= error
@@ -80,6 +83,7 @@ export class UpstreamRequests {
   /** Credentials are sent to the upstream's own host only; files at other hosts are fetched without. */
   async #getAt(
     repository: RepositoryRecord,
+    upstream: string | undefined,
     { subject, url, headers, method, isFile = false, spare = false }: RepositoryRequest,
   ): Promise<UpstreamReply> {
     const { credentials, client } = this.#parts
@@ -87,7 +91,7 @@ export class UpstreamRequests {
     const authorization = await credentials.authorization(scope, url.origin)
     const own = await credentials.headers(scope, url.origin)
     const quota = quotaOf(method ?? (isFile ? 'files' : 'documents'), { authorization, own })
-    const options = { headers, authorization, own, spare, method, quota }
+    const options = { headers, authorization, own, spare, method, quota, upstream }
     if (this.formatOf(repository).upstream?.tokens) return this.#tokens.get(url, { ...options, scope, subject })
     return requireCredentialsAccepted(await client.get(url, options), url, options)
   }

@@ -31,6 +31,7 @@ export interface TokenGetOptions {
   spare?: boolean
   method?: 'HEAD' | undefined
   quota?: string
+  upstream?: string | undefined
 }
 
 interface Challenge {
@@ -108,13 +109,14 @@ export class UpstreamTokens {
       if (token && token.untilMs > this.#nowMs()) return token.value
       if (this.#tokens.get(key) === known) this.#tokens.delete(key)
     }
-    const fetched = this.#fetch(challenge, options.authorization)
+    const fetched = this.#fetch(challenge, options)
     this.#tokens.set(key, fetched)
     fetched.catch(() => this.#tokens.delete(key))
     return (await fetched)?.value
   }
 
-  async #fetch({ upstream, realm, query }: Challenge, authorization: string | undefined): Promise<Token | undefined> {
+  async #fetch({ upstream, realm, query }: Challenge, options: TokenGetOptions): Promise<Token | undefined> {
+    const { authorization } = options
     if (authorization !== undefined && !mayHaveCredentials(upstream, realm, this.#guard))
       throw new RegistryError(
         'upstream',
@@ -125,7 +127,7 @@ export class UpstreamTokens {
     for (const [name, value] of query) url.searchParams.append(name, value)
     const headers = { accept: 'application/json', 'accept-encoding': 'identity' }
     const quota = quotaOf('tokens', { authorization })
-    const answer = await this.#client.get(url, { headers, authorization, quota })
+    const answer = await this.#client.get(url, { headers, authorization, quota, upstream: options.upstream })
     const reply = requireCredentialsAccepted(answer, url, { authorization })
     if (REFUSALS.has(reply.status)) {
       reply.cancel()

@@ -108,6 +108,33 @@ describe('a virtual repository whose first remote member is down', () => {
   })
 })
 
+describe('two remote repositories on one host', () => {
+  const statusOf = async (path: string) => (await get('primary', path)).status
+  const stateOf = (key: string) => fleet.upstreams.status(new URL(key, vendor.url))
+  beforeEach(async () => {
+    fleet = await MemoryFleet.open({ nowMs: () => 0, budget: { failures: 1, patienceMs: 0 } })
+    for (const key of ['a', 'b']) await fleet.repository(key, 'generic', { type: 'remote', upstream: vendor.url + key })
+    offer(vendor, 'b/rope', 'rope')
+  })
+
+  it('a server error of one upstream pauses that one and not the other', async () => {
+    vendorAnswer = status(503)
+    assert.deepEqual([await statusOf('a/one'), await statusOf('b/rope'), await statusOf('a/two')], [503, 200, 503])
+    assert.equal(vendor.count('/a/two'), 0)
+    assert.deepEqual([stateOf('a')?.failed, stateOf('b')?.failed], [1, 0])
+  })
+
+  for (const [what, answer] of [
+    ['asks for a pause', status(503, { 'retry-after': '60' })],
+    ['drops connections', (request) => request.socket.destroy()],
+  ] satisfies [string, Answer][])
+    it(`a host that ${what} is spared by both repositories`, async () => {
+      vendorAnswer = answer
+      assert.deepEqual([await statusOf('a/one'), await statusOf('b/rope')], [503, 503])
+      assert.equal(vendor.count('/b/rope'), 0)
+    })
+})
+
 describe('the memory of what upstreams lack', () => {
   it('is read from its store again, forgets what has appeared, and keeps its size', async () => {
     const store = new MemoryCatalogueStore()
