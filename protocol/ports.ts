@@ -215,6 +215,8 @@ export interface OriginCheck {
 export interface RepositoryOrigin {
   /** The origin is known to be unreachable: clients that can be served from the cache do not wait for it. */
   readonly isUnreachable?: boolean
+  /** Whether a request about the name has waited long for the upstream to begin its reply (kinds/silence.ts). Never rejects. */
+  isSilent?(repository: RepositoryRecord, name: string): Promise<boolean>
   /**
    * Asks the origin about a package, or about one reference of it. When this resolves, the answer is recorded here: the newest listing of
    * the package, or the version behind the reference. `mustRevalidate`: the client demands that the upstream is asked now.

@@ -59,6 +59,11 @@ export interface Repository {
    * Remote repositories only.
    */
   unlessAway?<T>(answer: Promise<T>): Promise<T | typeof AWAY>
+  /**
+   * Whether the upstream has never answered about an index (a set, or the list of all packages), and is silent about it now
+   * (kinds/silence.ts). Remote repositories only.
+   */
+  isSilent?(name: string): Promise<boolean>
   /** Asks the origin about a package, or one reference of it, unless that happened recently. The answer is recorded when this resolves. */
   renew?(name: string, reference?: string): Promise<OriginCheck>
   /**

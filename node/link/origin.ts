@@ -37,6 +37,17 @@ export class LinkOrigin implements RepositoryOrigin {
     return !this.#parts.link.reachable
   }
 
+  /** A primary of the previous release does not know the question, so its upstreams are waited for. */
+  async isSilent({ scope }: RepositoryRecord, name: string): Promise<boolean> {
+    try {
+      const reply = await this.#get(`silence?${new URLSearchParams({ scope, package: name })}`)
+      return JSON.parse(await limited(reply.body, MAX_ANSWER)).silent === true
+    } catch {
+      // The request for the index itself reports what is wrong with the link.
+      return false
+    }
+  }
+
   async check(
     { scope }: RepositoryRecord,
     name: string,

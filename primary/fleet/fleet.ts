@@ -178,6 +178,8 @@ export class Fleet {
         return json({})
       case 'GET listing':
         return this.#upstreams.listing(query, sees)
+      case 'GET silence':
+        return this.#upstreams.silence(query, sees)
       case 'GET indexes':
         return this.#indexes(query.get('scope') ?? '', sees)
       case 'GET arriving':

@@ -46,6 +46,11 @@ export class FleetUpstreams {
     return json({ known, stale, age, ...this.#parts.metadata.head })
   }
 
+  /** Tells a node that waits for an upstream's first index whether that upstream is silent. */
+  async silence(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
+    return json({ silent: (await this.#remote(query, sees).isSilent?.(query.get('package') ?? '')) === true })
+  }
+
   /** The bytes of a file that is arriving from the upstream. A file that is recorded already is not sent. */
   async arriving(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
     const repository = this.#remote(query, sees)

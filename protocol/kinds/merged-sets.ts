@@ -7,8 +7,9 @@ import { RegistryError } from '../errors.js'
 import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../format/index-set.js'
 import type { VersionRecord } from '../records.js'
 import type { Repository } from '../repository.js'
-import { AWAY, isOutage } from './checks.js'
+import { AWAY, isOutage, unlessLate } from './checks.js'
 import type { ListedFiles } from './listed-files.js'
+import { SILENT_MS } from './silence.js'
 
 export interface MergedSetsParts {
   support: UpstreamIndexSupport
@@ -55,12 +56,12 @@ export class MergedSets {
     const answers = await Promise.all(
       this.#remote.map(async (member) => {
         const asked = this.#ask(member, set)
-        const answer = await ((addsNothing(before, member) && member.unlessAway?.(asked)) || asked).catch(
-          (error: unknown) => {
-            if (before || isOutage(error)) return AWAY
-            throw error
-          },
-        )
+        // The build decides how long a member is waited for that has not answered before.
+        const soon = (addsNothing(before, member) && member.unlessAway?.(asked)) || unlessLate(asked, SILENT_MS)
+        const answer = await soon.catch((error: unknown) => {
+          if (before || isOutage(error)) return AWAY
+          throw error
+        })
         return { member, answer }
       }),
     )

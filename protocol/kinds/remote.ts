@@ -135,6 +135,14 @@ export class RemoteRepository extends RecordedRepository {
     return cached === AWAY ? this.#checks.unlessAway(answer) : cached
   }
 
+  async isSilent(name: string): Promise<boolean> {
+    const { origin, upstream } = this.#parts ?? {}
+    if (!upstream?.indexSets && !upstream?.listing?.parts) return false
+    const { kept, wasAbsent } = this.#inquiry(name, undefined)
+    if ((await kept()) !== 'nothing' || (await wasAbsent?.())) return false
+    return (await origin?.isSilent?.(this.record, name)) === true
+  }
+
   override stamp(name: string, reference?: string): string | Promise<string> {
     const known = this.#refreshIfOld(name, reference)
     return known ? known.then(() => super.stamp(name)) : super.stamp(name)

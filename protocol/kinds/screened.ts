@@ -152,6 +152,10 @@ export class ScreenedRepository implements SingleRepository {
     return this.#inner.unlessAway?.(answer) ?? answer
   }
 
+  async isSilent(name: string): Promise<boolean> {
+    return (await this.#inner.isSilent?.(name)) === true
+  }
+
   async renew(name: string, reference?: string): Promise<OriginCheck> {
     const check = this.reserves(name) ? undefined : await this.#inner.renew?.(name, reference)
     return check ?? { known: false, stale: false }

@@ -13,8 +13,10 @@ import type { Repository, UpstreamFreshness } from '../repository.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, isOutage } from './checks.js'
 import { guardingNames, isKnownUpstream } from './enclosing.js'
+import { ALL_PACKAGES } from './listing.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import { UNKNOWN } from './recorded.js'
+import { isSilence, unlessSilent } from './silence.js'
 
 type Find<T> = (member: Repository) => Promise<T | undefined>
 
@@ -46,7 +48,7 @@ export class VirtualRepository implements Repository {
   readonly #local: readonly Repository[]
   readonly #remote: readonly Repository[]
   readonly #sets: MergedSets | undefined
-  /** The remote members that `packages` has left out. */
+  /** The remote members that `packages` has left out. They are not asked about the packages that it has listed either. */
   #leftOut: readonly Repository[] = []
   /** The member that returned a file, so that the file is opened there. */
   readonly #found = new WeakMap<object, Repository>()
@@ -99,6 +101,7 @@ export class VirtualRepository implements Repository {
   async #providing<T>(find: Find<T>): Promise<T[]> {
     const results: T[] = []
     for (const member of this.#remote) {
+      if (this.#leftOut.includes(member)) break
       const found = await find(member).catch((error: unknown) => {
         if (results.length === 0 || !isOutage(error)) throw error
       })
@@ -132,24 +135,34 @@ export class VirtualRepository implements Repository {
 
   /**
    * A remote member that has never given its list is left out together with those after it, whose packages it might hide. `freshness` then
-   * says so. If nothing else is left, its error is thrown.
+   * says so. If nothing else is left, the client waits for that member, and gets its error.
    */
-  async packages(page: PageRequest): Promise<Package[]> {
+  packages(page: PageRequest): Promise<Package[]> {
+    return this.#packages(page, (member) => unlessSilent(member, ALL_PACKAGES, member.packages(page)))
+  }
+
+  async #packages(page: PageRequest, list: (member: Repository) => Promise<Package[]>): Promise<Package[]> {
     const failures = new Map<Repository, RegistryError>()
     const read = (member: Repository) =>
-      member.packages(page).catch((error: unknown) => {
+      list(member).catch((error: unknown) => {
         if (member.record.type === 'local' || !isOutage(error)) throw error
         failures.set(member, error)
         return []
       })
-    const members = this.#parts.members.filter((member) => !this.#leftOut.includes(member))
+    const [members, before] = [this.#withoutLeftOut, this.#leftOut]
     const pages = await Promise.all(members.map(async (member) => ({ member, entries: await read(member) })))
     const failed = this.#remote.find((member) => failures.has(member))
     if (failed) this.#leftOut = this.#remote.slice(this.#remote.indexOf(failed))
     const listed = pages.flatMap(({ member, entries }) => (this.#leftOut.includes(member) ? [] : [entries]))
     const packages = mergePages(page, listed, (entry) => entry.name)
-    if (failed && packages.length === 0) throw failures.get(failed)
-    return packages
+    if (!failed || packages.length > 0) return packages
+    if (!isSilence(failures.get(failed))) throw failures.get(failed)
+    this.#leftOut = before
+    return this.#packages(page, (member) => member.packages(page))
+  }
+
+  get #withoutLeftOut(): readonly Repository[] {
+    return this.#parts.members.filter((member) => !this.#leftOut.includes(member))
   }
 
   async *versions(name: string): AsyncIterable<VersionRecord> {
@@ -305,7 +318,7 @@ export class VirtualRepository implements Repository {
 
   /** The members to ask about a name whose versions are merged. */
   async #asked(name: string): Promise<readonly Repository[]> {
-    return (await this.#isHidden(name)) ? this.#local : this.#parts.members
+    return (await this.#isHidden(name)) ? this.#local : this.#withoutLeftOut
   }
 
   /** Whether a local member has the name, so that remote members are not asked. */

@@ -60,6 +60,8 @@ export interface FleetLimits {
   maxUploadBytes?: number
   /** How long readers wait for an origin who can be served with what is held. Default: as long as a busy machine needs. */
   patienceMs?: number
+  /** How long an upstream may take to begin the reply with its first index. The default is the same. */
+  silentMs?: number
 }
 
 export const PASSWORD = 'correct horse battery staple'
@@ -105,7 +107,7 @@ export class MemoryFleet {
   private constructor(
     ledger: MemoryLedger,
     client: Partial<UpstreamClientOptions>,
-    { maxUploadBytes = 1024 ** 3, patienceMs = 60_000 }: FleetLimits,
+    { maxUploadBytes = 1024 ** 3, patienceMs = 60_000, silentMs = 60_000 }: FleetLimits,
   ) {
     this.ledger = ledger
     this.#patienceMs = patienceMs
@@ -165,6 +167,7 @@ export class MemoryFleet {
       formats,
       isJudged: (record, name) => this.admission.judges(record, name),
       maxFileBytes: parts.maxUploadBytes,
+      silentMs,
     })
     this.primary = new Registry({
       ...shared,
@@ -258,6 +261,7 @@ export class MemoryFleet {
       return (mustRevalidate ? plain.revalidating?.() : undefined) ?? plain
     }
     return {
+      isSilent: async (record, name) => !this.cutOff && (await repository(record).isSilent?.(name)) === true,
       check: async (record, name, reference, mustRevalidate) =>
         (await repository(record, mustRevalidate).renew?.(name, reference)) ?? { known: false, stale: false },
       fetch: async (record, { path, mustRevalidate }) => {

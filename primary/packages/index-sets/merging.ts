@@ -8,6 +8,7 @@ import type {
 } from '../../../protocol/format/index-set.js'
 import { AWAY, isOutage, unlessLate } from '../../../protocol/kinds/checks.js'
 import { addsNothing } from '../../../protocol/kinds/merged-sets.js'
+import { unlessSilent } from '../../../protocol/kinds/silence.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
@@ -77,7 +78,7 @@ export class IndexMerging {
    * member has the set.
    *
    * An upstream's answer that it has no such set stands while it cannot be asked. One that has never answered is left out together with the
-   * members after it, whose packages it might hide. If nothing else is left, its error is thrown.
+   * members after it, whose packages it might hide. If nothing else is left, the build waits for it, and throws its error.
    */
   async plan(set: string, own: ReadonlyMap<string, ListText>, before: MemberNotes): Promise<SetPlan | undefined> {
     const { members, onFault } = this.#parts
@@ -86,8 +87,9 @@ export class IndexMerging {
     const leftOut: string[] = []
     for (const [at, member] of members.entries()) {
       const { scope } = member.record
+      const isNeeded = sets.length === 0 && ![...own.values()].some(({ entries }) => entries > 0)
       try {
-        const found = await this.#read(member, set, before)
+        const found = await this.#read(member, set, before, isNeeded)
         if (found) sets.push(found)
         else absent.push(scope)
       } catch (error) {
@@ -98,7 +100,7 @@ export class IndexMerging {
         if (before.absent?.includes(scope)) absent.push(scope)
         else if (isWrong) leftOut.push(scope)
         else {
-          if (sets.length === 0 && ![...own.values()].some(({ entries }) => entries > 0)) throw error
+          if (isNeeded) throw error
           const rest = members.slice(at)
           const sentence = `The indexes ${set} leave out ${rest.map(({ key }) => key).join(', ')} until the upstream of ${member.key} answers`
           onFault(new RegistryError('unavailable', `${sentence}: ${error.message}`, { cause: error }))
@@ -111,9 +113,15 @@ export class IndexMerging {
     return { ...(await this.#lists.plan(own, sets)), members: { absent, ...(leftOut.length > 0 && { leftOut }) } }
   }
 
-  async #read(member: SingleRepository, set: string, before: MemberNotes): Promise<RecordedSet | undefined> {
+  async #read(
+    member: SingleRepository,
+    set: string,
+    before: MemberNotes,
+    isNeeded: boolean,
+  ): Promise<RecordedSet | undefined> {
     const { upstream: support, merging, metadata } = this.#parts
-    const reading = readUpstreamSet(member, set, { metadata, support, merging })
+    const whole = readUpstreamSet(member, set, { metadata, support, merging })
+    const reading = isNeeded ? whole : unlessSilent(member, set, whole)
     const found = await (addsNothing(before, member) ? unlessLate(reading) : reading)
     if (found === AWAY) throw new RegistryError('unavailable', 'The upstream has not answered yet', { retryAfter: 2 })
     return found

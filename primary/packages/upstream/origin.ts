@@ -70,6 +70,10 @@ export class UpstreamOrigin implements RepositoryOrigin {
     return reference === undefined ? this.#checkPackage(repository, name) : this.#lookUp(repository, name, reference)
   }
 
+  async isSilent(repository: RepositoryRecord, name: string): Promise<boolean> {
+    return this.#requests.isSilent(repository, name)
+  }
+
   /** Asks for the repository's upstream address itself, with its credentials, and returns the status. Throws if there is no answer. */
   async probe(repository: RepositoryRecord): Promise<number> {
     const url = this.#requests.baseOf(repository)

@@ -5,6 +5,7 @@
 
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
+import { SILENT_MS } from '../../../protocol/kinds/silence.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import type { Guard } from '../../network/guard.js'
@@ -22,6 +23,8 @@ export interface UpstreamRequestsParts {
   formats: readonly Format[]
   /** ISO 8601. */
   now: () => string
+  /** How long a request waits for the head of its reply until the upstream counts as silent. */
+  silentMs?: number
 }
 
 export interface RepositoryRequest {
@@ -39,6 +42,8 @@ export interface RepositoryRequest {
 export class UpstreamRequests {
   readonly #parts: UpstreamRequestsParts
   readonly #tokens: UpstreamTokens
+  /** The requests whose replies have not begun. `sinceMs` is by `performance.now()`. */
+  readonly #unanswered = new Set<{ scope: string; subject: string; sinceMs: number }>()
 
   constructor(parts: UpstreamRequestsParts) {
     this.#parts = parts
@@ -58,8 +63,25 @@ export class UpstreamRequests {
     return found
   }
 
-  /** URLs below the upstream's address are tried at its mirrors, in order, while the upstream is unavailable. */
+  isSilent({ scope }: RepositoryRecord, subject: string): boolean {
+    const latestMs = performance.now() - (this.#parts.silentMs ?? SILENT_MS)
+    return [...this.#unanswered].some(
+      (one) => one.scope === scope && one.subject === subject && one.sinceMs <= latestMs,
+    )
+  }
+
   async get(repository: RepositoryRecord, request: RepositoryRequest): Promise<UpstreamReply> {
+    const waiting = { scope: repository.scope, subject: request.subject, sinceMs: performance.now() }
+    this.#unanswered.add(waiting)
+    try {
+      return await this.#getAnywhere(repository, request)
+    } finally {
+      this.#unanswered.delete(waiting)
+    }
+  }
+
+  /** URLs below the upstream's address are tried at its mirrors, in order, while the upstream is unavailable. */
+  async #getAnywhere(repository: RepositoryRecord, request: RepositoryRequest): Promise<UpstreamReply> {
     const { url, spare = false } = request
     const { href } = this.baseOf(repository)
     const mirrors = url.href.startsWith(href) && !spare ? (repository.mirrors ?? []) : []

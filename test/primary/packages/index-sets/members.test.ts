@@ -6,7 +6,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { chart } from '../../../support/chart.js'
 import { debOf } from '../../../support/debian-package.js'
 import { until } from '../../../support/fleet.js'
-import { MemoryFleet } from '../../../support/memory-fleet.js'
+import { type FleetLimits, MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
 import { rpmPackage } from '../../../support/rpm-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
@@ -89,16 +89,24 @@ for (const [name, format] of Object.entries(FORMATS))
     /** The files of the upstreams by path, which begins with their name. */
     let files: Map<string, Uint8Array>
     let down: UpstreamName | undefined
+    /** The upstream `vendor` begins its replies when this resolves. */
+    let vendorWakes: Promise<void> | undefined
 
     beforeEach(async () => {
-      ;[files, down] = [new Map(), undefined]
+      ;[files, down, vendorWakes] = [new Map(), undefined, undefined]
       upstream = await scriptedUpstream((request, ...more) => {
         const path = request.url ?? ''
         const file = files.get(path)
         const answer = path.startsWith(`/${down}/`) ? status(503) : file ? bytes(file) : status(404)
-        return answer(request, ...more)
+        if (vendorWakes && path.startsWith('/vendor/')) void vendorWakes.then(() => answer(request, ...more))
+        else answer(request, ...more)
       })
-      fleet = await MemoryFleet.open({ budget: { backoffMs: 0, patienceMs: 0 } })
+      await openFleet()
+    })
+    afterEach(() => Promise.all([fleet.close(), upstream.close()]))
+
+    async function openFleet(limits?: FleetLimits): Promise<void> {
+      fleet = await MemoryFleet.open({ firstByteMs: 3_600_000, budget: { backoffMs: 0, patienceMs: 0 } }, limits)
       await fleet.repository('own', name)
       for (const key of ['vendor', 'open'])
         await fleet.repository(key, name, { type: 'remote', upstream: `${upstream.url}${key}/` })
@@ -108,8 +116,7 @@ for (const [name, format] of Object.entries(FORMATS))
       const sent = await ann(`${ORIGIN}/repository/own/${path}`, { method, body: format.packageOf('leaf') })
       assert.equal(sent.status, 201)
       await fleet.indexer.settled()
-    })
-    afterEach(() => Promise.all([fleet.close(), upstream.close()]))
+    }
 
     const ask = (path: string, side: Side = 'primary') => fleet.client(side)(`${ORIGIN}/repository/all/${path}`)
 
@@ -175,6 +182,24 @@ for (const [name, format] of Object.entries(FORMATS))
       down = undefined
       await until(async () => (await listed())[1] === null)
       assert.deepEqual(await listed(), ['fern leaf moss', null])
+    })
+
+    it('lists local packages while the first request to an upstream hangs, and merges its late answer', async () => {
+      await fleet.close()
+      await openFleet({ patienceMs: 1, silentMs: 0 })
+      offer('vendor', 'moss')
+      offer('open', 'fern')
+      let wake = () => {}
+      vendorWakes = new Promise((resolve) => {
+        wake = resolve
+      })
+      for (const side of SIDES) {
+        const [names, warning] = await listed(side)
+        assert.equal(names, 'leaf')
+        assert.match(`${warning}`, /lacks the packages of vendor, open,/)
+      }
+      wake()
+      await until(async () => (await listed())[0] === 'fern leaf moss')
     })
 
     it('leaves out the upstream behind one that has never answered, until that one says that it has no index', async () => {

@@ -1,0 +1,27 @@
+/**
+ * Waits for the first index of a remote member of a virtual repository. A time limit cannot tell an upstream that hangs from one with a large
+ * index, which may take minutes to arrive and be read. So the wait ends only when the upstream is silent: it has not even begun a reply.
+ */
+import { RegistryError } from '../errors.js'
+import type { Repository } from '../repository.js'
+import { AWAY, unlessLate } from './checks.js'
+
+/** An upstream is silent when a request has waited this long for the head of its reply. */
+export const SILENT_MS = 5_000
+const LOOK_MS = 250
+const CODE = 'upstream_silent'
+
+/** Throws `unavailable` once the member's upstream is silent about the index `name`. The request goes on. */
+export async function unlessSilent<T>(member: Repository, name: string, answer: Promise<T>): Promise<T> {
+  if (!member.isSilent) return answer
+  for (;;) {
+    const first = await unlessLate(answer, LOOK_MS)
+    if (first !== AWAY) return first
+    if (await Promise.race([answer.then(() => false), member.isSilent(name)]))
+      throw new RegistryError('unavailable', 'The upstream has not answered yet', { retryAfter: 2, code: CODE })
+  }
+}
+
+export function isSilence(error: RegistryError | undefined): boolean {
+  return error?.code === CODE
+}
