@@ -8,6 +8,7 @@ import { readForm } from '../protocol/api/body.js'
 import { endpointMatcher } from '../protocol/api/match.js'
 import { heldList } from '../protocol/api/shapes/held.js'
 import { RegistryError } from '../protocol/errors.js'
+import { isIndexSet } from '../protocol/format/index-set.js'
 import { parsePath } from '../protocol/http/path.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
@@ -247,6 +248,10 @@ async function renderPage(
       removes: (key) => standingIn(key).removes,
       configures: (key) => standingIn(key).configures,
       formats: source.formats.map(({ name, title = name }) => ({ name, title })),
+      hasPage: (key, recorded) => {
+        const format = source.formats.find(({ name }) => name === source.metadata.repository(key)?.format)
+        return !isIndexSet(recorded.package) && format?.isVersion?.(recorded) !== false
+      },
       navigation: areas.flatMap(({ links }) => links),
     })
     if ('download' in shown) return shown.download

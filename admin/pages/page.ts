@@ -97,6 +97,8 @@ export interface PageContext {
   signOf: (name: string) => Html
   /** All package formats. */
   formats: readonly FormatName[]
+  /** Whether a recorded version has a page. Indexes, layers of images and the like are recorded under names that have none. */
+  hasPage: (repository: string, recorded: { package: string; version: string }) => boolean
   /** The pages that the visitor may open from the navigation. */
   navigation: readonly { text: string; path: string }[]
 }

@@ -84,6 +84,24 @@ describe('the pages about repositories', () => {
     assert.match(await words('/browse/images'), /violet .*1\.9 pr-7/)
   })
 
+  it('the page of a file links to its package only if that has a page, which indexes and layers have not', async () => {
+    for (const [format, index] of Object.entries({ helm: 'index.yaml', rubygems: 'versions' })) {
+      await fleet.api('POST', '/api/v1/repositories', { key: `with-${format}`, format })
+      await plant(client, `/repository/with-${format}`, format, 'violet')
+      assert.equal((await client(`/repository/with-${format}/${index}`)).status, 200)
+      const { items } = (await known(`with-${format}/artifacts`)) as { items: { path: string }[] }
+      const links = new Set<string>()
+      for (const { path } of items) {
+        const { text } = await admin.get(`/browse/with-${format}/files/${path}`)
+        for (const [, link = ''] of text.matchAll(/href="(\/browse\/[^/"]+\/package\/[^"]*)"/g))
+          links.add(decoded(link))
+      }
+      assert.ok(links.size > 0, format)
+      for (const link of links) assert.equal((await admin.get(link)).status, 200, link)
+      await fleet.api('DELETE', `/api/v1/repositories/with-${format}`)
+    }
+  })
+
   it('plain files are shown as folders, which lead to uploads and access for those who may', async () => {
     assert.doesNotMatch(await words('/browse/files'), /Packages|Newest version/)
     assert.match((await admin.get('/browse/files?name=file')).text, /href="\/browse\/files\/files\/violet\/file.txt"/)

@@ -108,7 +108,7 @@ function fileEntry(key: string, { name, path, size, published_at }: Folder['item
 }
 
 async function showFile(context: PageContext, file: File): Promise<PageView> {
-  const { rest, params, forms, removes } = context
+  const { rest, params, forms, removes, hasPage } = context
   const key = params.repository ?? ''
   const downloads = await rest.find(api`/repositories/${key}/statistics`, statisticsShape, {
     path: file.path,
@@ -116,6 +116,10 @@ async function showFile(context: PageContext, file: File): Promise<PageView> {
   })
   const steps = file.path.split('/')
   const isPlain = file.version === '' && file.package === file.path
+  const owner: [string, Content] = [
+    isPlain ? 'More' : 'Package',
+    html`<a href="${address.package(key, file.package, file.version)}">${isPlain ? 'Commands and history' : `${file.package} ${file.version}`.trim()}</a>`,
+  ]
   const own = Object.entries(file.properties)
   return {
     title: steps.at(-1) ?? key,
@@ -123,10 +127,7 @@ async function showFile(context: PageContext, file: File): Promise<PageView> {
     content: html`<h2>${steps.at(-1)}</h2><p class="actions"><a class="way main" href="${address.download(key, file.path)}" download>Download</a> <a class="way" href="${address.contents(key, file.path)}">Look inside</a></p>
 ${properties(
   ['Size', html`<span title="${count(file.size, 'byte')}">${bytes(file.size)}</span>`],
-  [
-    isPlain ? 'More' : 'Package',
-    html`<a href="${address.package(key, file.package, file.version)}">${isPlain ? 'Commands and history' : `${file.package} ${file.version}`.trim()}</a>`,
-  ],
+  ...(hasPage(key, file) ? [owner] : []),
   ['Published', ago(file.published_at, context.nowMs)],
   ['Downloads', downloadsOf(file, downloads)],
 )}
