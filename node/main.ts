@@ -6,7 +6,6 @@
 import { join } from 'node:path'
 import { formats } from '../formats/index.js'
 import { Gate } from '../protocol/access/gate.js'
-import { indexPathsOf } from '../protocol/access/index-paths.js'
 import { isWithinLimits } from '../protocol/access/rule.js'
 import { TokenUses } from '../protocol/access/uses.js'
 import { observeAdvisories } from '../protocol/advisories/gauges.js'
@@ -231,7 +230,7 @@ async function compose(
       nowMs: () => replica.nowMs,
       isTimeKnown: () => replica.isTimeKnown,
       stale: (repository) => removal.reason ?? replica.stale(repository),
-      indexAt: indexPathsOf(formats),
+      formats,
       uses,
     },
   )

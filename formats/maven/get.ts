@@ -70,6 +70,7 @@ async function checksum(
   call: FileCall,
   { path, algorithm }: NonNullable<ReturnType<typeof checksumOf>>,
 ): Promise<Reply | undefined> {
+  call.requireAccess('read', path)
   const file = await call.repository.file(path)
   if (file) return checksumOfFile(call, file, algorithm)
   const inner = checksumOf(path)

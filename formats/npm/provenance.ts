@@ -62,6 +62,7 @@ export async function readAttestations(call: RouteCall<{ spec: string }>): Promi
   const { params, repository, request } = call
   const { name, version } = parseSpec(params.spec)
   if (version === '') throw invalid('is asked for as {package}@{version}')
+  call.requireAccess('read', bundlePath(name, version))
   const file = await repository.file(bundlePath(name, version))
   if (!file) {
     if (!(await repository.version(name, version))) throw noPackage(`${name}@${version}`)

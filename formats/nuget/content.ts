@@ -46,6 +46,7 @@ const IMAGES: [beginning: string, type: string][] = [
 export async function readPart(call: RouteCall<{ id: string; version: string; part: string }>): Promise<Reply> {
   const { part } = call.params
   const { package: id, version } = await knownVersion(call.repository, call.params.id, call.params.version)
+  call.requireAccess('read', packagePath(id, version))
   return call.index(id, `${part} ${version}`, async () => {
     const file = await call.repository.file(packagePath(id, version))
     if (!file) return undefined

@@ -58,7 +58,9 @@ async function inOtherImages(call: ImageCall, digest: string): Promise<HeldFile 
   const names = (await repository.packages({ limit: LOOKED_THROUGH })).map(({ name }) => imageOf(name))
   for (const name of names) {
     const file =
-      name !== undefined && call.may('read', name) ? await repository.file(blobPath(name, digest)) : undefined
+      name !== undefined && call.may('read', blobPath(name, digest))
+        ? await repository.file(blobPath(name, digest))
+        : undefined
     if (file) return file
   }
   return undefined
@@ -73,7 +75,7 @@ async function mountedFrom(call: ImageCall, digest: string, from: string): Promi
     ? [call.repository.key, from.slice(before.length)]
     : [from.slice(0, slash), from.slice(slash + 1)]
   try {
-    return await call.elsewhere(key, name)?.file(blobPath(name, digest))
+    return await call.elsewhere(key, blobPath(name, digest))?.file(blobPath(name, digest))
   } catch (error) {
     // The client has the bytes of a layer that is held there, and uploads them.
     if (isReviewRefusal(error)) return undefined

@@ -1,5 +1,5 @@
 /** Reads a repository's packages in order of their names, page by page, skipping ranges of names that the client may not read. */
-import { prefixesToSearch } from '../../protocol/access/path.js'
+import { prefixesToSearch, withoutNestedPrefixes } from '../../protocol/access/path.js'
 import type { Package } from '../../protocol/records.js'
 import type { Repository } from '../../protocol/repository.js'
 
@@ -10,7 +10,9 @@ export async function* packagesWithin(
   { atOnce, after = '' }: { atOnce: number; after?: string },
 ): AsyncGenerator<Package[], void, undefined> {
   let cursor = after
-  for (const prefix of prefixesToSearch(allowedPrefixes, '', after === '' ? undefined : after))
+  // A right on the folder `name/` includes the package `name`.
+  const prefixes = withoutNestedPrefixes(allowedPrefixes.map((prefix) => prefix.replace(/\/$/, '')))
+  for (const prefix of prefixesToSearch(prefixes, '', after === '' ? undefined : after))
     for (;;) {
       const page = await repository.packages({
         limit: atOnce,

@@ -7,7 +7,6 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { Gate } from '../../protocol/access/gate.js'
-import { indexPathsOf } from '../../protocol/access/index-paths.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
@@ -81,7 +80,7 @@ export async function openAccessControl(
   const gate = new Gate(state, accounts, {
     anonymousReads: settings.anonymous,
     uses: accounts.lastUses.pending,
-    indexAt: indexPathsOf(formats),
+    formats,
   })
   const adminPassword = await accounts.createFirstAdministrator(settings.adminPassword)
   await writeLocalToken(settings.data, accounts, state)

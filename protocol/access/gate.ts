@@ -6,13 +6,14 @@
  */
 
 import { RegistryError } from '../errors.js'
+import type { Format } from '../format.js'
 import type { Access, Decision, Metadata, Principal } from '../ports.js'
 import type { Action, ProjectRecord, RepositoryRecord, TokenRecord, UserRecord } from '../records.js'
 import { lru } from '../runtime/lru.js'
 import { isSameSecret } from '../runtime/same-secret.js'
 import { type ClientCredentials, parseCredentials } from './credentials.js'
 import { ImportedTokens, loginName } from './imported.js'
-import type { IndexAt } from './index-paths.js'
+import { type IndexAt, indexPathsOf } from './index-paths.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
 import { withoutNestedPrefixes } from './path.js'
 import { ACTIONS, actionsOf } from './roles.js'
@@ -45,8 +46,8 @@ export interface GateOptions {
   uses?: TokenUses
   /** On a node: returns why its data is too old to serve a repository. */
   stale?: (repository: RepositoryRecord) => string | undefined
-  /** Default: no path is that of an index. */
-  indexAt?: IndexAt
+  /** The formats tell which paths are indexes, and whether their routes ask about names of packages. Default: none. */
+  formats?: readonly Format[]
 }
 
 interface KnownCredentials {
@@ -72,7 +73,9 @@ export class Gate implements Access {
   readonly #context: RuleContext
   readonly #uses: TokenUses | undefined
   readonly #stale: GateOptions['stale']
-  readonly #indexAt: IndexAt | undefined
+  readonly #indexAt: IndexAt
+  /** The formats whose routes ask about a package by the name of its folder, without the slash. */
+  readonly #naming: ReadonlySet<string>
   readonly #imported: ImportedTokens
   readonly #known = new KnownPasswords()
   /** Password checks in progress, so that parallel requests of a client share one. */
@@ -91,7 +94,10 @@ export class Gate implements Access {
     this.#context = { metadata, anonymousReads: options.anonymousReads ?? true }
     this.#uses = options.uses
     this.#stale = options.stale
-    this.#indexAt = options.indexAt
+    const { formats = [] } = options
+    this.#indexAt = indexPathsOf(formats)
+    const naming = formats.filter(({ isPlain, routes }) => !isPlain && routes.some(({ subject }) => subject))
+    this.#naming = new Set(naming.map(({ name }) => name))
     this.#configured = metadata.configured
   }
 
@@ -133,15 +139,24 @@ export class Gate implements Access {
   decide(principal: Principal, action: Action, repository: RepositoryRecord, path?: string): Decision {
     this.#follow()
     const rule = this.#rule(principal, action, repository)
-    const decision = applyRule(rule, path)
+    // A rule for the folder `name/` holds for the package `name`. Every pattern that matches the name also matches the folder.
+    const mayBeName = !rule.decision && path && !path.endsWith('/') && this.#naming.has(repository.format)
+    const decision = applyRule(rule, mayBeName ? `${path}/` : path)
     if (!decision.allowed) return decision
     // Most rules are the same for all paths, and so for indexes.
     const mayDiffer = path !== undefined && (!rule.decision || repository.type === 'virtual') && LOOKS.includes(action)
-    const extent = mayDiffer ? this.#indexAt?.(repository.format, path) : undefined
+    const extent = mayDiffer ? this.#indexAt(repository.format, path) : undefined
     if (extent === 'repository') return this.decideIndex(principal, action, repository)
     const reason = this.stale(repository)
     if (reason !== undefined) return { allowed: false, reason, stale: true }
     return extent === 'folder' ? this.#withMembers(decision, principal, action, repository) : decision
+  }
+
+  /** The patterns of the paths on which the action is denied to the principal. Empty if the decision is the same for every path. */
+  deniedPaths(principal: Principal, action: Action, repository: RepositoryRecord): readonly string[] {
+    this.#follow()
+    const rule = this.#rule(principal, action, repository)
+    return rule.decision ? NO_PATHS : rule.denies.map(({ path }) => path)
   }
 
   /** An index over a whole repository names all its packages, so it needs the right on every path, and on every member of a virtual one. */
@@ -362,6 +377,7 @@ export class Gate implements Access {
 }
 
 const LOOKS: readonly Action[] = ['read', 'audit']
+const NO_PATHS: readonly string[] = []
 
 /** Uses the absolute difference, so that a clock that jumped back does not stop recording for long. */
 function isDue({ notedMs }: KnownCredentials, nowMs: number): boolean {

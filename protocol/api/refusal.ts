@@ -4,5 +4,10 @@ import type { VersionRefusal } from '../rules/reason.js'
 import type { refusalShape } from './shapes/explanation.js'
 
 export function refusalJson({ rule, reason, untilMs }: VersionRefusal): z.input<typeof refusalShape> {
-  return { rule, reason, until: untilMs === undefined ? null : new Date(untilMs).toISOString() }
+  // REST leaves out what grants deny, so only the routes of formats meet the rule `access`.
+  return {
+    rule: rule === 'access' ? 'blocked' : rule,
+    reason,
+    until: untilMs === undefined ? null : new Date(untilMs).toISOString(),
+  }
 }

@@ -37,6 +37,8 @@ export class HostedRepository extends RecordedRepository {
   }
 }
 
+type StepCheck = Parameters<PublishTarget['checking']>[0]
+
 class HostedTarget implements PublishTarget {
   readonly record: RepositoryRecord
   readonly now: () => string
@@ -44,6 +46,7 @@ class HostedTarget implements PublishTarget {
   readonly #parts: HostedParts
   readonly #known: StoredBlob | undefined
   readonly #onHeld: Proposal['onHeld']
+  readonly #check: StepCheck | undefined
 
   constructor(
     record: RepositoryRecord,
@@ -51,6 +54,7 @@ class HostedTarget implements PublishTarget {
     parts: HostedParts,
     known?: StoredBlob,
     onHeld?: Proposal['onHeld'],
+    check?: StepCheck,
   ) {
     this.record = record
     this.#metadata = metadata
@@ -58,14 +62,19 @@ class HostedTarget implements PublishTarget {
     this.#parts = parts
     this.#known = known
     this.#onHeld = onHeld
+    this.#check = check
   }
 
   knowing(stored: StoredBlob): PublishTarget {
-    return new HostedTarget(this.record, this.#metadata, this.#parts, stored, this.#onHeld)
+    return new HostedTarget(this.record, this.#metadata, this.#parts, stored, this.#onHeld, this.#check)
   }
 
   telling(onHeld: (sentence: string) => void): PublishTarget {
-    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, onHeld)
+    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, onHeld, this.#check)
+  }
+
+  checking(check: StepCheck): PublishTarget {
+    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, this.#onHeld, check)
   }
 
   async lookUp(name: string, version: string, path: string): Promise<void> {
@@ -132,12 +141,13 @@ class HostedTarget implements PublishTarget {
     return ledger.usage(...scopes)
   }
 
-  commit(
+  async commit(
     steps: Step[],
     by: Principal,
     unchanged?: { package: string; last: number },
     present: readonly VersionKey[] = [],
   ): Promise<Position> {
+    if (this.#check) await this.#check(steps)
     return this.#parts.ledger.commit({
       scope: this.record.scope,
       steps,

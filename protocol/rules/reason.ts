@@ -18,7 +18,8 @@ export const REFUSING = [
 ] as const
 
 export interface VersionRefusal {
-  rule: (typeof REFUSING)[number]
+  /** `access`: grants deny the version's files to this caller. */
+  rule: (typeof REFUSING)[number] | 'access'
   /** One sentence. */
   reason: string
   /** When the version may be used. Absent: the refusal does not end by itself. */

@@ -1,6 +1,7 @@
 /** The tools of a format's route handler while it answers a request. Everything is computed only when it is needed. */
 
 import { createHash } from 'node:crypto'
+import { changedFiles, folderOfPackage, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
@@ -18,7 +19,7 @@ import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { isPending, PENDING, PENDING_HEADER } from '../leases/lease.js'
 import type { Accounts, Metadata, Principal } from '../ports.js'
-import type { Action, Digest, FileRecord, HeldFile, RepositoryRecord } from '../records.js'
+import type { Action, Digest, FileRecord, HeldFile, RepositoryRecord, Step } from '../records.js'
 import type { PublishTarget, Repository } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
 import { arrivingReply, type CountDownload, type FileReplyContext, fileReply } from './file-reply.js'
@@ -35,7 +36,7 @@ interface CallParts {
   count: CountDownload | undefined
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
-  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll'>
+  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll' | 'version'>
   address: RepositoryAddress
   holders: ((digest: Digest) => Promise<{ scope: string; path: string }[]>) | undefined
   consult: RouteCall['consult']
@@ -61,8 +62,8 @@ export class RepositoryCall implements RouteCall {
   readonly #parts: CallParts
   /** The repository without the client's demand for revalidation. */
   readonly #plain: Repository
-  /** The last reply, if the same reply can be sent again. */
-  made: { reply: Reply; repeatable: Repeatable } | undefined
+  /** The last reply, if the same reply can be sent again. `drawnFrom`: the file, or the folder of the package, that it was made from. */
+  made: { reply: Reply; repeatable: Repeatable; drawnFrom: string } | undefined
   /** Why the version that this call has published is held for review. */
   heldNotice: string | undefined
 
@@ -99,10 +100,26 @@ export class RepositoryCall implements RouteCall {
     if (!target)
       throw new RegistryError('unsupported', `${record.key} is a ${record.type} repository: publish to a local one`)
     const knowing = stored ? target.knowing(stored) : target
-    if (!hasReviews(record)) return knowing
-    return knowing.telling((sentence) => {
+    const hasDenies = this.#denied('write').length > 0 || this.#denied('delete').length > 0
+    const checking = hasDenies ? knowing.checking((steps) => this.#refuseDeniedSteps(steps)) : knowing
+    if (!hasReviews(record)) return checking
+    return checking.telling((sentence) => {
       this.heldNotice = sentence
     })
+  }
+
+  #denied(action: Action): readonly string[] {
+    return this.#parts.access.deniedPaths(this.principal, action, this.repository.record)
+  }
+
+  /** The route's subject has been allowed, so only a deny can still refuse one of its files. */
+  #refuseDenied(action: Action, path: string): void {
+    if (touches(this.#denied(action), path)) this.requireAccess(action, path)
+  }
+
+  async #refuseDeniedSteps(steps: readonly Step[]): Promise<void> {
+    const { action, paths } = await changedFiles(steps, this.repository.record.scope, this.#parts.metadata)
+    for (const path of paths) this.#refuseDenied(action, path)
   }
 
   async indexed(): Promise<void> {
@@ -203,11 +220,12 @@ export class RepositoryCall implements RouteCall {
     const key = this.#indexKey(name, variant, stamp)
     const kept = this.#parts.indexes.get(key)
     if (kept) {
-      const { indexes, count } = this.#parts
-      const reply = countedReply(this.request, kept, this.repository, count)
+      const { indexes } = this.#parts
+      const reply = this.#prepared(kept)
       this.made = {
         reply,
         repeatable: new RepeatableIndex({ repository: this.#plain, name, reference, stamp, indexes, key }),
+        drawnFrom: folderOfPackage(this.#format.grammar, name),
       }
       return reply
     }
@@ -221,10 +239,13 @@ export class RepositoryCall implements RouteCall {
       return undefined
     })
     // If another request found the index too large for the cache, this request renders its own stream.
-    const reply = prepared
-      ? countedReply(this.request, prepared, this.repository, this.#parts.count)
-      : (large ?? (await this.#render(name, key, stamp, making)))
-    return 'identity' in reply ? countedReply(this.request, reply, this.repository, this.#parts.count) : reply
+    const reply = prepared ?? large ?? (await this.#render(name, key, stamp, making))
+    return 'identity' in reply ? this.#prepared(reply) : reply
+  }
+
+  #prepared(prepared: PreparedReply): Reply {
+    if (prepared.file !== undefined) this.#refuseDenied('read', prepared.file)
+    return countedReply(this.request, prepared, this.repository, this.#parts.count)
   }
 
   #indexKey(name: string, variant: string, stamp: string): string {
@@ -276,6 +297,7 @@ export class RepositoryCall implements RouteCall {
 
   async send(path: string, headers?: (file: FileRecord) => Record<string, string>): Promise<Reply | undefined> {
     const { repository, request } = this
+    this.#refuseDenied('read', path)
     const { number } = this.#parts.metadata.head
     const found = await (repository.fileOrArrival ? repository.fileOrArrival(path) : repository.file(path))
     if (found === undefined) return undefined
@@ -295,7 +317,8 @@ export class RepositoryCall implements RouteCall {
     return { ...reply, headers: { ...reply.headers, ...ageHeaders(freshness, this.#format.warnCode) } }
   }
 
-  file(file: FileRecord, headers: Record<string, string> = {}): Promise<Reply> {
+  async file(file: FileRecord, headers: Record<string, string> = {}): Promise<Reply> {
+    this.#refuseDenied('read', file.path)
     return fileReply(this.#sending, file, headers)
   }
 
@@ -314,7 +337,7 @@ export class RepositoryCall implements RouteCall {
     const { headers } = reply
     // If the bytes came from a peer, the headers name it, which would be wrong in the next reply: that one is served from this node.
     if (repository.ready?.(file)?.source !== headers['x-cairn-source']) return
-    this.made = { reply, repeatable: new RepeatableFile({ repository, file, stamp, headers }) }
+    this.made = { reply, repeatable: new RepeatableFile({ repository, file, stamp, headers }), drawnFrom: file.path }
   }
 }
 

@@ -3,6 +3,7 @@
  * on has changed: the configuration, the gate's decision for this principal, and what repeatable.ts compares. The result is always the
  * reply that `Registry.handle` would give.
  */
+import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { credentialsOf, type Format } from '../format.js'
 import type { Reply } from '../http/reply.js'
@@ -20,6 +21,8 @@ interface Found {
   format: Format
   /** The package or path that the gate decides about; undefined: the whole repository. */
   subject: string | undefined
+  /** The file, or the folder of the package, that the reply was made from. */
+  drawnFrom: string
   repeatable: Repeatable
   /** Set if the reply is a file of an index set, which readers wait for. */
   progress: IndexProgress | undefined
@@ -57,6 +60,7 @@ export class HotReplies {
     if (!hot || hot.configured !== this.#metadata.configured || hot.progress?.isBehind(hot.record)) return undefined
     const principal = this.#principal(request, hot.format)
     if (!principal || !this.#gate.decide(principal, 'read', hot.record, hot.subject).allowed) return undefined
+    if (touches(this.#gate.deniedPaths(principal, 'read', hot.record), hot.drawnFrom)) return undefined
     return hot.repeatable.again(request, this.#countFor(principal, request))
   }
 

@@ -14,7 +14,7 @@ export interface RefusalOptions {
 
 /** Where a rule refuses a version, the client's message ends with the address of the page that says why, and who can change it. */
 export function withExplanation(error: unknown, request: HttpRequest, key: string): unknown {
-  if (!(error instanceof RegistryError) || !error.about) return error
+  if (!(error instanceof RegistryError) || !error.about || error.code === 'access') return error
   const { package: name, version } = error.about
   const page = `${siteUrl(request)}/browse/${key}/why/${name.split('/').map(encodeURIComponent).join('/')}`
   const link = version === '' ? page : `${page}?version=${encodeURIComponent(version)}`

@@ -4,6 +4,7 @@
  * route answers here or the primary does (forwarding.ts).
  */
 
+import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { isUpstreamIndex } from '../access/index-paths.js'
 import {
@@ -270,9 +271,15 @@ export class Registry {
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
     if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
     if (!isCurrent) return asOutdated(reply)
-    // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read.
-    if (reply === call.made?.reply && record.type !== 'virtual')
-      this.#hot.remember(request, { ...call.made, configured, record, format, subject, progress })
+    // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read, and a
+    // package's lists on the files that are denied to the caller.
+    const { made } = call
+    if (
+      reply === made?.reply &&
+      record.type !== 'virtual' &&
+      !touches(access.deniedPaths(principal, 'read', record), made.drawnFrom)
+    )
+      this.#hot.remember(request, { ...made, configured, record, format, subject, progress })
     return reply
   }
 
@@ -290,7 +297,9 @@ export class Registry {
     isWriter = route?.writes && route.action !== 'read' && !route.seesAsReader,
   ): RepositoryCall {
     const { access, accounts, metadata, holders, gateway, indexed } = this.#options
-    const repository = isWriter ? this.writable(record, principal) : this.repository(record, principal)
+    // Plain files have no lists of versions.
+    const denied = format.isPlain ? [] : access.deniedPaths(principal, 'read', record)
+    const repository = isWriter ? this.writable(record, principal) : this.#views.repository(record, principal, denied)
     return new RepositoryCall(
       { params, request, repository, principal: isWriter ? inBuildStep(principal, request) : principal, format },
       {

@@ -1,6 +1,7 @@
 /** Repositories as a principal sees them: through their rules, and a virtual one through the members that may be read. */
 
 import { LRUCache } from 'lru-cache'
+import { deniedVersions } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { staleDataError } from '../access/refusal.js'
 import type { KnownAdvisories } from '../advisories/known.js'
@@ -81,11 +82,15 @@ export class RepositoryViews {
     this.#listedFiles = new ListedFiles(options.metadata)
   }
 
-  /** Throws `unavailable` without the format, since rules and rights could then not be applied. */
-  repository(record: RepositoryRecord, principal: Principal): Repository {
+  /**
+   * Throws `unavailable` without the format, since rules and rights could then not be applied. `denied`: patterns of paths; local versions
+   * that have no other files are left out.
+   */
+  repository(record: RepositoryRecord, principal: Principal, denied: readonly string[] = []): Repository {
     if (this.#options.lacksFormat?.(record)) throw formatMissingError(record)
-    if (record.type !== 'virtual') return this.#screened(record)
-    const all = this.members(record)
+    const local = denied.length > 0 ? [deniedVersions(denied, this.#options.grammar(record))] : []
+    if (record.type !== 'virtual') return this.#screened(record, record.type === 'local' ? local : [])
+    const all = this.members(record, local)
     this.#refuseHalfKnown(record, all)
     const members: Repository[] = []
     const hidden: Repository[] = []
@@ -119,10 +124,16 @@ export class RepositoryViews {
     return this.#open(record).repository
   }
 
-  /** The repository itself, or the members of a virtual one and of those in it, in order, whoever asks. */
-  members(record: RepositoryRecord): RepositoryMember[] {
+  /**
+   * The repository itself, or the members of a virtual one and of those in it, in order, whoever asks. `local`: further reasons to refuse
+   * versions in the local ones.
+   */
+  members(record: RepositoryRecord, local: readonly ReasonSource[] = []): RepositoryMember[] {
     const leaves = this.#leaves(record, [], new Set())
-    return leaves.map(({ record: leaf, above }) => ({ record: leaf, repository: this.#screened(leaf, above) }))
+    return leaves.map(({ record: leaf, above }) => ({
+      record: leaf,
+      repository: this.#screened(leaf, leaf.type === 'local' ? [...local, ...above] : above),
+    }))
   }
 
   /** Whether a virtual repository shows the versions of all members for this name. */

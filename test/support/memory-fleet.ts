@@ -15,7 +15,6 @@ import { UpstreamClient, type UpstreamClientOptions } from '../../primary/packag
 import { UpstreamOrigin } from '../../primary/packages/upstream/origin.js'
 import { UpstreamQueries } from '../../primary/packages/upstream/queries.js'
 import { Gate } from '../../protocol/access/gate.js'
-import { indexPathsOf } from '../../protocol/access/index-paths.js'
 import type { PasswordVerifier } from '../../protocol/access/passwords.js'
 import { newToken, tokenHash } from '../../protocol/access/token.js'
 import { Catalogue } from '../../protocol/catalogue/catalogue.js'
@@ -114,10 +113,9 @@ export class MemoryFleet {
     this.upstreams = new UpstreamClient({ guard: guard(['127.0.0.1']), ...client })
     const { passwords } = this
     const nowMs = () => Date.parse(this.now())
-    const indexAt = indexPathsOf(formats)
-    this.gate = new Gate(ledger.state, passwords, { nowMs, indexAt })
+    this.gate = new Gate(ledger.state, passwords, { nowMs, formats })
     const stale = ({ key }: RepositoryRecord) => (this.stale.has(key) ? `${key} is too old here.` : undefined)
-    this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale, indexAt })
+    this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale, formats })
     this.accounts = memoryAccounts(this)
     this.admission = new Admission({
       ...{ metadata: ledger.state, rows: ledger.rows, ledger, blobs: this.blobs, formats, now: () => this.now() },
