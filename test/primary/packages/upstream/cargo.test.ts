@@ -42,7 +42,7 @@ describe('crates from an upstream', () => {
 
   beforeEach(async () => {
     upstream = await scriptedUpstream()
-    fleet = await MemoryFleet.open({ firstByteMs: 300, idleMs: 300, budget: { backoffMs: 60_000, patienceMs: 0 } })
+    fleet = await MemoryFleet.open({ budget: { backoffMs: 60_000, patienceMs: 0 } })
     await fleet.repository('remote', 'cargo', { type: 'remote', upstream: upstream.url, metadataTtlSeconds: 60 })
     configure(`${upstream.url}dl`)
   })

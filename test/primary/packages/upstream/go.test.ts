@@ -30,7 +30,7 @@ describe('Go modules from an upstream', () => {
 
   beforeEach(async () => {
     upstream = await scriptedUpstream()
-    fleet = await MemoryFleet.open({ firstByteMs: 300, idleMs: 300, budget: { backoffMs: 60_000, patienceMs: 0 } })
+    fleet = await MemoryFleet.open({ budget: { backoffMs: 60_000, patienceMs: 0 } })
     await fleet.repository('remote', 'go', { type: 'remote', upstream: upstream.url, metadataTtlSeconds: 60 })
   })
   afterEach(async () => {

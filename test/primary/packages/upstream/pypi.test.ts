@@ -63,7 +63,7 @@ describe('Python projects from an upstream', () => {
 
   beforeEach(async () => {
     upstream = await scriptedUpstream()
-    fleet = await MemoryFleet.open({ firstByteMs: 300, idleMs: 300, budget: { backoffMs: 60_000, patienceMs: 0 } })
+    fleet = await MemoryFleet.open({ budget: { backoffMs: 60_000, patienceMs: 0 } })
     await fleet.repository('remote', 'pypi', { type: 'remote', upstream: upstream.url, metadataTtlSeconds: 60 })
   })
   afterEach(async () => {
