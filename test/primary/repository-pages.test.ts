@@ -5,6 +5,7 @@ import { plant } from '../access/flowers.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
 import type { Send } from '../support/memory-fleet.js'
+import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
 
 const PASSWORD = 'correct horse battery'
 
@@ -174,6 +175,22 @@ describe('the pages about repositories', () => {
     assert.match(wordsOf(refused.text), /An image is blocked by its name, and one of its tags or its digest/)
     assert.equal((await admin.post('/browse/images/rules', { ...block, versions: '1.9' })).status, 303)
     assert.equal((await client('/repository/images/v2/violet/manifests/1.9')).ok, false)
+  })
+
+  it('a block that names an index, by its tag or its digest, refuses the images of its platforms too', async () => {
+    for (const name of ['tagged', 'pinned']) {
+      await plant(client, '/repository/images', 'oci', name)
+      const manifests = `/repository/images/v2/${name}/manifests`
+      const image = Buffer.from(await (await client(`${manifests}/latest`)).arrayBuffer())
+      const part = { mediaType: IMAGE, digest: digestOf(image), size: image.length }
+      const body = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: INDEX, manifests: [part] }))
+      const headers = { 'content-type': INDEX }
+      assert.equal((await client(`${manifests}/multi`, { method: 'PUT', body, headers })).status, 201)
+      const block = { do: 'create', name, versions: name === 'tagged' ? 'multi' : digestOf(body), reason: 'Leaks' }
+      assert.equal((await admin.post('/browse/images/rules', block)).status, 303)
+      for (const reference of ['multi', part.digest])
+        assert.equal((await client(`${manifests}/${reference}`)).status, 403, `${name} ${reference}`)
+    }
   })
 
   it('the waiting time and the reserved names are told in a sentence while somebody types', async () => {

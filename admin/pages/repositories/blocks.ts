@@ -55,8 +55,8 @@ export async function block({ rest, params, form }: FormSubmission): Promise<For
   const added = blockOf(form)
   if (added.name !== undefined && !added.name.includes('*') && !form.has('anyway'))
     await refuseUnknown(rest, key, added.name)
-  const versions = await recordedVersions(rest, known, added)
-  await rest.send('PATCH', api`/repositories/${key}`, { blocked: [...blocked, { ...added, versions }] })
+  const rules = await rulesFor(rest, known, added)
+  await rest.send('PATCH', api`/repositories/${key}`, { blocked: [...blocked, ...rules] })
   return { redirect: `${address.repository(key)}/rules`, notice: `Blocked ${blockedInWords(added)}.` }
 }
 
@@ -78,18 +78,23 @@ async function refuseUnknown(rest: RestReader, key: string, name: string): Promi
   }
 }
 
-/** Tags move, so rules know an image by its digest alone. A rule with a tag would block nothing. */
-async function recordedVersions(
-  rest: RestReader,
-  known: RepositoryJson,
-  { name, versions }: Block,
-): Promise<string | undefined> {
-  if (versions === undefined || versions === '*' || /^sha\d+:/.test(versions)) return versions
-  if ((await formatIn(rest, known))?.versioning !== 'tags') return versions
+/**
+ * Tags move, so rules know an image by its digest alone. A rule with a tag would block nothing. The images for the platforms of an index
+ * get rules too, because clients can pull them by their own digests.
+ */
+async function rulesFor(rest: RestReader, known: RepositoryJson, added: Block): Promise<Block[]> {
+  const { name, versions } = added
+  if (versions === undefined || versions === '*' || (await formatIn(rest, known))?.versioning !== 'tags') return [added]
   const query = { package: name, version: versions }
-  const image = name && (await rest.find(api`/repositories/${known.key}/version`, versionShape, query))
-  if (!image) throw new RegistryError('invalid', 'An image is blocked by its name, and one of its tags or its digest')
-  return image.id
+  const isDigest = /^sha\d+:/.test(versions)
+  const image =
+    name &&
+    (await rest.find(api`/repositories/${known.key}/version`, versionShape, query).catch((error: unknown) => {
+      if (!isDigest || !(error instanceof RegistryError)) throw error
+    }))
+  if (image) return [image, ...image.parts].map(({ id }) => ({ ...added, versions: id }))
+  if (isDigest) return [added]
+  throw new RegistryError('invalid', 'An image is blocked by its name, and one of its tags or its digest')
 }
 
 function blockOf(form: URLSearchParams): Block {
