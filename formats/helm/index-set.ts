@@ -3,6 +3,7 @@
  * ignores unknown fields there.
  */
 import type { IndexSetSupport } from '../../protocol/format/index-set.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { VersionRecord } from '../../protocol/records.js'
 import { type ListedChart, listedChart } from './entry.js'
 import { newestFirst } from './version.js'
@@ -12,10 +13,10 @@ export const FRAME = { head: '{"apiVersion":"v1","entries":{', separator: ',', t
 
 export const indexSets: IndexSetSupport = {
   lists: () => [INDEX],
-  *entries(versions) {
+  async *entries(versions) {
     // What an upstream offers is put together for each request (read.ts).
-    const charts = sorted(versions.filter(({ files }) => files.some((file) => !('offered' in file))))
-    if (charts.length > 0) yield { list: INDEX, content: renderCharts(charts) }
+    const charts = await listedCharts(versions.filter(({ files }) => files.some((file) => !('offered' in file))))
+    if (charts.length > 0) yield { list: INDEX, content: piecesOf(charts) }
   },
   frame: () => FRAME,
   setOf: () => 'index/',
@@ -24,24 +25,25 @@ export const indexSets: IndexSetSupport = {
 
 /** The entry of a chart, which must have a version. */
 export function renderCharts(charts: readonly ListedChart[]): string {
-  return `${JSON.stringify(charts[0]?.name)}:${JSON.stringify(charts)}`
+  return [...piecesOf(charts)].join('')
 }
 
-export async function listedCharts(
-  versions: AsyncIterable<VersionRecord> | readonly VersionRecord[],
-): Promise<ListedChart[]> {
-  const found: VersionRecord[] = []
-  for await (const version of versions) found.push(version)
-  return sorted(found)
+function* piecesOf(charts: readonly ListedChart[]): Generator<string, void, undefined> {
+  yield `${JSON.stringify(charts[0]?.name)}:[`
+  for (const [at, chart] of charts.entries()) yield `${at === 0 ? '' : ','}${JSON.stringify(chart)}`
+  yield ']'
 }
 
 /**
  * The charts among the versions of a package, the newest first, because Helm takes the first one that suits. If members of a virtual
  * repository have the same version, the first one counts.
  */
-function sorted(versions: readonly VersionRecord[]): ListedChart[] {
+export async function listedCharts(
+  versions: AsyncIterable<VersionRecord> | readonly VersionRecord[],
+): Promise<ListedChart[]> {
   const byVersion = new Map<string, ListedChart>()
-  for (const version of versions) {
+  for await (const version of versions) {
+    if (pace.isDue) await pace.rest()
     const chart = listedChart(version)
     if (chart && !byVersion.has(chart.version)) byVersion.set(chart.version, chart)
   }

@@ -6,6 +6,9 @@ export async function* singleChunk(chunk: Uint8Array): AsyncGenerator<Uint8Array
   yield chunk
 }
 
+/** In bytes. The C library keeps the memory of small buffers after use, so the chunks of a long stream are joined into blocks early. */
+const BLOCK = 1024 * 1024
+
 /**
  * Reads a stream into new memory. If there are more than `limit` bytes, throws the error that `tooLong` creates, by default `too_large`.
  */
@@ -14,15 +17,19 @@ export async function collect(
   limit = Number.POSITIVE_INFINITY,
   tooLong: () => Error = () => new RegistryError('too_large', `The body is larger than ${limit} bytes`),
 ): Promise<Buffer> {
+  const blocks: Buffer[] = []
   const collected: Buffer[] = []
-  let size = 0
+  let [size, inBlocks] = [0, 0]
   for await (const chunk of chunks) {
     size += chunk.length
     if (size > limit) throw tooLong()
     // Copies the chunk, because it may be valid only until the next one is requested.
     collected.push(Buffer.from(chunk))
+    if (size - inBlocks < BLOCK) continue
+    blocks.push(Buffer.concat(collected.splice(0)))
+    inBlocks = size
   }
-  return Buffer.concat(collected, size)
+  return Buffer.concat([...blocks, ...collected], size)
 }
 
 /** Copies each chunk for a reader that reads ahead, such as a stream of Node: a chunk is valid only until the next one is requested. */

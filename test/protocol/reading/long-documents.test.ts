@@ -1,12 +1,17 @@
 /** Long documents of upstreams are read and passed on with pauses. JSON.parse and JSON.stringify are the references. */
 import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
 import { it } from 'node:test'
 import { readListedVersion } from '../../../formats/helm/chart.reader.js'
 import { chartsIn, versionsIn } from '../../../formats/helm/index-parts.js'
+import { indexSets } from '../../../formats/helm/index-set.js'
 import { fieldsOf } from '../../../formats/text/inventory.js'
 import { parseLongJson } from '../../../formats/text/json.js'
 import { longJson } from '../../../formats/text/long-json.js'
 import { parseAnswer } from '../../../formats/text/upstream-answer.js'
+import { entryBytes } from '../../../primary/packages/index-sets/list-text.js'
+import type { HeldFile, RepositoryRecord } from '../../../protocol/records.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
 import { pausesOf } from '../../support/pauses.js'
 import { Random } from '../../support/random.js'
 
@@ -67,6 +72,37 @@ it("an upstream's answer, the reply with it and a document of an import's source
   assert.ok((await pausesOf(() => parseAnswer({ status: 200, headers, body }))) >= 20)
   assert.ok((await pausesOf(() => longJson(document, {}))) >= 20)
   assert.ok((await pausesOf(() => fieldsOf({ url: new URL('http://source.test/'), headers, body }))) >= 20)
+})
+
+it('a body of several megabytes is collected in the order of its chunks', async () => {
+  const chunks = [700_000, 700_000, 1, 2_000_000, 0, 5].map((size, i) => Buffer.alloc(size, i))
+  assert.ok((await collect(Readable.from(chunks))).equals(Buffer.concat(chunks)))
+})
+
+it('large answers of upstreams are parsed one after another, and small ones do not wait for them', async () => {
+  const parsed: number[] = []
+  const answer = async (members: number) => {
+    await parseAnswer({ status: 200, headers: new Map(), body: Buffer.from(`[${Array(members).fill(LONG)}]`) })
+    parsed.push(members)
+  }
+  await pausesOf(() => Promise.all([40, 20, 2].map(answer)))
+  assert.deepEqual(parsed, [2, 40, 20])
+})
+
+it("a chart's entry in index.yaml is read and written with a pause for each version", async () => {
+  const files = [{ path: 'a.tgz' } as HeldFile]
+  const versions = Array.from({ length: 10 }, (_, first) => {
+    const chart = { name: 'a', version: `1.0.${first}` }
+    const meta = JSON.stringify({ chart, url: 'oci://charts.test/a' })
+    return { package: 'a', version: chart.version, first, meta, files, publishedAt: '' }
+  })
+  let text = ''
+  const pauses = await pausesOf(async () => {
+    for await (const { content } of indexSets.entries(versions, {} as RepositoryRecord))
+      text += Buffer.from(await entryBytes(content))
+  })
+  assert.ok(pauses >= 20)
+  assert.equal(JSON.parse(`{${text}}`).a.length, 10)
 })
 
 it("an upstream's index of charts is cut with a pause for each chart, and a large version is read in a lane", async (t) => {
