@@ -40,7 +40,8 @@ export const rpm: Format = {
   ],
   indexSets,
   // What people write about the packages stays until they remove it.
-  retainable: async (repository, name) => (name.startsWith(`${INDEXES}/`) ? undefined : eachVersion(repository, name)),
+  retainable: async (repository, name, keep) =>
+    name.startsWith(`${INDEXES}/`) ? undefined : eachVersion(repository, name, {}, keep),
   places,
   upstream,
   grammar: {

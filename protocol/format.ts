@@ -29,7 +29,7 @@ import type { LockSupport } from './lock-files/lock-file.js'
 import type { Principal } from './ports.js'
 import type { FileRecord, HashName, Manifest, Package, RepositoryRecord, Step, VersionKey } from './records.js'
 import type { PackageRecords, Repository } from './repository.js'
-import type { RetainablePackage } from './retention.js'
+import type { KeepRecord, RetainablePackage } from './retention.js'
 import type { RootRoute } from './serving/root-route.js'
 
 /** A setting that a format offers for its local repositories. Settings without a chosen value are absent from the repository's record. */
@@ -136,9 +136,10 @@ export interface Format {
   restoredWith?(repository: Repository, file: FileRecord): Promise<Step[]>
   /**
    * For ecosystems in which versions belong together: what retention rules may choose from in a package. undefined: nothing, because its
-   * contents go with those of another package. Default: every version by itself, together with `removedWith`.
+   * contents go with those of another package. Default: every version by itself, together with `removedWith`. Each record of the result
+   * should go through `keep` as soon as it is read, so that the entries of a large package are never all in memory.
    */
-  retainable?(repository: PackageRecords, name: string): Promise<RetainablePackage | undefined>
+  retainable?(repository: PackageRecords, name: string, keep?: KeepRecord): Promise<RetainablePackage | undefined>
   /**
    * The places in which clients look for this version, such as a suite with an architecture. Retention keeps the newest versions of each
    * place. A pure function that never throws. Default: the platforms in its facts.

@@ -39,6 +39,11 @@ export interface RetainablePackage<Version = RetainableVersion> {
   removal(chosen: ReadonlySet<string>): Promise<ReadonlyMap<string, Step[]>>
 }
 
+/** Returns what to hold in memory in place of a record: the record itself, or a copy without its entry. */
+export type KeepRecord = (record: VersionRecord) => VersionRecord
+
+export const keepWhole: KeepRecord = (record) => record
+
 /** undefined: nothing in this package can be removed by itself. */
 export async function retainable(
   format: Format,
@@ -56,6 +61,7 @@ export async function eachVersion(
   repository: PackageRecords,
   name: string,
   { removedWith }: Pick<Format, 'removedWith'> = {},
+  keep: KeepRecord = keepWhole,
 ): Promise<RetainablePackage> {
   const tags = new Map<string, string[]>()
   for (const [tag, version] of Object.entries(await repository.tags(name)))
@@ -63,7 +69,7 @@ export async function eachVersion(
   const versions: RetainableVersion[] = []
   // A version without files is a note that the format keeps, such as the list of a group's plugins.
   for await (const record of repository.versions(name))
-    if (heldFiles(record).length > 0) versions.push({ record, tags: tags.get(record.version) ?? [] })
+    if (heldFiles(record).length > 0) versions.push({ record: keep(record), tags: tags.get(record.version) ?? [] })
   const removal = async (chosen: ReadonlySet<string>) => {
     const steps = new Map<string, Step[]>()
     for (const { record } of versions) {

@@ -1,11 +1,15 @@
 /** What retention rules choose from: revisions of a recipe, which go with all their binaries. A download of a binary counts for its recipe. */
 import type { Step } from '../../protocol/records.js'
 import type { PackageRecords } from '../../protocol/repository.js'
-import type { RetainablePackage, RetainableVersion } from '../../protocol/retention.js'
+import { type KeepRecord, keepWhole, type RetainablePackage, type RetainableVersion } from '../../protocol/retention.js'
 import { parseReference, parseVersion } from './reference.js'
 import { removal } from './remove.js'
 
-export async function retainable(repository: PackageRecords, name: string): Promise<RetainablePackage | undefined> {
+export async function retainable(
+  repository: PackageRecords,
+  name: string,
+  keep: KeepRecord = keepWhole,
+): Promise<RetainablePackage | undefined> {
   const reference = parseReference(name)
   if (!reference) return undefined
   const recipes: RetainableVersion[] = []
@@ -13,7 +17,7 @@ export async function retainable(repository: PackageRecords, name: string): Prom
   for await (const record of repository.versions(name)) {
     const { recipe, binary } = parseVersion(record.version)
     if (binary) binaries.set(recipe, [...(binaries.get(recipe) ?? []), ...record.files.map(({ path }) => path)])
-    else recipes.push({ record, tags: [] })
+    else recipes.push({ record: keep(record), tags: [] })
   }
   const versions = recipes.map((one) => ({ ...one, alsoUsed: binaries.get(one.record.version) ?? [] }))
   return {

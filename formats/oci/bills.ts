@@ -14,6 +14,7 @@ import type { Repository } from '../../protocol/repository.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
+import { withoutAnnotations } from './annotations.js'
 import { digestOf } from './digest.js'
 import { readEntry } from './entry.js'
 import { MANIFEST_LIMIT, MANIFESTS, parseManifest } from './manifest.js'
@@ -100,7 +101,7 @@ async function referencesTo(repository: Repository, image: VersionRecord): Promi
   const note = (one: Reference) => subjects.has(one.subject) && found.set(one.referrer, one)
   for await (const record of repository.versions(image.package)) {
     if (pace.isDue) await pace.rest()
-    const { subject, mediaType, references } = fieldsIn(record.meta)
+    const { subject, mediaType, references } = fieldsIn(withoutAnnotations(record.meta))
     if (typeof subject === 'string') note({ subject, referrer: record.version })
     const isIndex = /index|list/.test(String(mediaType)) && Array.isArray(references)
     if (isIndex && references.some((digest) => subjects.has(digest)))

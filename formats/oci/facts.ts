@@ -6,12 +6,13 @@ import type { VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
+import { withoutAnnotations } from './annotations.js'
 import type { ParsedManifest } from './manifest.js'
 
 const PREFIX = 'org.opencontainers.image.'
 
 export function facts({ meta }: Manifest): VersionFacts {
-  return decodeFacts(fieldsIn(meta))
+  return decodeFacts(fieldsIn(withoutAnnotations(meta)))
 }
 
 /** `config`: the image's configuration, if it is one and could be read. */

@@ -4,6 +4,7 @@
  * or another subject needs stays.
  */
 import type { PackageRecords } from '../../protocol/repository.js'
+import { withoutAnnotations } from './annotations.js'
 import { readEntry } from './entry.js'
 
 interface Related {
@@ -38,7 +39,7 @@ export class Relations {
   static async of(repository: PackageRecords, name: string): Promise<Relations> {
     const manifests = new Map<string, Related>()
     for await (const { version, meta } of repository.versions(name)) {
-      const { references, subject } = readEntry(meta)
+      const { references, subject } = readEntry(withoutAnnotations(meta))
       manifests.set(version, { references, subject, tags: [] })
     }
     for (const [tag, digest] of Object.entries(await repository.tags(name))) manifests.get(digest)?.tags.push(tag)

@@ -5,7 +5,7 @@
 import type { Format } from '../../protocol/format.js'
 import type { Step } from '../../protocol/records.js'
 import type { PackageRecords } from '../../protocol/repository.js'
-import type { RetainablePackage, RetainableVersion } from '../../protocol/retention.js'
+import { type KeepRecord, keepWhole, type RetainablePackage, type RetainableVersion } from '../../protocol/retention.js'
 import { blobPath, blobsOf, imageOf, isBlobs, manifestPath } from './name.js'
 import { Relations } from './relations.js'
 import { removalSteps } from './remove-manifest.js'
@@ -16,7 +16,11 @@ export const parts: NonNullable<Format['parts']> = {
   namesOf: (name) => [name, blobsOf(name)],
 }
 
-export async function retainable(repository: PackageRecords, name: string): Promise<RetainablePackage | undefined> {
+export async function retainable(
+  repository: PackageRecords,
+  name: string,
+  keep: KeepRecord = keepWhole,
+): Promise<RetainablePackage | undefined> {
   if (isBlobs(name)) return undefined
   const relations = await Relations.of(repository, name)
   const versions: RetainableVersion[] = []
@@ -26,7 +30,7 @@ export async function retainable(repository: PackageRecords, name: string): Prom
     const alsoUsed = relations.references(record.version).map((digest) => manifestPath(name, digest))
     const needed = [...relations.neededBy(record.version)]
     const needs = needed.flatMap((digest) => [manifestPath(name, digest), blobPath(name, digest)])
-    versions.push({ record, tags: relations.tags(record.version), alsoUsed, needs })
+    versions.push({ record: keep(record), tags: relations.tags(record.version), alsoUsed, needs })
   }
   return { versions, removal: (chosen) => removal(repository, relations, name, [...chosen]) }
 }

@@ -3,7 +3,7 @@ import { onlyProperties } from '../api/properties.js'
 import type { Format } from '../format.js'
 import { eachUsableVersion } from '../kinds/usable.js'
 import type { Package, VersionRecord } from '../records.js'
-import type { PackageRecords } from '../repository.js'
+import type { PackageRecords, Repository } from '../repository.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { clearestTag, newestOf } from './newest.js'
 
@@ -47,10 +47,15 @@ export async function readPackage(
 }
 
 /** The version with its whole entry. One that was removed since it was listed stays abridged. */
-export async function inFull<T extends ShownVersion>(repository: PackageRecords, version: T): Promise<T> {
+export async function inFull<T extends ShownVersion>(
+  repository: PackageRecords & Partial<Pick<Repository, 'held'>>,
+  version: T,
+): Promise<T> {
   if (!version.isAbridged) return version
   const { isAbridged: _, ...rest } = version
-  const record = await repository.version(version.record.package, version.record.version)
+  const read = (from: PackageRecords | undefined) => from?.version(version.record.package, version.record.version)
+  // A remote repository of images would ask its upstream about each version, so what this machine has comes first.
+  const record = (await read(repository.held?.())?.catch(() => undefined)) ?? (await read(repository))
   return record ? ({ ...rest, record } as T) : version
 }
 
@@ -74,7 +79,7 @@ export function shownVersion(
   tags: readonly string[],
   needs: readonly string[] = [],
 ): ShownVersion {
-  return { record, label: labelOf(format, record, tags), tags, needs }
+  return { record, label: format?.grammar?.version?.(record.meta) ?? labelOf(record, tags), tags, needs }
 }
 
 async function versionsOf(
@@ -84,32 +89,51 @@ async function versionsOf(
   tags: Readonly<Record<string, string>>,
   isNeeded: ((record: VersionRecord) => boolean) | undefined,
 ): Promise<ShownVersion[]> {
+  const together = new Abridger(format, isNeeded)
   // Entries from the list of an upstream lack what says which versions belong together.
-  const whole = await format?.retainable?.(repository, name).catch(() => undefined)
+  const whole = await format?.retainable?.(repository, name, together.keep).catch(() => undefined)
   if (whole)
     return whole.versions
       .filter(({ record }) => isVersion(format, record))
-      .map(({ record, tags: own, needs }) => shownVersion(format, record, own, needs))
+      .map(({ record, tags: own, needs }) => together.shown(record, own, needs))
   const tagged = new Map<string, string[]>()
   for (const [tag, version] of Object.entries(tags)) tagged.set(version, [...(tagged.get(version) ?? []), tag])
   const versions: ShownVersion[] = []
-  let characters = 0
-  for await (const record of eachUsableVersion(repository, name)) {
-    if (!isVersion(format, record)) continue
-    const shown = shownVersion(format, record, tagged.get(record.version) ?? [])
-    characters += record.meta.length
-    versions.push(characters <= IN_FULL || isNeeded?.(record) ? shown : abridged(shown))
-  }
+  const each = new Abridger(format, isNeeded)
+  for await (const record of eachUsableVersion(repository, name))
+    if (isVersion(format, record)) versions.push(each.shown(each.keep(record), tagged.get(record.version) ?? []))
   return versions
 }
 
-function abridged(version: ShownVersion): ShownVersion {
-  const meta = onlyProperties(version.record.meta)
-  return { ...version, record: { ...version.record, meta }, isAbridged: true }
+/** Keeps the first entries of one package in full, and abridges the others. */
+class Abridger {
+  readonly #format: Format | undefined
+  readonly #isNeeded: ((record: VersionRecord) => boolean) | undefined
+  /** The abridged records, with the labels that their entries had. */
+  readonly #labels = new Map<VersionRecord, string | undefined>()
+  #characters = 0
+
+  constructor(format: Format | undefined, isNeeded: ((record: VersionRecord) => boolean) | undefined) {
+    this.#format = format
+    this.#isNeeded = isNeeded
+  }
+
+  readonly keep = (record: VersionRecord): VersionRecord => {
+    this.#characters += record.meta.length
+    if (this.#characters <= IN_FULL || this.#isNeeded?.(record)) return record
+    const abridged = { ...record, meta: onlyProperties(record.meta) }
+    this.#labels.set(abridged, this.#format?.grammar?.version?.(record.meta))
+    return abridged
+  }
+
+  /** `record`: a result of `keep`, or a whole record. */
+  shown(record: VersionRecord, tags: readonly string[], needs: readonly string[] = []): ShownVersion {
+    if (!this.#labels.has(record)) return shownVersion(this.#format, record, tags, needs)
+    return { record, label: this.#labels.get(record) ?? labelOf(record, tags), tags, needs, isAbridged: true }
+  }
 }
 
 /** Versions that are recorded under a digest, such as images, are named after a tag. */
-function labelOf(format: Format | undefined, { meta, version }: VersionRecord, tags: readonly string[]): string {
-  const own = format?.grammar?.version?.(meta)
-  return own ?? (/^sha\d+:/.test(version) ? (clearestTag(tags) ?? version) : version)
+function labelOf({ version }: VersionRecord, tags: readonly string[]): string {
+  return /^sha\d+:/.test(version) ? (clearestTag(tags) ?? version) : version
 }

@@ -1,6 +1,7 @@
 /** The rules for manifests, names, digests and pages of lists. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { withoutAnnotations } from '../../../formats/oci/annotations.js'
 import { challenge } from '../../../formats/oci/challenge.js'
 import { checkDigest } from '../../../formats/oci/digest.js'
 import { entryOf, readEntry } from '../../../formats/oci/entry.js'
@@ -192,3 +193,14 @@ function parse(document: unknown, header: string | undefined) {
   const text = typeof document === 'string' ? document : JSON.stringify(document)
   return parseManifest(Buffer.from(text), header)
 }
+
+it("a manifest's record loses its annotations and nothing else, also if they look like its other fields", () => {
+  const annotations = { references: '[', ',"references":[': '},"references":[],"annotations":{' }
+  const [first, last] = [
+    { artifactType: ',"annotations":{', subject: 'a' },
+    { references: ['b'], chart: { name: 'c', annotations } },
+  ]
+  const plain = JSON.stringify({ ...first, ...last })
+  assert.equal(withoutAnnotations(JSON.stringify({ ...first, annotations, ...last })), plain)
+  assert.equal(withoutAnnotations(plain), plain)
+})

@@ -3,9 +3,11 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { readPackage } from '../../../protocol/catalogue/reader.js'
+import { helm } from '../../../formats/helm.js'
+import { inFull, readPackage } from '../../../protocol/catalogue/reader.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { digestOf, Images, imageOf, indexOf } from '../../formats/oci/images.js'
+import { chart } from '../../support/chart.js'
 import { grant, MemoryFleet } from '../../support/memory-fleet.js'
 import { type GetJson, restOver } from '../../support/memory-rest.js'
 import { publishDocument } from '../../support/npm-package.js'
@@ -64,6 +66,33 @@ describe('packages by REST', () => {
       items.map((one: { platforms: string[] }) => one.platforms),
       [['os7'], ['os6']],
     )
+  })
+
+  it('charts with megabytes of entries are listed without holding them, and keep their versions and facts', async () => {
+    const record = await fleet.repository('large-charts', 'helm')
+    const send = fleet.client('primary', `Bearer ${await fleet.token('ann')}`)
+    for (let i = 0; i < 4; i++) {
+      const more = `description: Number ${i}\nicon: ${'x'.repeat(400_000)}\n`
+      const body = chart({ name: 'heavy', version: `1.0.${i}`, more })
+      assert.equal((await send('/repository/large-charts/api/charts', { method: 'POST', body })).status, 201)
+    }
+    const recorded = fleet.primary.recorded(record)
+    const { versions = [] } = (await readPackage(helm, recorded, 'heavy')) ?? {}
+    assert.deepEqual(
+      versions.map((one) => `${one.label} ${one.record.meta === '' ? 'abridged' : 'whole'}`),
+      ['1.0.0 whole', '1.0.1 whole', '1.0.2 abridged', '1.0.3 abridged'],
+    )
+    const path = '/repositories/large-charts/version?package=heavy'
+    assert.equal((await get(path)).facts.description, 'Number 3')
+    assert.equal((await get(`${path}&version=1.0.2`)).facts.description, 'Number 2')
+
+    const [last] = versions.slice(-1)
+    assert.ok(last)
+    const remote = Object.assign(Object.create(recorded), {
+      held: () => recorded,
+      version: () => assert.fail('The upstream is asked about a version that is held'),
+    })
+    assert.match((await inFull(remote, last)).record.meta, /Number 3/)
   })
 
   for (const side of SIDES) {
