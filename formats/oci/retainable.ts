@@ -26,11 +26,22 @@ export async function retainable(
   const versions: RetainableVersion[] = []
   for await (const record of repository.versions(name)) {
     if (relations.isPart(record.version)) continue
-    // Whoever pulls the image for one platform by its digest uses the index, too, without ever asking for it.
-    const alsoUsed = relations.references(record.version).map((digest) => manifestPath(name, digest))
-    const needed = [...relations.neededBy(record.version)]
-    const needs = needed.flatMap((digest) => [manifestPath(name, digest), blobPath(name, digest)])
-    versions.push({ record: keep(record), tags: relations.tags(record.version), alsoUsed, needs })
+    const { version } = record
+    // An image can have thousands of layers, so the paths are made only when they are needed.
+    versions.push({
+      record: keep(record),
+      tags: relations.tags(version),
+      // Whoever pulls the image for one platform by its digest uses the index, too, without ever asking for it.
+      get alsoUsed() {
+        return relations.references(version).map((digest) => manifestPath(name, digest))
+      },
+      get needs() {
+        return [...relations.neededBy(version)].flatMap((digest) => [
+          manifestPath(name, digest),
+          blobPath(name, digest),
+        ])
+      },
+    })
   }
   return { versions, removal: (chosen) => removal(repository, relations, name, [...chosen]) }
 }

@@ -274,18 +274,22 @@ function unknownRow(tag: string): z.input<typeof versionRowShape> {
   return { version: tag, id: tag, tags: [tag], ...nothing }
 }
 
+const FILES_AT_ONCE = 128
+
 /** The files of a version that the principal may see. */
 export async function filesOf(view: CatalogueView, { record, needs, label }: ShownVersion): Promise<PackageFile[]> {
   const held = view.repository.held()
   const revisions = view.format?.grammar?.revisions?.({ package: record.package, version: label })
   const all: PackageFile[] = [...record.files]
   if (revisions !== undefined) for await (const one of view.repository.versions(revisions)) all.push(...one.files)
-  const found = await Promise.all([
-    ...all.map(async (file) =>
-      'offered' in file ? ((await held.file(file.path).catch(ignoreRefusal)) ?? file) : file,
-    ),
-    ...needs.map((path) => held.file(path).catch(ignoreRefusal)),
-  ])
+  const lookUp = (path: string) => held.file(path).catch(ignoreRefusal)
+  const found: (PackageFile | undefined)[] = await Promise.all(
+    all.map(async (file) => ('offered' in file ? ((await lookUp(file.path)) ?? file) : file)),
+  )
+  for (let at = 0; at < needs.length; at += FILES_AT_ONCE) {
+    if (at > 0 && pace.isDue) await pace.rest()
+    found.push(...(await Promise.all(needs.slice(at, at + FILES_AT_ONCE).map(lookUp))))
+  }
   return found.filter((file) => file !== undefined && view.mayLook(file.path)) as PackageFile[]
 }
 

@@ -95,7 +95,13 @@ async function versionsOf(
   if (whole)
     return whole.versions
       .filter(({ record }) => isVersion(format, record))
-      .map(({ record, tags: own, needs }) => together.shown(record, own, needs))
+      .map((one) => ({
+        ...together.shown(one.record, one.tags),
+        // A format may compute the paths on demand, and a page needs those of a few versions only.
+        get needs() {
+          return one.needs ?? []
+        },
+      }))
   const tagged = new Map<string, string[]>()
   for (const [tag, version] of Object.entries(tags)) tagged.set(version, [...(tagged.get(version) ?? []), tag])
   const versions: ShownVersion[] = []
@@ -127,9 +133,9 @@ class Abridger {
   }
 
   /** `record`: a result of `keep`, or a whole record. */
-  shown(record: VersionRecord, tags: readonly string[], needs: readonly string[] = []): ShownVersion {
-    if (!this.#labels.has(record)) return shownVersion(this.#format, record, tags, needs)
-    return { record, label: this.#labels.get(record) ?? labelOf(record, tags), tags, needs, isAbridged: true }
+  shown(record: VersionRecord, tags: readonly string[]): ShownVersion {
+    if (!this.#labels.has(record)) return shownVersion(this.#format, record, tags)
+    return { record, label: this.#labels.get(record) ?? labelOf(record, tags), tags, needs: [], isAbridged: true }
   }
 }
 

@@ -95,6 +95,19 @@ describe('packages by REST', () => {
     assert.match((await inFull(remote, last)).record.meta, /Number 3/)
   })
 
+  it('an image with more layers than are looked up at once is shown with all its files', async (t) => {
+    const images = await Images.open()
+    t.after(() => images.fleet.close())
+    await images.push(
+      'deep',
+      '1',
+      Array.from({ length: 70 }, (_, i) => `layer ${i}`),
+    )
+    const { files } = await restOver(images.fleet)('/repositories/images/version?package=deep')
+    // The manifest and the configuration are files, too.
+    assert.equal(files.length, 72)
+  })
+
   for (const side of SIDES) {
     it(`packages are listed with their newest version at the ${side}`, async () => {
       const { items, next } = await get('/repositories/npm-local/packages', { side })
