@@ -1,6 +1,7 @@
-/** Checksums and signatures that web servers keep beside a file, under its name with a suffix. */
+/** Checksums, signatures and notes that web servers keep beside a file, under its name with a suffix. */
 
-const SUFFIX = /\.(?:(?:md5|sha1|sha256|sha384|sha512)(?:sum)?|asc|sig|minisig|sigstore(?:\.json)?)$/i
+const SUFFIX =
+  /\.(?:(?:md5|sha1|sha256|sha384|sha512)(?:sum)?|asc|sig|minisig|pem|prov|provenance|metadata|sigstore(?:\.json)?)$/i
 const MAX_SUFFIXES = 4
 
 /** The paths of the files that a checksum or signature is about: `a.tgz.asc` and `a.tgz` for `a.tgz.asc.sha1`. */

@@ -12,7 +12,7 @@ import { bytes, scriptedUpstream } from '../support/upstream.js'
 
 const [HOSTED, RESERVED, OTHER] = ['violet', 'orchid', 'daisy'] as const
 const SIDES = ['primary', 'node'] as const
-const BESIDE = ['.sha256', '.asc', '.asc.sha1', '.SHA256']
+const BESIDE = ['.sha256', '.asc', '.asc.sha1', '.SHA256', '.pem']
 
 /** Requests that name a package in another way than by its own path. */
 const INDIRECT: Record<string, (name: string) => string[]> = {
