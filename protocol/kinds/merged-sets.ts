@@ -7,6 +7,7 @@ import { RegistryError } from '../errors.js'
 import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../format/index-set.js'
 import type { VersionRecord } from '../records.js'
 import type { Repository } from '../repository.js'
+import { sourceScope } from '../snapshots/snapshot.js'
 import { AWAY, isOutage, unlessLate } from './checks.js'
 import type { ListedFiles } from './listed-files.js'
 import { SILENT_MS } from './silence.js'
@@ -71,7 +72,7 @@ export class MergedSets {
     if (isAnyAbsent && answers.every(({ answer }) => answer !== AWAY)) await build(set).catch(ignoreOutage)
     const isCurrent = !before || (await listed(path))
     const { leftOut = [] } = (await this.#notesOf(set)) ?? {}
-    const missing = this.#remote.filter(({ record }) => leftOut.includes(record.scope))
+    const missing = this.#remote.filter(({ record }) => leftOut.includes(sourceScope(record)))
     this.warning = missing.length > 0 ? leftOutWarning(missing) : isCurrent ? undefined : OUTDATED_INDEX
     return true
   }
@@ -119,7 +120,7 @@ export class MergedSets {
 }
 
 /** Only the primary's indexer writes the record of a set. */
-function notesIn(meta: string): MemberNotes {
+export function notesIn(meta: string): MemberNotes {
   return JSON.parse(meta) as MemberNotes
 }
 

@@ -13,6 +13,7 @@ import { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { affected, archiveOf, downloadNpm, imported, osv, publishNpm } from '../advisories/osv.js'
 import { cairn } from '../deploy/scripted.js'
+import { chart } from '../support/chart.js'
 import { debOf } from '../support/debian-package.js'
 import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { newDatabase } from '../support/shared-postgres.js'
@@ -102,6 +103,30 @@ describe('snapshots in a fleet', () => {
     await assert.rejects(take('libs', 'No Key'), /A key is 1 to 63/)
     await assert.rejects(take('spring', 'again'), /spring is a snapshot already/)
   })
+
+  for (const [format, document, upload, body] of [
+    ['debian', 'dists/stable/Release', 'PUT pool/stable/main/upload', debOf({ package: 'fern' })],
+    ['helm', 'index.yaml', 'POST api/charts', chart({ name: 'fern', version: '1.0.0' })],
+  ] as const)
+    it(`a virtual ${format} repository whose index leaves out a member has no snapshot`, async () => {
+      const [own, away, both] = [`${format}-own`, `${format}-away`, `${format}-both`]
+      for (const path of [document, 'dists/stable/InRelease']) upstream.answer(`/${away}/${path}`, status(503))
+      await create(own, format)
+      await remote(away, format)
+      await create(both, format, { repo_type: 'virtual', members: [own, away] })
+      const [method = '', path] = upload.split(' ')
+      const headers = { authorization: fleet.admin }
+      assert.match(await ask(`${own}/${path}`, { method, body, headers }, fleet.primaryUrl), /^201/)
+      await until(async () => {
+        const reply = await fetch(`${fleet.primaryUrl}/repository/${both}/${document}`)
+        await reply.arrayBuffer()
+        return reply.headers.get('warning')?.includes(`lacks the packages of ${away}`) === true
+      })
+      await assert.rejects(take(both, `${both}-1`), new RegExp(`503.*would lack the packages of ${away},`))
+      await api('DELETE', `repositories/${both}/members/${away}`)
+      await take(both, `${both}-1`)
+      assert.match(await ask(`${both}-1/${document}`), /^200/)
+    })
 
   it('a snapshot is listed, searched by name, found by its time, and can be a member of a virtual repository', async () => {
     const { repo_type, snapshot_of, max_staleness_seconds } = await api('GET', 'repositories/spring')

@@ -19,6 +19,7 @@ import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import type { Repositories } from '../repositories/repositories.js'
 import { advisedVersions } from './advised.js'
+import { refuseIncomplete } from './complete.js'
 import { freeze } from './freeze.js'
 
 export interface SnapshotParts {
@@ -27,8 +28,8 @@ export interface SnapshotParts {
   blobs: Pick<Blobs, 'write'>
   formats: readonly Format[]
   repositories: Pick<Repositories, 'checkKey' | 'addSnapshots'>
-  registry: Pick<Registry, 'recorded'>
-  indexer: Pick<Indexer, 'caughtUp'>
+  registry: Pick<Registry, 'recorded' | 'members'>
+  indexer: Pick<Indexer, 'caughtUp' | 'include'>
   advisories: Pick<KnownAdvisories, 'advisor'>
   /** ISO 8601. */
   now: () => string
@@ -56,6 +57,7 @@ export async function takeSnapshot(
   const members = membersBelow(source, metadata)
   const keys = new Map([[source.key, key], ...members.map((one): [string, string] => [one.key, partKey(key, one.key)])])
   for (const one of keys.values()) repositories.checkKey(one)
+  await refuseIncomplete(parts, source)
   // Indexes follow publishes with a delay.
   await Promise.all([source, ...members].map(({ scope }) => indexer.caughtUp(scope)))
 
