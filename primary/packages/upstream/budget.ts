@@ -5,6 +5,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
+import { abortable } from '../../../protocol/runtime/abortable.js'
+import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { HostLoad } from './health.js'
 
 export interface BudgetOptions {
@@ -16,7 +18,7 @@ export interface BudgetOptions {
   perSecond?: number | undefined
   /** Length of the queue; further requests are refused. */
   waiting: number
-  /** Longest pause of the host that a request waits for. */
+  /** Longest pause of the host, or probe, that a request waits for. */
   patienceMs: number
   /** Longest delay that the rate may cause; a request that would wait longer is refused. */
   paceMs: number
@@ -62,6 +64,8 @@ export function quotaOf(
 export class HostBudget {
   readonly #options: BudgetOptions
   readonly #queue: (() => void)[] = []
+  /** Wake the requests that wait for the result of a probe. */
+  readonly #watching = new Set<() => void>()
   #running = 0
   #failed = 0
   #pausedUntilMs = 0
@@ -77,6 +81,10 @@ export class HostBudget {
   /** Whether no request is sent at the moment. */
   get paused(): boolean {
     return this.#pausedUntilMs > this.#options.nowMs()
+  }
+
+  get #isOpen(): boolean {
+    return this.#failed >= this.#options.failures
   }
 
   get load(): HostLoad {
@@ -96,8 +104,12 @@ export class HostBudget {
   async enter(host: string, { signal, quota, spare = false }: TurnOptions = {}): Promise<() => void> {
     await this.#pace(host, signal)
     await this.#patience(host, quota, signal)
-    // While the circuit is open, a single request probes whether the host is back.
-    const all = this.#failed >= this.#options.failures ? 1 : this.#options.concurrency
+    // While the circuit is open, a single request probes whether the host is back. The others wait a moment for its result.
+    if (this.#isOpen && this.#running > 0 && !spare) {
+      await this.#probed(signal)
+      if (this.paused) throw this.#later(host)
+    }
+    const all = this.#isOpen ? 1 : this.#options.concurrency
     const most = spare ? Math.floor(all / 2) : all
     if (this.#running >= most) {
       if (spare || most === 1 || this.#queue.length >= this.#options.waiting) throw this.#later(host)
@@ -114,6 +126,7 @@ export class HostBudget {
   succeeded(): void {
     this.#failed = 0
     this.#pausedUntilMs = 0
+    for (const wake of this.#watching) wake()
   }
 
   /** The host did not answer, or answered with a server error. */
@@ -123,6 +136,7 @@ export class HostBudget {
     if (this.#failed < failures) return
     const longest = Math.min(maxBackoffMs, backoffMs * 2 ** Math.min(16, this.#failed - failures))
     this.#pause(nowMs() + longest * (0.5 + random() / 2))
+    for (const wake of this.#watching) wake()
   }
 
   /** The host has had too many requests, of one quota or of any kind. `retryAfterMs`: the pause that it asked for, if it named one. */
@@ -163,6 +177,18 @@ export class HostBudget {
     await delay(pause, undefined, signal ? { signal } : {})
     const more = this.#pauseMs(quota)
     if (more > 0) throw this.#later(host, more)
+  }
+
+  async #probed(signal: AbortSignal | undefined): Promise<void> {
+    const { promise, resolve } = withResolvers<void>()
+    const timer = setTimeout(resolve, this.#options.patienceMs)
+    this.#watching.add(resolve)
+    try {
+      await (signal ? abortable(promise, signal) : promise)
+    } finally {
+      clearTimeout(timer)
+      this.#watching.delete(resolve)
+    }
   }
 
   #pauseMs(quota: string | undefined): number {

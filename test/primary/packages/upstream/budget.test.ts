@@ -1,6 +1,7 @@
 /** The request budget of an upstream host, with the clock and randomness of the test. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { retryAfterMs } from '../../../../primary/network/retry-after.js'
 import { BUDGET, type BudgetOptions, HostBudget } from '../../../../primary/packages/upstream/budget.js'
 
@@ -84,6 +85,26 @@ describe('request budget of an upstream host', () => {
     again()
     await budget.enter('h')
     await budget.enter('h')
+  })
+
+  it('lets requests that arrive during a probe share its result', async () => {
+    for (const [result, expected] of [
+      ['succeeded', 'fulfilled'],
+      ['failed', 'rejected'],
+    ] as const) {
+      const { budget, clock } = world({ concurrency: 10, patienceMs: 600_000 })
+      for (let i = 0; i < 3; i++) budget.failed()
+      clock.ms = 1000
+      const [probe, ...others] = Array.from({ length: 4 }, () => budget.enter('h'))
+      const outcomes = Promise.allSettled(others)
+      await probe
+      await setImmediate()
+      budget[result]()
+      assert.deepEqual(
+        (await outcomes).map(({ status }) => status),
+        [expected, expected, expected],
+      )
+    }
   })
 
   it('allows a burst of one second’s worth, then the configured rate, and refuses requests that would wait too long', async () => {
