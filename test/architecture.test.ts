@@ -95,6 +95,7 @@ it('a page of the console has no way to anything but REST, and describes no repl
     'errors',
     'reading/checked',
     'reading/json-budget',
+    'rules/platform-mark',
     'rules/tag-range',
     'runtime/shell-command',
   ].map((name) => `protocol/${name}.ts`)

@@ -2,7 +2,7 @@
 import { basename } from 'node:path'
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
-import type { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { readText, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal, table } from '../terminal.js'
@@ -36,7 +36,7 @@ export function whoUsesCommand(terminal: Terminal): Command {
     .option('--unblock', 'remove such a block')
     .action(async (q: string, flags: WhoUsesFlags) => {
       // Loaded only here, so that other commands start quickly.
-      const { whoUsesShape: shape } = await import('../../protocol/api/shapes/who-uses.js')
+      const { whoUsesShape: shape, blockedShape: replyShape } = await import('../../protocol/api/shapes/who-uses.js')
       const client = await connect(flags, terminal)
       const query = new URLSearchParams({
         q,
@@ -47,14 +47,19 @@ export function whoUsesCommand(terminal: Terminal): Command {
       if (flags.block === undefined && !flags.unblock) return print(terminal, flags, uses, () => usesText(uses))
       const format = uses.advisories.length > 0 ? flags.format : onlyFormat(uses)
       const [verb, done] = flags.unblock ? ['unblock', 'Unblocked'] : ['block', 'Blocked']
-      const reply = record(await client.json('POST', `/api/v1/who-uses/${verb}`, { q, format, reason: flags.block }))
-      print(
-        terminal,
-        flags,
-        reply,
-        () => `${done} ${q} in ${[reply.repositories].flat().join(', ') || 'no repository'}`,
-      )
+      const body = { q, format, reason: flags.block }
+      const reply = replyShape.parse(await client.json('POST', `/api/v1/who-uses/${verb}`, body))
+      print(terminal, flags, reply, () => changeText(`${done} ${q}`, reply))
     })
+}
+
+function changeText(done: string, reply: z.output<typeof blockedShape>): string {
+  const { repositories, blocked_images: blocked = [], released_images: released } = reply
+  return [
+    `${done} in ${repositories.join(', ') || 'no repository'}`,
+    ...(released ?? []).map((digest) => `Released ${digest}`),
+    ...blocked.map((digest) => `${released ? 'Another block still refuses' : 'The block covers'} ${digest}`),
+  ].join('\n')
 }
 
 function onlyFormat({ formats }: Uses): string | undefined {
@@ -106,6 +111,8 @@ function usesText(uses: Uses): string {
     lists.length === 0 && 'Nothing that you may see has, needs or contains it.',
     uses.projects.length > 0 && `Projects: ${uses.projects.join(', ')}.`,
     uses.blocked_in.length > 0 && `Blocked in ${uses.blocked_in.join(', ')}.`,
+    uses.partly_blocked_in.length > 0 && `Only partly blocked in ${uses.partly_blocked_in.join(', ')}.`,
+    uses.blocked_earlier.length > 0 && `The tag has moved. Its block still refuses ${uses.blocked_earlier.join(', ')}.`,
     uses.unread_images > 0 && `Images whose contents are not known: ${uses.unread_images}.`,
     uses.silent_nodes > 0 && `Nodes that did not answer: ${uses.silent_nodes}.`,
     uses.has_more && 'A list was cut; see --limit.',

@@ -67,15 +67,15 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       handle: async ({ body, principal, note }) => {
         note.q = body.q
         const question = inOneFormat(await questionOf(parts, body, principal))
-        if (question.suspects.some(({ digests }) => digests?.size === 0))
+        if (question.suspects.some(({ images }) => images?.size === 0))
           throw new RegistryError(
             'conflict',
             `No repository has ${body.q} yet, so nothing was blocked. Name the image by its digest`,
           )
         if (question.suspects.some(({ format }) => format.advisories?.distribution)) await whoUses.ingredients.catchUp()
         const { is: held } = await findUsers(whoUses, question, sightOf(whoUses, principal), MOST)
-        const repositories = await block(whoUses, question, { held, reason: body.reason, by: principal.name })
-        if (repositories.length > 0) return { repositories }
+        const blocked = await block(whoUses, question, { held, reason: body.reason, by: principal.name })
+        if (blocked.repositories.length > 0) return blocked
         throw new RegistryError('conflict', `No repository can have ${body.q}, so nothing was blocked`)
       },
     }),
@@ -89,9 +89,7 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       reply: blockedShape,
       handle: async ({ body, principal, note }) => {
         note.q = body.q
-        return {
-          repositories: await unblock(whoUses, inOneFormat(await questionOf(parts, body, principal)), principal.name),
-        }
+        return unblock(whoUses, inOneFormat(await questionOf(parts, body, principal)), principal.name)
       },
     }),
     ...lockFileEndpoints(parts),

@@ -2,15 +2,19 @@
  * Blocks what somebody asked about in every repository of its format, with ordinary rules. They stand on each repository's page, and nodes
  * of every release enforce them.
  */
+import type { z } from 'zod'
 import type { VersionSpan } from '../../protocol/advisories/advisory.js'
 import { MAX_RULES } from '../../protocol/api/rules.js'
+import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { RegistryError } from '../../protocol/errors.js'
-import { namesOnlyDigests } from '../../protocol/format/tagged.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { BlockRule, RepositoryRecord } from '../../protocol/records.js'
+import { hasPlatformMark } from '../../protocol/rules/platform-mark.js'
 import { NO_RULES, ownBlocks } from '../../protocol/rules/review.js'
 import type { Repositories } from '../packages/repositories/repositories.js'
+import { blockedDigests, formerlyTagged, imageRules, rulesOfImages } from './image-blocks.js'
 import type { Suspect, UseQuestion } from './suspects.js'
+import { digestsOf } from './tagged.js'
 import type { FoundUse } from './users.js'
 
 export interface BlockParts {
@@ -18,10 +22,11 @@ export interface BlockParts {
   repositories: Pick<Repositories, 'update'>
 }
 
+type BlockChange = z.input<typeof blockedShape>
+type BlockState = Pick<z.input<typeof whoUsesShape>, 'blocked_in' | 'partly_blocked_in' | 'blocked_earlier'>
+
 /** The longest range that REST takes in a rule. */
 const LONGEST_RANGE = 300
-/** The longest tag. With it, a reason still fits into a rule. */
-const LONGEST_MARK = 128
 
 /** The local and remote repositories that a question is about. */
 export function concernedBy({ metadata }: Pick<BlockParts, 'metadata'>, { suspects }: UseQuestion): RepositoryRecord[] {
@@ -29,71 +34,85 @@ export function concernedBy({ metadata }: Pick<BlockParts, 'metadata'>, { suspec
   return metadata.repositories().filter(({ type, format }) => type !== 'virtual' && formats.has(format))
 }
 
-export function isBlockedIn(record: RepositoryRecord, question: UseQuestion): boolean {
-  return ownBlocks(record.rules).some((rule) => isRuleOf(question, record, rule))
+/** An image counts as blocked only where its index and all its platforms are. */
+export function blockStateIn(records: readonly RepositoryRecord[], question: UseQuestion): BlockState {
+  const states = records.map((record) => {
+    const [image, rules] = [imageIn(question, record), ownBlocks(record.rules)]
+    if (!image) return { key: record.key, isWhole: rulesOf(question, record).length > 0, isPart: false, earlier: [] }
+    const [all, blocked] = [digestsOf(image), blockedDigests(image, rules)]
+    const isPart = all.some((digest) => blocked.has(digest))
+    const isWhole = isPart && all.every((digest) => blocked.has(digest))
+    return { key: record.key, isWhole, isPart, earlier: formerlyTagged(image, rules) }
+  })
+  return {
+    blocked_in: states.filter(({ isWhole }) => isWhole).map(({ key }) => key),
+    partly_blocked_in: states.filter(({ isWhole, isPart }) => isPart && !isWhole).map(({ key }) => key),
+    blocked_earlier: [...new Set(states.flatMap(({ earlier }) => earlier))],
+  }
 }
 
-/** `held`: the versions that were found. Returns the keys of the repositories that block them now. */
+/** `held`: the versions that were found. The reply names the repositories that block them now. */
 export async function block(
   parts: BlockParts,
   question: UseQuestion,
   { held, reason, by }: { held: readonly FoundUse[]; reason: string; by: string },
-): Promise<string[]> {
+): Promise<BlockChange> {
   const said = question.advisories[0] ? `${question.advisories[0].id}: ${reason}` : reason
-  return await change(
-    parts,
-    question,
-    by,
-    (record) =>
-      question.suspects
-        .filter(({ format }) => format.name === record.format)
-        .flatMap((suspect) =>
-          rulesFor(question, suspect, held).map((rule) => ({ ...rule, reason: tagMark(suspect) + said })),
-        ),
-    (record, rule) => isRuleOf(question, record, rule),
-  )
+  const rulesIn = (record: RepositoryRecord) =>
+    question.suspects
+      .filter(({ format }) => format.name === record.format)
+      .flatMap((suspect) =>
+        suspect.images
+          ? imageRules(suspect, said)
+          : rulesFor(question, suspect, held).map((rule) => ({ ...rule, reason: said })),
+      )
+  const digests = question.suspects.flatMap(digestsOf)
+  // The platforms of an index that has been deleted are not known any more, so their rules stay.
+  const isRenewed = ({ reason: told, versions = '' }: BlockRule) => !hasPlatformMark(told) || digests.includes(versions)
+  const replacedIn = (record: RepositoryRecord) => rulesOf(question, record).filter(isRenewed)
+  const repositories = await change(parts, question, by, rulesIn, replacedIn)
+  return { repositories, ...(digests.length > 0 && { blocked_images: digests }) }
 }
 
-/** Returns the keys of the repositories that had such a block. */
-export function unblock(parts: BlockParts, question: UseQuestion, by: string): Promise<string[]> {
-  const isOfTag = (record: RepositoryRecord, { name, reason }: BlockRule) =>
-    question.suspects.some(
-      (one) =>
-        one.format.name === record.format &&
-        one.name === name &&
-        tagMark(one) !== '' &&
-        reason.startsWith(tagMark(one)),
-    )
-  return change(
-    parts,
-    question,
-    by,
-    () => [],
-    (record, rule) => isRuleOf(question, record, rule) || isOfTag(record, rule),
-  )
-}
-
-/** The reason of a block begins with the tag that was named, so that the same words lift the block after the tag has moved. */
-function tagMark({ digests, versions = '' }: Suspect): string {
-  return digests && !namesOnlyDigests(versions) ? `Tag ${versions.slice(0, LONGEST_MARK)}: ` : ''
+/** The reply names the repositories that had such a block. */
+export async function unblock(parts: BlockParts, question: UseQuestion, by: string): Promise<BlockChange> {
+  const liftedIn = (record: RepositoryRecord) => {
+    const image = imageIn(question, record)
+    return rulesOf(question, record, image && formerlyTagged(image, ownBlocks(record.rules)))
+  }
+  const images = concernedBy(parts, question).flatMap((record) => {
+    const image = imageIn(question, record)
+    if (!image) return []
+    const lifted = liftedIn(record)
+    const kept = blockedDigests(image, without(record, lifted))
+    const digests = [...blockedDigests(image, lifted)]
+    return {
+      released: digests.filter((digest) => !kept.has(digest)),
+      kept: [...digestsOf(image), ...digests].filter((digest) => kept.has(digest)),
+    }
+  })
+  const repositories = await change(parts, question, by, () => [], liftedIn)
+  if (images.length === 0) return { repositories }
+  return {
+    repositories,
+    released_images: [...new Set(images.flatMap(({ released }) => released))],
+    blocked_images: [...new Set(images.flatMap(({ kept }) => kept))],
+  }
 }
 
 async function change(
   parts: BlockParts,
   question: UseQuestion,
   by: string,
-  rulesIn: (record: RepositoryRecord) => BlockRule[],
-  isReplaced: (record: RepositoryRecord, rule: BlockRule) => boolean,
+  addedIn: (record: RepositoryRecord) => BlockRule[],
+  removedIn: (record: RepositoryRecord) => BlockRule[],
 ): Promise<string[]> {
-  const changed = concernedBy(parts, question).filter(
-    (one) => rulesIn(one).length > 0 || ownBlocks(one.rules).some((rule) => isReplaced(one, rule)),
-  )
+  const changed = concernedBy(parts, question).filter((one) => addedIn(one).length > 0 || removedIn(one).length > 0)
   for (const { key } of changed)
     await parts.repositories.update(
       key,
       (record) => {
-        const others = ownBlocks(record.rules).filter((rule) => !isReplaced(record, rule))
-        const blocked = [...others, ...rulesIn(record)]
+        const blocked = [...without(record, removedIn(record)), ...addedIn(record)]
         if (blocked.length > MAX_RULES)
           throw new RegistryError('conflict', `${key} would have more than ${MAX_RULES} blocks`)
         return { rules: { ...(record.rules ?? NO_RULES), blocked } }
@@ -103,16 +122,29 @@ async function change(
   return changed.map(({ key }) => key)
 }
 
+function without(record: RepositoryRecord, removed: readonly BlockRule[]): BlockRule[] {
+  return ownBlocks(record.rules).filter((rule) => !removed.includes(rule))
+}
+
+function imageIn({ suspects }: UseQuestion, record: RepositoryRecord): Suspect | undefined {
+  return suspects.find(({ format, images }) => images && format.name === record.format)
+}
+
+/** The rules that a block of this question has made. `earlier`: as in `rulesOfImages`. */
+function rulesOf(question: UseQuestion, record: RepositoryRecord, earlier: readonly string[] = []): BlockRule[] {
+  const [image, rules] = [imageIn(question, record), ownBlocks(record.rules)]
+  return image ? rulesOfImages(image, rules, earlier) : rules.filter((rule) => isRuleOf(question, record, rule))
+}
+
 function isRuleOf({ advisories, suspects }: UseQuestion, record: RepositoryRecord, rule: BlockRule): boolean {
   if (advisories.length > 0) return advisories.some(({ id }) => rule.reason.startsWith(`${id}: `))
   const suspect = suspects.find(({ format, name }) => format.name === record.format && name === rule.name)
-  const isNamed = suspect && (rule.versions === suspect.versions || suspect.digests?.has(rule.versions ?? ''))
-  return isNamed === true && rule.digest === undefined && rule.licence === undefined
+  const isNamed = suspect !== undefined && rule.versions === suspect.versions
+  return isNamed && rule.digest === undefined && rule.licence === undefined
 }
 
 function rulesFor({ advisories }: UseQuestion, suspect: Suspect, held: readonly FoundUse[]) {
-  const { name, format, versions, digests } = suspect
-  if (digests) return [...digests].map((digest) => ({ name, versions: digest }))
+  const { name, format, versions } = suspect
   if (advisories.length === 0) return [{ name, ...(versions !== undefined && { versions }) }]
   // Advisories of distributions name source packages and releases, which rules do not know.
   if (format.advisories?.distribution) {

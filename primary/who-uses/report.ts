@@ -14,7 +14,7 @@ import { BuildReader } from '../builds/reader.js'
 import type { HoldingsSurvey } from '../fleet/holdings-survey.js'
 import type { Nodes } from '../fleet/nodes.js'
 import type { Downloads } from '../packages/repositories/downloads.js'
-import { concernedBy, isBlockedIn } from './blocks.js'
+import { blockStateIn, concernedBy } from './blocks.js'
 import { type CountedScopes, downloadersOf, heldUses, nodesWith } from './held-uses.js'
 import { findIndirect } from './indirect.js'
 import type { Ingredients } from './ingredients.js'
@@ -118,7 +118,7 @@ export async function reportUses(
         const shown = found.is[version]?.details.shown
         return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
       }) ?? null,
-    blocked_in: inspected.filter((record) => isBlockedIn(record, question)).map(({ key }) => key),
+    ...blockStateIn(inspected, question),
     has_more: found.hasMore || indirect.hasMore || builds.length > limit || (downloaders?.length ?? 0) > limit,
     is_complete: isComplete,
   }

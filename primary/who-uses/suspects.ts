@@ -19,8 +19,8 @@ export interface Suspect {
   named: string[]
   /** `all`: every version is meant. `named`: no others than these are. */
   extent: 'all' | 'named' | 'range'
-  /** The images that the question means (tagged.ts). undefined: it names no single images. */
-  digests?: ReadonlySet<string>
+  /** The digests of the images that the question names, each with those of its platforms (tagged.ts). undefined: it names no single images. */
+  images?: ReadonlyMap<string, readonly string[]>
   /** `releases`: as in `AdvisorySubject`. */
   verdict(version: string, releases?: readonly string[]): AdvisoryVerdict
 }
@@ -32,9 +32,10 @@ export interface UseQuestion {
 }
 
 const ADVISORY_ID = /^(?:CVE|GHSA|MAL|PYSEC|RUSTSEC|GO|OSV|DSA|DLA|USN|RHSA)-\w{4,5}-[\w-]+$/
+const BARE_DIGEST = /^@?(?:sha(?:256|384|512):[0-9a-f]{6,}|[0-9a-f]{64})$/i
 
 /**
- * `text`: the id of an advisory, `name`, `name@versions`, `name==version`, `name versions` or `image:tag`.
+ * `text`: the id of an advisory, `name`, `name@versions`, `name==version`, `name versions`, `image:tag` or `image:tag@digest`.
  * Throws `invalid`, and `missing` for an
  * advisory that is not known, since an empty answer would be an all-clear; `unavailable` if it may be in a list that cannot be read.
  */
@@ -50,15 +51,18 @@ export function parseQuestion(
     throw isListUnreadable
       ? new RegistryError('unavailable', `A list of advisories cannot be read, and no other one has ${text}`)
       : new RegistryError('missing', `No source of advisories here has ${text}`)
+  if (BARE_DIGEST.test(text))
+    throw new RegistryError('invalid', 'A digest alone cannot be looked up. Name the image too, as NAME@sha256:…', {
+      code: 'usage',
+    })
   const [, name, versions] = /^(@?[^@\s=<>*\0]+)(?:(?:@|==|\s+(?!\s)|(?=[<>]))([^\0]+))?$/.exec(text) ?? []
   if (name === undefined)
     throw new RegistryError('invalid', 'Name an advisory, or one package as NAME or NAME@VERSIONS', { code: 'usage' })
   const failures: unknown[] = []
   const suspects = formats.flatMap((format) => {
     try {
-      const [, image = name, range = versions] =
-        (versions === undefined && hasTagsForVersions(format) && /^([^:]+):([^:/]+)$/.exec(name)) || []
-      return packageSuspect(format, canonicalName(format, image), range)
+      const [, image = name, tag] = (hasTagsForVersions(format) && /^([^:]+):([^:/]+)$/.exec(name)) || []
+      return packageSuspect(format, canonicalName(format, image), versions ?? tag)
     } catch (error) {
       failures.push(error)
       return []

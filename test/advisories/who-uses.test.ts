@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { after, before, describe, it } from 'node:test'
-import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { after, afterEach, before, describe, it } from 'node:test'
+import { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
@@ -224,7 +224,8 @@ describe('who uses a version', () => {
         .status
     const question = { q: 'shop:bad', format: 'oci' }
     assert.match(labels((await uses('shop@bad')).held).join(), /^images shop@sha256:\w+$/)
-    assert.deepEqual(await api('POST', 'who-uses/block', { ...question, reason: 'Bad' }), { repositories: ['images'] })
+    const reply = blockedShape.parse(await api('POST', 'who-uses/block', { ...question, reason: 'Bad' }))
+    assert.deepEqual(reply.repositories, ['images'])
     assert.deepEqual([await pull('bad'), await pull('replaced')], [403, 200])
     assert.deepEqual((await uses('shop@bad', fleet.admin, '&format=oci')).blocked_in, ['images'])
     await api('POST', 'who-uses/unblock', question)
@@ -256,8 +257,90 @@ describe('who uses a version', () => {
     await api('POST', 'who-uses/block', { ...question, reason: 'Bad' })
     await tagIndexOf('replaced')
     assert.deepEqual([(await pull(platform)).status, (await pull('both')).status], [403, 200])
+    assert.match(await command('who-uses', 'shop:both'), /The tag has moved\. Its block still refuses sha256:/)
     await api('POST', 'who-uses/unblock', question)
     assert.equal((await pull(platform)).status, 200)
+  })
+
+  describe('two indexes that share a platform', () => {
+    const digests = { shared: '', first: '', second: '', v1: '', v2: '' }
+    const change = (q: string, ...flags: string[]) => command('who-uses', q, '--format', 'oci', ...flags)
+    const refused = async () => {
+      const names: string[] = []
+      for (const [name, digest] of Object.entries(digests)) {
+        const url = `${fleet.primaryUrl}/v2/images/multi/manifests/${digest}`
+        if ((await fetch(url, { method: 'HEAD' })).status === 403) names.push(name)
+      }
+      return names.join(' ')
+    }
+
+    before(async () => {
+      const put = async (name: keyof typeof digests, mediaType: string, fields: object) => {
+        const bytes = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, ...fields }))
+        digests[name] = digestOf(bytes)
+        await send('PUT', `/v2/images/multi/manifests/${name}`, bytes, mediaType)
+        return { mediaType, digest: digests[name], size: bytes.length }
+      }
+      const image = async (name: keyof typeof digests) => {
+        const bytes = Buffer.from(JSON.stringify({ name }))
+        const config = {
+          mediaType: 'application/vnd.oci.image.config.v1+json',
+          digest: digestOf(bytes),
+          size: bytes.length,
+        }
+        await send('POST', `/v2/images/multi/blobs/uploads/?digest=${config.digest}`, bytes, 'application/octet-stream')
+        return put(name, IMAGE, { config, layers: [] })
+      }
+      const shared = await image('shared')
+      await put('v1', INDEX, { manifests: [shared, await image('first')] })
+      await put('v2', INDEX, { manifests: [shared, await image('second')] })
+    })
+    afterEach(() => api('PATCH', 'repositories/images', { blocked: [] }))
+
+    it('an index with one blocked platform is partly blocked, and unblocking the index keeps that earlier block', async () => {
+      await change(`multi@${digests.first}`, '--block', 'Bad')
+      const { blocked_in, partly_blocked_in } = await uses('multi:v1')
+      assert.deepEqual([blocked_in, partly_blocked_in], [[], ['images']])
+      const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+      const page = async () => (await session.get('/admin/who-uses?format=oci&q=multi:v1')).text
+      assert.match(await page(), /only partly blocked in images.*Block everywhere/s)
+      assert.match(await change('multi:v1', '--block', 'Bad'), new RegExp(`The block covers ${digests.v1}`))
+      assert.doesNotMatch(await page(), /partly|Block everywhere/)
+      await change('multi:v1', '--unblock')
+      assert.equal(await refused(), 'first')
+    })
+
+    it('unblocking one index keeps the platform that another blocked index contains, and says what it released', async () => {
+      await change('multi:v1', '--block', 'Bad')
+      await change(`multi:v2@${digests.v2}`, '--block', 'Bad')
+      assert.deepEqual((await change('multi:v2', '--unblock')).trim().split('\n').slice(1), [
+        `Released ${digests.v2}`,
+        `Released ${digests.second}`,
+        `Another block still refuses ${digests.shared}`,
+      ])
+      await change(`multi@${digests.shared}`, '--unblock')
+      assert.equal(await refused(), 'shared first v1')
+      await change(`multi@${digests.v1}`, '--unblock')
+      assert.equal(await refused(), '')
+    })
+
+    it("a repository's rules page and who-uses lift each other's block of an index with its platforms", async () => {
+      const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+      await session.post('/browse/images/rules', { do: 'create', name: 'multi', versions: 'v1', reason: 'Bad' })
+      await change(`multi@${digests.v2}`, '--block', 'Bad')
+      const of = JSON.stringify(['multi', digests.v2, null, null, 'Bad'])
+      await session.post('/browse/images/rules', { do: 'unblock', of })
+      assert.equal(await refused(), 'shared first v1')
+      await change('multi:v1', '--unblock')
+      assert.equal(await refused(), '')
+    })
+
+    it('a digest without a name, or a shortened one, is refused and gets no all-clear', async () => {
+      for (const q of [digests.v1, digests.v1.slice('sha256:'.length), `multi@${digests.v1.slice(0, 19)}`]) {
+        const reply = await ask(q, fleet.admin, '&format=oci')
+        assert.match(`${reply.status} ${await reply.text()}`, /^400 .*(Name the image too|not a whole digest)/, q)
+      }
+    })
   })
 
   it('blocks the range of an advisory, and compares packages in images with their own release', async () => {

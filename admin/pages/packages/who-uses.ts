@@ -8,6 +8,7 @@ import { ago, listing, numbers, pager, row, table } from '../../table.js'
 import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
+import { digestsInWords, imagesAfterUnblock } from '../repositories/blocks.js'
 import { inWords } from '../repositories/sections.js'
 import { buildLink, outputLinks } from './builds.js'
 
@@ -49,10 +50,17 @@ async function change(
   more: object,
 ): Promise<FormResult> {
   const asked = { q: form.get('q') ?? '', format: of || undefined }
-  const { repositories } = blockedShape.parse(await rest.send('POST', api`/who-uses/${verb}`, { ...asked, ...more }))
+  const reply = blockedShape.parse(await rest.send('POST', api`/who-uses/${verb}`, { ...asked, ...more }))
+  const { repositories, blocked_images: blocked = [], released_images: released } = reply
+  const images = released
+    ? imagesAfterUnblock(released, blocked)
+    : blocked.length > 0 && ` The block covers ${digestsInWords(blocked)}.`
   const where =
     repositories.length > 3 ? count(repositories.length, 'repository', 'repositories') : inWords(repositories)
-  return { redirect: `${PATH}?${queryOf(asked)}`, notice: `${done} ${asked.q} in ${where || 'no repository'}.` }
+  return {
+    redirect: `${PATH}?${queryOf(asked)}`,
+    notice: `${done} ${asked.q} in ${where || 'no repository'}.${images || ''}`,
+  }
 }
 
 async function savedLockFiles({ rest, query, path, nowMs }: PageContext): Promise<Content> {
@@ -128,7 +136,8 @@ function caveats({ is_complete, has_more, unread_images, silent_nodes }: Uses): 
 }
 
 /** A package of the same name in another ecosystem is another package, so each format has its own button. */
-function blocking(q: string, { advisories, formats, blocked_in: blocked }: Uses, context: PageContext): Content {
+function blocking(q: string, uses: Uses, context: PageContext): Content {
+  const { advisories, formats, held, blocked_in: blocked, partly_blocked_in: partly, blocked_earlier: earlier } = uses
   const { forms, query, path } = context
   if (advisories.length === 0 && formats.length !== 1) {
     const links = formats.map(
@@ -138,14 +147,21 @@ function blocking(q: string, { advisories, formats, blocked_in: blocked }: Uses,
   }
   const of = advisories.length > 0 ? (query.get('format') ?? '') : (formats[0] ?? '')
   const options = { of, hidden: { q }, query: Object.fromEntries(query) }
-  if (blocked.length > 0)
-    return html`<p>It is blocked in ${inWords(blocked)}.</p>${forms.form('unblock', { ...options, button: 'Unblock everywhere' })}`
-  return forms.form('block', { ...options, button: 'Block everywhere', isMain: true }, (fields) =>
+  const states = [
+    blocked.length > 0 && html`<p>It is blocked in ${inWords(blocked)}.</p>`,
+    partly.length > 0 && html`<p class="notice">It is only partly blocked in ${inWords(partly)}.</p>`,
+    earlier.length > 0 && html`<p>The tag has moved. Its block still refuses ${digestsInWords(earlier)}.</p>`,
+  ].filter(Boolean)
+  const undo = states.length > 0 && [states, forms.form('unblock', { ...options, button: 'Unblock everywhere' })]
+  const isServed = held.some(({ refusal, is_certain }) => is_certain && !refusal)
+  if (blocked.length > 0 && partly.length === 0 && !isServed) return undo
+  const form = forms.form('block', { ...options, button: 'Block everywhere', isMain: true }, (fields) =>
     fields.text('reason', 'Reason that clients are told', {
       required: true,
       value: advisories[0]?.summary || 'Malicious',
     }),
   )
+  return [undo, form]
 }
 
 function versionLink({ repository, package: name, version, is_certain }: Version, text = version): Content {

@@ -1,15 +1,18 @@
 /** Blocks: rules that refuse versions to everybody. They are shown as sentences, also while somebody types one. */
 import { packageShape, versionShape } from '../../../protocol/api/shapes/packages.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { platformMark } from '../../../protocol/rules/platform-mark.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
 import type { FormResult, FormSubmission, PageContext } from '../page.js'
 import { formatIn, type RepositoryJson, repositoryOf } from './kinds.js'
-import { sentences } from './sections.js'
+import { inWords, sentences } from './sections.js'
 
 type Block = NonNullable<RepositoryJson['blocked']>[number]
+
+const MOST_DIGESTS = 20
 
 export function blockList(blocked: readonly Block[], { administers, forms }: PageContext): Html {
   const all = blocked.map((one) => ({
@@ -63,9 +66,38 @@ export async function block({ rest, params, form }: FormSubmission): Promise<For
 export async function unblock({ rest, params, of }: FormSubmission): Promise<FormResult> {
   const { key, blocked = [] } = await repositoryOf(rest, params)
   const gone = blocked.find((one) => textOf(one) === of)
-  await rest.send('PATCH', api`/repositories/${key}`, { blocked: blocked.filter((one) => textOf(one) !== of) })
-  const notice = gone ? `Unblocked ${blockedInWords(gone)}.` : 'That block was gone already.'
-  return { redirect: `${address.repository(key)}/rules`, notice }
+  const others = blocked.filter((one) => textOf(one) !== of)
+  const isIn = (rules: Block[], { name, versions }: Block) =>
+    rules.some((one) => one.name === name && one.versions === versions)
+  // The rules for the platforms of an index go with the last rule for that index.
+  const mark = gone?.versions !== undefined && !isIn(others, gone) && platformMark(gone.versions)
+  const platforms = others.filter(({ name, reason }) => mark && name === gone?.name && reason.startsWith(mark))
+  const left = others.filter((one) => !platforms.includes(one))
+  await rest.send('PATCH', api`/repositories/${key}`, { blocked: left })
+  const redirect = `${address.repository(key)}/rules`
+  if (!gone) return { redirect, notice: 'That block was gone already.' }
+  const images = [gone, ...platforms].filter(({ versions = '' }) => /^sha\d+:\w+$/.test(versions))
+  const digests = (isLeft: boolean) =>
+    images.filter((one) => isIn(left, one) === isLeft).map(({ versions = '' }) => versions)
+  return { redirect, notice: `Unblocked ${blockedInWords(gone)}.${imagesAfterUnblock(digests(false), digests(true))}` }
+}
+
+/** The sentences that follow the notice of a lifted block. They are empty unless the block was about images. */
+export function imagesAfterUnblock(released: readonly string[], kept: readonly string[]): string {
+  return [
+    released.length > 0 ? ` Released ${digestsInWords(released)}.` : '',
+    kept.length > 0 ? ` Other blocks still refuse ${digestsInWords(kept)}.` : '',
+  ].join('')
+}
+
+/** A notice travels in an address, so a long list is cut. */
+export function digestsInWords(digests: readonly string[]): string {
+  const all = [...new Set(digests)].map(shortened)
+  return inWords(all.length > MOST_DIGESTS ? [...all.slice(0, MOST_DIGESTS), `${all.length - MOST_DIGESTS} more`] : all)
+}
+
+function shortened(versions: string): string {
+  return versions.replace(/(sha\d+:\w{12})\w+/g, '$1…')
 }
 
 /** A misspelt name would block nothing. An upstream that does not answer must not delay a block. */
@@ -92,7 +124,10 @@ async function rulesFor(rest: RestReader, known: RepositoryJson, added: Block): 
     (await rest.find(api`/repositories/${known.key}/version`, versionShape, query).catch((error: unknown) => {
       if (!isDigest || !(error instanceof RegistryError)) throw error
     }))
-  if (image) return [image, ...image.parts].map(({ id }) => ({ ...added, versions: id }))
+  if (image) {
+    const reason = platformMark(image.id) + added.reason
+    return [{ ...added, versions: image.id }, ...image.parts.map(({ id }) => ({ ...added, versions: id, reason }))]
+  }
   if (isDigest) return [added]
   throw new RegistryError('invalid', 'An image is blocked by its name, and one of its tags or its digest')
 }
@@ -106,8 +141,7 @@ function blockOf(form: URLSearchParams): Block {
 
 /** For example 'left-pad 1.4.1', or 'any package under the licence AGPL-*'. */
 function blockedInWords({ name, versions, licence, digest }: Omit<Block, 'reason'>): string {
-  const named =
-    versions === undefined ? `any version of ${name}` : `${name} ${versions.replace(/(sha\d+:\w{12})\w+/g, '$1…')}`
+  const named = versions === undefined ? `any version of ${name}` : `${name} ${shortened(versions)}`
   const unnamed = versions === undefined ? 'any package' : `version ${versions} of any package`
   return [
     name === undefined ? unnamed : named,

@@ -71,9 +71,24 @@ export const whoUsesShape = z
       .nullable()
       .meta({ description: 'null: that is not recorded, or only administrators and auditors may see it' }),
     blocked_in: z.array(z.string()).meta({ description: 'Repositories with a block for exactly this question' }),
+    partly_blocked_in: z
+      .array(z.string())
+      .default([])
+      .meta({ description: 'Repositories that block only some of an index and the images of its platforms' }),
+    blocked_earlier: z
+      .array(z.string())
+      .default([])
+      .meta({ description: 'Digests of images that were blocked by this tag before it moved, and still are' }),
     has_more: z.boolean().meta({ description: 'A list is longer than `limit`' }),
     is_complete: z.boolean().meta({ description: 'False while the newest changes are still being read' }),
   })
   .meta({ id: 'WhoUses' })
 
-export const blockedShape = z.object({ repositories: z.array(z.string()) })
+export const blockedShape = z.object({
+  repositories: z.array(z.string()),
+  blocked_images: z
+    .array(z.string())
+    .optional()
+    .meta({ description: 'Digests of the image and its platforms that are blocked now, by this block or another' }),
+  released_images: z.array(z.string()).optional().meta({ description: 'Digests whose last block was lifted' }),
+})
