@@ -31,6 +31,7 @@ import { unyank, yank } from './pypi/yank.js'
 /** Access is always checked for the project, wherever its name is in the path, because its files are below that name. */
 const OF_PROJECT = { subject: ({ name = '' }: Record<string, string>) => normalName(name) }
 const DELETES = { ...OF_PROJECT, action: 'delete' } as const
+const CHECKS_ACCESS = { checksAccess: true }
 const DISTRIBUTION = { file: /[^/]+\.(?:whl|tar\.gz|zip)/ }
 
 export const pypi: Format = {
@@ -42,9 +43,9 @@ export const pypi: Format = {
   ownPath,
   routes: [
     read('/', readTop),
-    write('POST', '/', upload),
-    write('POST', '/legacy/', upload),
-    write('POST', '/legacy', upload),
+    write('POST', '/', upload, CHECKS_ACCESS),
+    write('POST', '/legacy/', upload, CHECKS_ACCESS),
+    write('POST', '/legacy', upload, CHECKS_ACCESS),
 
     read('/simple', moveToRoot),
     read('/simple/', readRoot, { lists: true }),

@@ -65,6 +65,8 @@ export interface Metadata {
   package(scope: string, name: string): Promise<Package | undefined>
   packages(scope: string, page: PageRequest): Promise<Package[]>
   version(scope: string, name: string, version: string): Promise<VersionRecord | undefined>
+  /** A version that was removed, with the files that a `restore` would bring back. */
+  removedVersion(scope: string, name: string, version: string): Promise<VersionRecord | undefined>
   /** Ordered by publication. */
   versions(scope: string, name: string): AsyncIterable<VersionRecord>
   /** All versions of all packages and the index sets (format/index-set.ts), ordered by name. `after`: only of packages after this name. */

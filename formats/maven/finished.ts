@@ -30,7 +30,9 @@ export async function showFinishedVersions(
     if (known) for await (const version of repository.versions(name)) if (isUnfinished(version)) hidden.push(version)
     if (hidden.length === 0) return undefined
     const named = new Set(await readNamedVersions(document, undefined, clientOf(call.request, call.principal)))
-    const steps = hidden.filter(({ version }) => named.has(version)).flatMap(showSteps)
+    // The document also names the versions of others, which this client may not be allowed to change.
+    const own = hidden.filter(({ files }) => files.some(({ path }) => call.may('write', path)))
+    const steps = own.filter(({ version }) => named.has(version)).flatMap(showSteps)
     return steps.length === 0 ? undefined : { steps }
   })
 }

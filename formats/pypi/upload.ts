@@ -31,6 +31,9 @@ const LIMITS = { parts: 5000, header: 8192, fields: 16 * 1024 * 1024 }
 const FILE_LIMIT = 64 * 1024 ** 3
 
 export async function upload(call: RouteCall<unknown>): Promise<Reply> {
+  // The form names the project, so access to it is checked later. A client without any right to publish is refused before the body is read,
+  // and so is one without credentials, unless anybody may write to the upload's address.
+  if (!call.principal.user || call.allowedPrefixes('write').length === 0) call.requireAccess('write', 'legacy/')
   const target = call.target()
   const files: Received[] = []
   const take = async (part: FormPart, before: FormFields): Promise<void> => {
@@ -78,7 +81,7 @@ async function receive(
   checkAction(before)
   const distribution = parseFilename(part.filename ?? '')
   const { name, path } = distribution
-  if (!call.may('write', name)) throw new RegistryError('forbidden', `You may not publish ${name} here`)
+  call.requireAccess('write', name)
   await refuseEarly(call, target, path, single(before, 'sha256_digest'))
   const { signal } = call.request
   const options = { hashes: ['md5'] as const, limit: FILE_LIMIT, signal }

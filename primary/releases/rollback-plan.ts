@@ -32,7 +32,7 @@ export interface RollbackInput {
 export interface RollbackPlan extends RepositoryChange {
   /** What does not return to its earlier state and why, as sentences. */
   remarks: string[]
-  /** The files of the versions that go. */
+  /** The files that go, alone or with their versions. */
   removedPaths: string[]
 }
 
@@ -96,7 +96,8 @@ class Rollback {
     const going = [...this.#packages.values()]
       .flatMap(({ versions }) => versions)
       .filter((one) => this.#going.has(keyText(one)))
-    const removedPaths = going.flatMap(({ files }) => files.map(({ path }) => path))
+    const withdrawn = this.#steps.filter((step) => step.kind === 'withdraw')
+    const removedPaths = [...going.flatMap(({ files }) => files), ...withdrawn].map(({ path }) => path)
     return { target, steps: this.#steps, locks, remarks: [...this.#remarks], removedPaths }
   }
 

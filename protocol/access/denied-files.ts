@@ -1,14 +1,17 @@
 /**
  * What a deny on some files of a package means for the format's routes, which mostly ask the gate about the package as a whole. Such a file
- * is not sent, stored or removed by any route, and a local version whose files are all denied is left out of the package's lists.
- * `denied` is always the result of `Gate.deniedPaths`.
+ * is not sent, stored or removed by any route, or by REST together with another file. A local version whose files are all denied is left
+ * out of the package's lists, and cannot be amended or retagged. `denied` is always the result of `Gate.deniedPaths`.
  */
 import type { Grammar } from '../format/grammar.js'
-import type { Metadata } from '../ports.js'
-import type { Action, Step } from '../records.js'
+import type { Metadata, Principal } from '../ports.js'
+import type { Action, FileRecord, Step, VersionRecord } from '../records.js'
+import type { PublishTarget } from '../repository.js'
 import { labelOf, type ReasonSource, type VersionJudge } from '../rules/reason.js'
 import { sha256 } from '../runtime/sha256.js'
+import type { Gate } from './gate.js'
 import { beginsWith, splitsPrefix } from './path.js'
+import { requireAccess } from './refusal.js'
 
 /** The folder with all files of a package, with a slash at its end; '' if they can be anywhere. */
 export function folderOfPackage(grammar: Grammar | undefined, name: string): string {
@@ -36,22 +39,84 @@ export function deniedVersions(denied: readonly string[], grammar: Grammar | und
   }
 }
 
-/** The files that steps store or remove, and the right that this takes. Replacing a file is a write. */
-export async function changedFiles(
+export interface GuardParts {
+  gate: Gate
+  metadata: Pick<Metadata, 'version' | 'removedVersion' | 'tag'>
+}
+
+/**
+ * The same target, which refuses commits that touch the principal's denied files. The request's own subject must have been allowed, so only
+ * denies are looked at. `asked`: the right that the request needs, which counts for commits that neither store nor remove a file.
+ */
+export function guardedTarget(
+  { gate, metadata }: GuardParts,
+  principal: Principal,
+  target: PublishTarget,
+  asked: Action,
+): PublishTarget {
+  const { record } = target
+  const deniedFor = (action: Action) => gate.deniedPaths(principal, action, record)
+  if (deniedFor('write').length === 0 && deniedFor('delete').length === 0) return target
+  return target.checking(async (steps) => {
+    const action = actionOf(steps) ?? asked
+    const denied = deniedFor(action)
+    const isDenied = ({ path }: NamedFile) => touches(denied, path)
+    const versions = await describedVersions(steps, record.scope, metadata)
+    const files = [
+      ...(await changedFiles(steps, record.scope, metadata)),
+      ...versions.flatMap((version) => (version.files.every(isDenied) ? version.files : [])),
+    ]
+    for (const { path } of files.filter(isDenied)) requireAccess(gate, principal, action, record, path)
+  })
+}
+
+type NamedFile = Pick<FileRecord, 'path'>
+
+/** The right that steps take; undefined: they change no file. Replacing a file is a write. */
+function actionOf(steps: readonly Step[]): Action | undefined {
+  if (steps.some(({ kind }) => kind === 'publish' || kind === 'add' || kind === 'restore')) return 'write'
+  return steps.some(({ kind }) => kind === 'remove' || kind === 'withdraw') ? 'delete' : undefined
+}
+
+/** The files that steps store, remove or restore. */
+async function changedFiles(
   steps: readonly Step[],
   scope: string,
-  metadata: Pick<Metadata, 'version'>,
-): Promise<{ action: Action; paths: string[] }> {
-  const files: { path: string }[] = []
+  metadata: GuardParts['metadata'],
+): Promise<NamedFile[]> {
+  const files: NamedFile[] = []
   for (const step of steps) {
     if (step.kind === 'publish') files.push(...step.manifest.files)
     else if (step.kind === 'add') files.push(...step.files)
     else if (step.kind === 'withdraw') files.push(step)
     else if (step.kind === 'remove')
       files.push(...((await metadata.version(scope, step.package, step.version))?.files ?? []))
+    else if (step.kind === 'restore')
+      files.push(...((await metadata.removedVersion(scope, step.package, step.version))?.files ?? []))
   }
-  const stores = steps.some(({ kind }) => kind === 'publish' || kind === 'add' || kind === 'restore')
-  return { action: stores ? 'write' : 'delete', paths: files.map(({ path }) => path) }
+  return files
+}
+
+/**
+ * The versions that steps amend, or that gain or lose a tag. Amending a version while adding a file to it does not count, and neither does
+ * moving a tag on from a version that is being removed.
+ */
+async function describedVersions(
+  steps: readonly Step[],
+  scope: string,
+  metadata: GuardParts['metadata'],
+): Promise<VersionRecord[]> {
+  const growing = steps.filter((step) => step.kind === 'add')
+  const isRemoval = actionOf(steps) === 'delete'
+  const found: (VersionRecord | undefined)[] = []
+  for (const step of steps) {
+    if (step.kind !== 'amend' && (step.kind !== 'tag' || isRemoval)) continue
+    const { package: name, version } = step
+    if (step.kind === 'amend' && growing.some((one) => one.package === name && one.version === version)) continue
+    const before = step.kind === 'tag' ? await metadata.tag(scope, name, step.tag) : undefined
+    for (const one of [version, before]) if (one) found.push(await metadata.version(scope, name, one))
+  }
+  return found.filter((version) => version !== undefined)
 }
 
 function isFolder(path: string): boolean {

@@ -198,6 +198,11 @@ export class MetadataState implements Metadata {
     return row && !row.removedAt ? unmarked(row) : undefined
   }
 
+  async removedVersion(scope: string, name: string, version: string): Promise<VersionRecord | undefined> {
+    const row = await this.#rows.get(rowKey('version', scope, name, version))
+    return row?.removedAt ? unmarked(row) : undefined
+  }
+
   versions(scope: string, name: string): AsyncIterable<VersionRecord> {
     return this.#versionLists.read(scope, name)
   }

@@ -1,7 +1,7 @@
 /** The tools of a format's route handler while it answers a request. Everything is computed only when it is needed. */
 
 import { createHash } from 'node:crypto'
-import { changedFiles, folderOfPackage, touches } from '../access/denied-files.js'
+import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
@@ -19,7 +19,7 @@ import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { isPending, PENDING, PENDING_HEADER } from '../leases/lease.js'
 import type { Accounts, Metadata, Principal } from '../ports.js'
-import type { Action, Digest, FileRecord, HeldFile, RepositoryRecord, Step } from '../records.js'
+import type { Action, Digest, FileRecord, HeldFile, RepositoryRecord } from '../records.js'
 import type { PublishTarget, Repository } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
 import { arrivingReply, type CountDownload, type FileReplyContext, fileReply } from './file-reply.js'
@@ -36,7 +36,9 @@ interface CallParts {
   count: CountDownload | undefined
   /** Opens a repository as the principal sees it. */
   repository: (record: RepositoryRecord) => Repository
-  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll' | 'version'>
+  metadata: Pick<Metadata, 'repository' | 'repositories' | 'scope' | 'head' | 'accessAll'> & GuardParts['metadata']
+  /** The right that the route needs. */
+  action: Action
   address: RepositoryAddress
   holders: ((digest: Digest) => Promise<{ scope: string; path: string }[]>) | undefined
   consult: RouteCall['consult']
@@ -100,26 +102,18 @@ export class RepositoryCall implements RouteCall {
     if (!target)
       throw new RegistryError('unsupported', `${record.key} is a ${record.type} repository: publish to a local one`)
     const knowing = stored ? target.knowing(stored) : target
-    const hasDenies = this.#denied('write').length > 0 || this.#denied('delete').length > 0
-    const checking = hasDenies ? knowing.checking((steps) => this.#refuseDeniedSteps(steps)) : knowing
+    const { access: gate, metadata, action } = this.#parts
+    const checking = guardedTarget({ gate, metadata }, this.principal, knowing, action)
     if (!hasReviews(record)) return checking
     return checking.telling((sentence) => {
       this.heldNotice = sentence
     })
   }
 
-  #denied(action: Action): readonly string[] {
-    return this.#parts.access.deniedPaths(this.principal, action, this.repository.record)
-  }
-
   /** The route's subject has been allowed, so only a deny can still refuse one of its files. */
   #refuseDenied(action: Action, path: string): void {
-    if (touches(this.#denied(action), path)) this.requireAccess(action, path)
-  }
-
-  async #refuseDeniedSteps(steps: readonly Step[]): Promise<void> {
-    const { action, paths } = await changedFiles(steps, this.repository.record.scope, this.#parts.metadata)
-    for (const path of paths) this.#refuseDenied(action, path)
+    const denied = this.#parts.access.deniedPaths(this.principal, action, this.repository.record)
+    if (touches(denied, path)) this.requireAccess(action, path)
   }
 
   async indexed(): Promise<void> {

@@ -99,8 +99,10 @@ export class Forwarding {
 
   /** A request that needs credentials and has none is refused before its body travels to the primary. */
   #refuseStrangers(request: HttpRequest, { record, format, params, path }: RequestTarget, route: FormatRoute): void {
-    if (credentialsOf(format, request) !== undefined || route.checksAccess || route.action === 'read') return
-    requireAccess(this.#access, this.#access.anonymous, route.action, record, route.subject?.(params) ?? path.slice(1))
+    if (credentialsOf(format, request) !== undefined || route.action === 'read') return
+    const { anonymous } = this.#access
+    if (route.checksAccess && this.#access.allowedPrefixes(anonymous, record, ['write', 'delete']).length > 0) return
+    requireAccess(this.#access, anonymous, route.action, record, route.subject?.(params) ?? path.slice(1))
   }
 }
 
@@ -125,7 +127,11 @@ async function hereOrThere(
 }
 
 /** The package that a request changes; undefined: the body names it, or there is none. */
-function packageIn({ format, params, path }: RequestTarget, { subject }: FormatRoute): string | undefined {
+function packageIn(
+  { format, params, path }: RequestTarget,
+  { subject, checksAccess }: FormatRoute,
+): string | undefined {
+  if (checksAccess) return undefined
   if (subject) return subject(params)
   const { listing } = format.upstream ?? {}
   return listing ? listing.packageOf(path.slice(1)) : path.slice(1)

@@ -310,6 +310,7 @@ export class Registry {
         repository: (other) => this.repository(other, principal),
         address,
         metadata,
+        action: route?.action ?? 'read',
         holders,
         indexed,
         search: this.search,

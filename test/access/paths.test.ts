@@ -5,15 +5,37 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
+import { type ArtifactsOptions, artifactEndpoints } from '../../primary/api/artifacts.js'
+import { serveApi } from '../../protocol/api/serve.js'
+import { RegistryError } from '../../protocol/errors.js'
 import type { Action, FileRecord, GrantRecord } from '../../protocol/records.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { access, grant, MemoryFleet, type Send, user } from '../support/memory-fleet.js'
-import { plant } from './flowers.js'
+import { requestOf } from '../support/request.js'
+import { digestOf, layerOf, plant } from './flowers.js'
+import { over } from './over.js'
 import { below, requestsFor } from './routes.js'
 
 /** The requests of routes.ts that change something are about this name. */
 const NAME = 'absent'
 const ALL: Action[] = ['read', 'write', 'delete']
+const IMAGE = 'application/vnd.oci.image.manifest.v1+json'
+const EMPTY_IMAGE = JSON.stringify({
+  ...{ schemaVersion: 2, mediaType: IMAGE, layers: [] },
+  config: { mediaType: 'application/x-other', digest: digestOf(layerOf(NAME)), size: layerOf(NAME).length },
+})
+
+/** Requests that change a planted version or its tags, but none of its files. */
+const AMENDMENTS: Record<string, [method: string, path: string, body: string][]> = {
+  cargo: [['DELETE', `/api/v1/crates/${NAME}/1.0.0/yank`, '']],
+  npm: [['PUT', `/-/package/${NAME}/dist-tags/stable`, '"1.0.0"']],
+  nuget: [['DELETE', `/${NAME}/1.0.0`, '']],
+  oci: [
+    ['PUT', `/v2/${NAME}/manifests/latest`, EMPTY_IMAGE],
+    ['DELETE', `/v2/${NAME}/manifests/latest`, ''],
+  ],
+  pypi: [['PUT', `/pypi/${NAME}/1.0.0/yank`, '']],
+}
 
 for (const format of formats)
   describe(`grants for paths: ${format.name}`, () => {
@@ -120,10 +142,53 @@ for (const format of formats)
       await assert.rejects(publish(await userWith('new', {}, deny(folder, ['write']))), /: 403 /)
       const denies = files.map(({ path }) => deny(path, ['write']))
       await assert.rejects(publish(await userWith('new', {}, ...denies)), /: 403 /)
-      // Python's upload route also needs the right on its own path.
-      const allows = [folder, 'legacy/'].map((path) => ({ path }))
-      await publish(await userWith('new', ...allows, deny(folder, ['delete'])))
+      await publish(await userWith('new', { path: folder }, deny(folder, ['delete'])))
     })
+
+    it(`REST neither removes nor restores a denied ${format.name} file together with another one`, async () => {
+      await fleet.repository('rest', format.name, { public: false })
+      await plant(fleet.client('primary', ann), '/repository/rest', format.name, NAME)
+      const parts = { metadata: fleet.ledger.state, gate: fleet.gate }
+      const more = { formats, registry: fleet.primary, restoreDays: 1, nowMs: () => Date.parse(fleet.now()) }
+      const api = serveApi(artifactEndpoints(over({ ...parts, ...more }) as ArtifactsOptions), parts)
+      /** Returns the kind of the refusal, if there is one. */
+      const send = async (as: string, method: string, path: string) => {
+        const request = requestOf(method, `/api/v1/repositories/rest/artifacts/${path}`)
+        try {
+          await api(request, await fleet.gate.authenticate(as))
+          return undefined
+        } catch (error) {
+          if (error instanceof RegistryError) return error.kind
+          throw error
+        }
+      }
+      const paths = async () => (await stored('rest')).map(({ path }) => path)
+      const all = await paths()
+      for (const path of all) {
+        if ((await send(ann, 'DELETE', path)) === 'conflict') continue
+        const left = await paths()
+        const other = all.findLast((one) => one !== path && !left.includes(one))
+        const as = async (action: Action) => userWith('rest', {}, deny(other ?? path, [action]))
+        // Conan's binaries go with their recipe, but return one by one.
+        if (format.name !== 'conan') assert.equal(await send(await as('write'), 'POST', `${path}/restore`), 'forbidden')
+        for (const one of [path, ...all.toSorted((a, b) => a.length - b.length)])
+          await send(ann, 'POST', `${one}/restore`)
+        assert.equal(await send(await as('delete'), 'DELETE', path), 'forbidden')
+        assert.deepEqual(await paths(), all)
+      }
+    })
+
+    for (const [method, path, body] of AMENDMENTS[format.name] ?? [])
+      it(`${method} ${path} is refused for a ${format.name} version whose files are all denied`, async () => {
+        const key = `amended${users}`
+        await fleet.repository(key, format.name, { public: false })
+        await plant(fleet.client('primary', ann), `/repository/${key}`, format.name, NAME)
+        const headers = { 'content-type': format.name === 'oci' ? IMAGE : 'application/json' }
+        const send = async (as: string) =>
+          (await fleet.client('primary', as)(`/repository/${key}${path}`, { method, body, headers })).status
+        assert.equal(await send(await userWith(key, {}, ...files.map((file) => deny(file.path, ALL)))), 403)
+        assert.ok((await send(await userWith(key, {}, deny(`${folder}other`, ALL)))) < 300)
+      })
 
     it(`no route removes a ${format.name} file on which delete is denied`, async () => {
       const denies = files.map(({ path }) => deny(path, ['delete']))

@@ -9,6 +9,7 @@ import { compileRoutes } from '../../protocol/http/route.js'
 import type { RootRoute } from '../../protocol/serving/root-route.js'
 import { provenance } from '../support/chart.js'
 import { PUSH_TYPE } from '../support/nuget-package.js'
+import { FORM_TYPE } from '../support/python-package.js'
 import { conanOf, digestOf, layerOf, once, publishable } from './flowers.js'
 import type { Need } from './model.js'
 
@@ -267,6 +268,9 @@ const BODIES: Record<string, (flower: string) => string | Uint8Array> = {
   'debian PUT /pool/:suite/:component/upload': () => publishable('debian', 'absent'),
   'nuget PUT /:place': () => publishable('nuget', 'absent'),
   'nuget PUT /': () => publishable('nuget', 'absent'),
+  'pypi POST /': () => publishable('pypi', 'absent'),
+  'pypi POST /legacy': () => publishable('pypi', 'absent'),
+  'pypi POST /legacy/': () => publishable('pypi', 'absent'),
   'rpm POST /upload': () => publishable('rpm', 'absent'),
   'rpm PUT /upload': () => publishable('rpm', 'absent'),
   'rubygems POST /api/v1/gems': () => publishable('rubygems', 'absent'),
@@ -279,6 +283,9 @@ const BODIES: Record<string, (flower: string) => string | Uint8Array> = {
 const HEADERS: Record<string, Record<string, string>> = {
   'nuget PUT /:place': { 'content-type': PUSH_TYPE },
   'nuget PUT /': { 'content-type': PUSH_TYPE },
+  'pypi POST /': { 'content-type': FORM_TYPE },
+  'pypi POST /legacy': { 'content-type': FORM_TYPE },
+  'pypi POST /legacy/': { 'content-type': FORM_TYPE },
 }
 
 function needOf(name: string): Need {

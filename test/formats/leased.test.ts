@@ -7,6 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { publishable } from '../access/flowers.js'
 import { World } from '../support/leased-node.js'
 import { ORIGIN } from '../support/request.js'
 import type { Place, Step } from './script.js'
@@ -35,6 +36,26 @@ describe('publishing under a lease', () => {
     folder = await mkdtemp(join(tmpdir(), 'cairn-leased-'))
   })
   after(() => rm(folder, { recursive: true, force: true }))
+
+  for (const [format, path] of [
+    ['debian', '/pool/stable/main/upload'],
+    ['rpm', '/upload'],
+  ] as const)
+    it(`a lease on some names covers a ${format} upload whose address names no package`, async () => {
+      await using world = await World.open(folder)
+      await world.repository('hosted', format)
+      await world.lease('hosted', ['own*'])
+      const headers = { authorization: `Basic ${Buffer.from('ann:x').toString('base64')}` }
+      const upload = async (name: string) => {
+        const init = { method: 'PUT', headers, body: publishable(format, name) }
+        const { status } = await world.client('node')(`${ORIGIN}/repository/hosted${path}`, init)
+        return [status, world.pending.entries.length]
+      }
+      assert.deepEqual(await upload('other'), [201, 0])
+      world.cutOff = true
+      assert.deepEqual(await upload('own'), [201, 1])
+      assert.deepEqual(await upload('third'), [503, 1])
+    })
 
   for (const { script, what, names, cutOff } of CASES)
     describe(what, () => {

@@ -3,7 +3,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records.js'
-import type { Repository } from '../../../protocol/repository.js'
+import type { PublishTarget, Repository } from '../../../protocol/repository.js'
 
 export interface RestoreParts {
   metadata: Pick<Metadata, 'removed'>
@@ -21,8 +21,9 @@ export async function restoreVersion(
   repository: Repository,
   path: string,
   by: Principal,
+  target: PublishTarget | undefined = repository.target,
 ): Promise<void> {
-  const { key, record, target } = repository
+  const { key, record } = repository
   if (!target)
     throw new RegistryError('unsupported', `${key} is not a repository that can be written to`, {
       code: 'not_writable',

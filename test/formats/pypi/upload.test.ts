@@ -15,7 +15,7 @@ import {
   uploadForm,
   wheel,
 } from '../../support/python-package.js'
-import { ORIGIN } from '../../support/request.js'
+import { ORIGIN, requestOf } from '../../support/request.js'
 import { tar, tgz } from '../../support/tar-writer.js'
 import { zip } from '../../support/zip-writer.js'
 
@@ -223,12 +223,20 @@ it('the root index of Python packages has all its pages', async () => {
   assert.deepEqual([projects.length, projects[0]?.name, projects[2499]?.name], [2500, 'p0000', 'p2499'])
 })
 
-it('a user with write access to one project needs a grant for the upload URL, and cannot publish other projects', async () => {
+it('a user with write access to one project can upload it, and cannot publish other projects', async () => {
   const bob = fleet.client('primary', `Bearer ${await fleet.token('bob')}`)
   const allow = (path: string) => fleet.configure([grant('bob', 'hosted', { path, actions: ['read', 'write'] })])
   await allow('a')
-  await refused(await upload(wheel(a1), {}, bob), 403, /./)
-  await allow('legacy/')
-  await refused(await upload(wheel({ ...a1, name: 'b' }), {}, bob), 403, /may not publish b/)
   assert.equal((await upload(wheel(a1), {}, bob)).status, 201)
+  await allow('legacy/')
+  await refused(await upload(wheel({ ...a1, name: 'b' }), {}, bob), 403, /bob/)
+  assert.equal((await upload(wheel({ ...a1, version: '2.0' }), {}, bob)).status, 201)
+})
+
+it('an upload of a Python package without credentials is refused before its body is read', async () => {
+  const body = { [Symbol.asyncIterator]: () => assert.fail('The body was read') }
+  for (const side of ['primary', 'node'] as const) {
+    const request = requestOf('POST', '/repository/hosted/legacy/', { headers: { 'content-type': FORM_TYPE } })
+    assert.equal((await fleet[side].handle({ ...request, body }))?.status, 401)
+  }
 })
