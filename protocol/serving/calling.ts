@@ -17,6 +17,7 @@ import { type PreparedReply, prepareReply } from '../http/prepared.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Arrival } from '../kinds/arrival.js'
+import { isOutage } from '../kinds/checks.js'
 import { isPending, PENDING, PENDING_HEADER } from '../leases/lease.js'
 import type { Accounts, Metadata, Principal } from '../ports.js'
 import type { Action, Digest, FileRecord, HeldFile, RepositoryRecord } from '../records.js'
@@ -68,6 +69,8 @@ export class RepositoryCall implements RouteCall {
   made: { reply: Reply; repeatable: Repeatable; drawnFrom: string } | undefined
   /** Why the version that this call has published is held for review. */
   heldNotice: string | undefined
+  /** Whether an upstream could not be asked a question of this call. The handler may have answered without it. */
+  lacksUpstream = false
 
   constructor(
     call: Pick<RouteCall, 'params' | 'request' | 'repository' | 'principal'> & { format: Format },
@@ -179,7 +182,10 @@ export class RepositoryCall implements RouteCall {
   }
 
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]> {
-    return this.#parts.consult(names, consult)
+    return this.#parts.consult(names, consult).catch((error: unknown) => {
+      this.lacksUpstream ||= isOutage(error)
+      throw error
+    })
   }
 
   /** Whether the repository has this format and the principal may read the path there. */

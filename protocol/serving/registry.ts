@@ -38,7 +38,7 @@ import { asOutdated, type IndexProgress } from './index-progress.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
-import { consultUpstreams, type UpstreamGateway } from './upstream-questions.js'
+import { asIncomplete, consultUpstreams, type UpstreamGateway } from './upstream-questions.js'
 import type { RepositoryAddress } from './url-forms.js'
 import type { RepositoryMember, ViewOptions } from './views.js'
 import { RepositoryViews } from './views.js'
@@ -271,6 +271,7 @@ export class Registry {
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
     if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
     if (!isCurrent) return asOutdated(reply)
+    if (call.lacksUpstream) return asIncomplete(reply)
     // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read, and a
     // package's lists on the files that are denied to the caller.
     const { made } = call

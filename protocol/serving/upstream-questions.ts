@@ -7,6 +7,7 @@
  */
 
 import { RegistryError } from '../errors.js'
+import type { Reply } from '../http/reply.js'
 import type { RepositoryRecord } from '../records.js'
 import { sourceScope } from '../snapshots/snapshot.js'
 import type { RepositoryMember } from './views.js'
@@ -67,6 +68,12 @@ export async function consultUpstreams<T>(
   } catch (error) {
     throw withoutDelay(error)
   }
+}
+
+/** For a reply that was made although an upstream could not be asked. A warning of the handler itself is kept. */
+export function asIncomplete(reply: Reply): Reply {
+  const warning = '299 - "This answer lacks that of an upstream, which cannot be asked"'
+  return { ...reply, headers: { warning, ...reply.headers } }
 }
 
 /** Clients ask such questions by the way. Some would wait for as long as Retry-After says before they go on with an installation. */

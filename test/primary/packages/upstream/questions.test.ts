@@ -249,6 +249,17 @@ describe('queries that only an upstream can answer', () => {
       assert.equal((await get('/-/v1/search?text=tree', { key: 'all' })).status, 503)
     })
 
+    it('a search that is answered without a failing upstream says so', async () => {
+      await publishOwn('tree-of-ours')
+      const search = () => get('/-/v1/search?text=tree', { key: 'all' })
+      upstream.answer('/-/v1/search?text=tree&size=20&from=0', replying(found('tree')))
+      assert.equal((await search()).headers.get('warning'), null)
+      upstream.answer('/-/v1/search?text=tree&size=20&from=0', status(429, { 'retry-after': '9' }))
+      const reply = await search()
+      assert.match(reply.headers.get('warning') ?? '', /^299 .*lacks that of an upstream/)
+      assert.deepEqual(await namesIn(reply), ['tree-of-ours'])
+    })
+
     it('a search at a node that is cut off finds packages that are published here', async () => {
       await publishOwn('tree-of-ours')
       fleet.cutOff = true
