@@ -436,9 +436,10 @@ describe('webhooks', () => {
     const { webhooks } = await open()
     const statuses: Record<string, number> = { '1.0.0': 413, '1.1.0': 422 }
     receiver.answer = (response, { event }) => response.writeHead(statuses[String(event.data.version)] ?? 204).end()
-    await webhooks.create({ name: 'ci', url: receiver.url, isEnabled: true, ...ALL })
+    // An event that waits keeps later ones in the log, so all three are published before the first is sent.
+    await webhooks.create({ name: 'ci', url: receiver.url, isEnabled: false, ...ALL })
     for (const version of ['1.0.0', '1.1.0', '1.2.0']) await publish('poison', version)
-    webhooks.wake()
+    await webhooks.update('ci', { isEnabled: true })
     // From here on, the second one of the list is 1.1.0.
     await until(async () => (await webhooks.deliveries('ci', { limit: 3 })).length === 3)
     for (let attempts = 1; attempts <= 8; attempts++) {
