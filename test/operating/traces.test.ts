@@ -131,6 +131,12 @@ describe('traces', () => {
 
   it('traces replies from memory, and nothing that was not sampled', async () => {
     const url = `${second?.url}${FILES}/a/1/a.bin`
+    // A file counts as cached once it is on the disk, which can be after its first readers have got it.
+    await until(async () => {
+      const reply = await fetch(url)
+      await reply.arrayBuffer()
+      return reply.headers.get('x-cairn-source') === 'cache'
+    })
     const unsampled = [await ask(url, {}, '00'), await ask(url, {}, '00'), await ask(url, {}, 'zz')]
     assert.equal((await reached(await ask(url), /^node-2: GET$/)).attributes['cairn.source'], 'cache')
     const spans = await spansOf(collector)
