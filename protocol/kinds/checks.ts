@@ -252,3 +252,8 @@ export function unlessLate<T>(answer: Promise<T>, patienceMs = PATIENCE_MS): Pro
 export function isOutage(error: unknown): error is RegistryError {
   return error instanceof RegistryError && ['unavailable', 'throttled', 'upstream'].includes(error.kind)
 }
+
+/** For `catch`: an outage gives undefined, and every other error is thrown again. */
+export function ignoreOutage(error: unknown): undefined {
+  if (!isOutage(error)) throw error
+}

@@ -8,7 +8,7 @@ import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../
 import type { VersionRecord } from '../records.js'
 import type { Repository } from '../repository.js'
 import { sourceScope } from '../snapshots/snapshot.js'
-import { AWAY, isOutage, unlessLate } from './checks.js'
+import { AWAY, ignoreOutage, isOutage, unlessLate } from './checks.js'
 import type { ListedFiles } from './listed-files.js'
 import { SILENT_MS } from './silence.js'
 
@@ -122,8 +122,4 @@ export class MergedSets {
 /** Only the primary's indexer writes the record of a set. */
 export function notesIn(meta: string): MemberNotes {
   return JSON.parse(meta) as MemberNotes
-}
-
-function ignoreOutage(error: unknown): void {
-  if (!isOutage(error)) throw error
 }

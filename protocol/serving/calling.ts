@@ -114,9 +114,9 @@ export class RepositoryCall implements RouteCall {
   }
 
   /** The route's subject has been allowed, so only a deny can still refuse one of its files. */
-  #refuseDenied(action: Action, path: string): void {
-    const denied = this.#parts.access.deniedPaths(this.principal, action, this.repository.record)
-    if (touches(denied, path)) this.requireAccess(action, path)
+  #refuseDenied(path: string): void {
+    const denied = this.#parts.access.deniedPaths(this.principal, 'read', this.repository.record)
+    if (touches(denied, path)) this.requireAccess('read', path)
   }
 
   async indexed(): Promise<void> {
@@ -244,7 +244,7 @@ export class RepositoryCall implements RouteCall {
   }
 
   #prepared(prepared: PreparedReply): Reply {
-    if (prepared.file !== undefined) this.#refuseDenied('read', prepared.file)
+    if (prepared.file !== undefined) this.#refuseDenied(prepared.file)
     return countedReply(this.request, prepared, this.repository, this.#parts.count)
   }
 
@@ -297,7 +297,7 @@ export class RepositoryCall implements RouteCall {
 
   async send(path: string, headers?: (file: FileRecord) => Record<string, string>): Promise<Reply | undefined> {
     const { repository, request } = this
-    this.#refuseDenied('read', path)
+    this.#refuseDenied(path)
     const { number } = this.#parts.metadata.head
     const found = await (repository.fileOrArrival ? repository.fileOrArrival(path) : repository.file(path))
     if (found === undefined) return undefined
@@ -318,7 +318,7 @@ export class RepositoryCall implements RouteCall {
   }
 
   async file(file: FileRecord, headers: Record<string, string> = {}): Promise<Reply> {
-    this.#refuseDenied('read', file.path)
+    this.#refuseDenied(file.path)
     return fileReply(this.#sending, file, headers)
   }
 

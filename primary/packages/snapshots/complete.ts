@@ -5,7 +5,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
-import { isOutage } from '../../../protocol/kinds/checks.js'
+import { ignoreOutage } from '../../../protocol/kinds/checks.js'
 import { ALL_PACKAGES } from '../../../protocol/kinds/listing.js'
 import { notesIn } from '../../../protocol/kinds/merged-sets.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -40,7 +40,7 @@ async function leftOutOfSets({ metadata, indexer }: CompletenessParts, source: R
     if (isIndexSet(set) && notesIn(meta).leftOut) lacking.push(set)
   const scopes: string[] = []
   for (const set of lacking) {
-    await indexer.include(source, set).catch(failedUpstream)
+    await indexer.include(source, set).catch(ignoreOutage)
     const built = await metadata.version(source.scope, set, '')
     scopes.push(...((built && notesIn(built.meta).leftOut) ?? []))
   }
@@ -52,11 +52,7 @@ async function withoutList(parts: CompletenessParts, source: RepositoryRecord): 
   if (!parts.formats.find(({ name }) => name === source.format)?.upstream?.listing?.parts) return []
   const unread = parts.registry.members(source).map(async ({ record, repository }) => {
     if (record.type !== 'remote' || (await parts.metadata.listing(record.scope, ALL_PACKAGES))) return []
-    return (await repository.packages({ limit: 1 }).catch(failedUpstream)) ? [] : [record.scope]
+    return (await repository.packages({ limit: 1 }).catch(ignoreOutage)) ? [] : [record.scope]
   })
   return (await Promise.all(unread)).flat()
-}
-
-function failedUpstream(error: unknown): undefined {
-  if (!isOutage(error)) throw error
 }

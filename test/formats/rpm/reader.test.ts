@@ -84,7 +84,7 @@ describe('the header of an RPM package', () => {
   })
 })
 
-describe('the first dependencies in the entry of an RPM package', () => {
+describe('the entry of an RPM package', () => {
   const names = ['plain', 'a,{', 'b],', 'c]},"files":', '],"requires":[{"name":', ',"dependencies":', 'last']
   const kind = (tags: number[]): TagDraft[] => {
     const [name = 0, flags = 0, version = 0] = tags
@@ -95,7 +95,7 @@ describe('the first dependencies in the entry of an RPM package', () => {
     ]
   }
 
-  it('are those of the whole entry, whatever their names contain', async () => {
+  it('the first dependencies of an RPM package are read correctly, also if their names look like JSON', async () => {
     const about = await withTags(...kind([1054, 1053, 1055]), ...kind([1049, 1048, 1050]))
     for (let most = 1; most <= names.length + 1; most++) {
       const { provides, conflicts = [], requires = [] } = about.dependencies
@@ -108,13 +108,13 @@ describe('the first dependencies in the entry of an RPM package', () => {
     }
   })
 
-  it("are found in the entry of an upstream's package, which lists no files", () => {
+  it("the dependencies of an upstream's RPM package are read, although its entry lists no files", () => {
     const requires = names.map((name) => ({ name }))
     const meta = JSON.stringify({ arch: 'noarch', dependencies: { requires } })
     assert.deepEqual(firstDependencies(meta, 3), { requires: requires.slice(0, 3) })
   })
 
-  it('are none for a package without any, and for an entry without lists', async () => {
+  it('an RPM entry with empty lists, or without lists, gives no dependencies', async () => {
     const about = { ...(await withTags()), dependencies: {} }
     for (const meta of [JSON.stringify(about), '{"licence":"MIT"}', ''])
       assert.deepEqual(firstDependencies(meta, 5), {})
