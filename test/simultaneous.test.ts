@@ -149,8 +149,13 @@ describe('simultaneous publishes', () => {
 
     for (const { name: format } of formats.filter(({ indexSets }) => indexSets))
       it(`the next read of the ${format} indexes at a connected node lists what it took under its lease`, async () => {
-        await publishAll(format, `${format}-own`, 'clover', 2, node)
-        await Promise.all([0, 1].map((i) => assertListed(format, node(i), 'clover', 2)))
+        // A node need not know yet what the other one took, so each has a package of its own.
+        await Promise.all(
+          ['clover', 'vetch'].map(async (name, i) => {
+            await publishAll(format, `${format}-own`, name, 2, () => node(i))
+            await assertListed(format, node(i), name, 2)
+          }),
+        )
       })
 
     describe('cut off', () => {
