@@ -37,6 +37,7 @@ export class Pending {
   #entries: PendingEntry[]
   readonly #stopped: Set<string>
   readonly #shown: Map<string, number>
+  readonly #accepted = new Map<string, number>()
   #base: Rows | undefined
   #writes = new Map<string, RowWrite>()
   /** Entries that are applied on top of the replica's rows. */
@@ -112,6 +113,11 @@ export class Pending {
     return this.#entries.filter((entry) => entry.signed && this.isAccepted(entry)).length
   }
 
+  /** By lease, the number of the newest change that this node has accepted since it started, also if that has been returned. */
+  get accepted(): ReadonlyMap<string, number> {
+    return this.#accepted
+  }
+
   of(lease: string): readonly PendingEntry[] {
     return this.#entries.filter((entry) => entry.lease === lease)
   }
@@ -134,6 +140,7 @@ export class Pending {
   async add(entry: PendingEntry): Promise<void> {
     await this.#db.batch([put(keyOf(entry), JSON.stringify(entry.signed ?? entry))], { sync: true })
     this.#entries.push(entry)
+    if (!entry.signed) this.#accepted.set(entry.lease, entry.number)
   }
 
   /** Makes an entry visible. `writes` are its effects on the current rows. */

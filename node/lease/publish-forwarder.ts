@@ -34,7 +34,7 @@ export interface PublishForwarderOptions {
   node: string
   mesh: Pick<Neighbours, 'members' | 'near' | 'request' | 'handle'>
   metadata: Pick<Metadata, 'accessAll'>
-  pending: Pick<Pending, 'of' | 'isVisible' | 'isInLog' | 'entries'>
+  pending: Pick<Pending, 'of' | 'isVisible' | 'isInLog' | 'accepted'>
   /** Answers a request to a repository. */
   handle: (request: HttpRequest) => Promise<Reply> | Reply | undefined
   /** Maximum size of a body in bytes. */
@@ -75,8 +75,8 @@ export class PublishForwarder {
     try {
       const options = { signal, limit: ANSWER_BYTES, idleMs: SILENCE_MS, bulk: true }
       const answer = await collect(mesh.request(peer, 'lease-publish', ask, options))
-      const { status, reason = '', headers: own, last, body } = decodeAnswer(answer)
-      const isSeen = last === undefined || (await this.#seen(found.lease, last, signal))
+      const { status, reason = '', headers: own, accepted, last, body } = decodeAnswer(answer)
+      const isSeen = await this.#seenAll(about, accepted ?? { [found.lease.id]: last }, signal)
       return { status, reason: reasonPhrase(reason), headers: { ...own, ...(isSeen ? {} : NOT_SEEN) }, body }
     } catch (error) {
       // The peer runs an older version, and nothing of the body was read.
@@ -98,7 +98,19 @@ export class PublishForwarder {
     return undefined
   }
 
-  /** Waits until the published change can be read here, where the client is. */
+  /** Waits until the published change can be read here, where the client is. Any lease of the repository may have taken it. */
+  async #seenAll(
+    { record }: ChangeSubject,
+    accepted: Record<string, number | undefined>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    for (const lease of this.#options.metadata.accessAll('lease')) {
+      const last = lease.scope === record.scope ? accepted[lease.id] : undefined
+      if (last !== undefined && !(await this.#seen(lease, last, signal))) return false
+    }
+    return true
+  }
+
   async #seen({ id, scope }: LeaseRecord, last: number, signal: AbortSignal): Promise<boolean> {
     const { pending } = this.#options
     const isCopied = () => pending.of(id).some((entry) => entry.number >= last && pending.isVisible(entry))
@@ -116,14 +128,13 @@ export class PublishForwarder {
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { handle, pending } = this.#options
     const request = this.#request(from, decodePassed(payload), signal)
-    const newest = () => pending.entries.findLast(({ signed }) => !signed)?.number
-    const before = newest()
+    const before = new Map(pending.accepted)
     const reply = yield* signsOfLife(Promise.resolve(handle(request)), WORKING)
     if (!reply) throw new RegistryError('missing', 'There is no such repository')
-    const last = newest()
+    const since = [...pending.accepted].filter(([lease, number]) => number !== before.get(lease))
+    const last = since.length > 0 ? Math.max(...since.map(([, number]) => number)) : undefined
     const { status, reason, headers } = reply
-    const head = { status, reason, headers, ...(last === before ? {} : { last }) }
-    yield encodeHead(head)
+    yield encodeHead({ status, reason, headers, accepted: Object.fromEntries(since), last })
     yield* chunksOf(reply)
   }
 

@@ -2,10 +2,11 @@
  * How a node forwards a client's request to the node that has leased the name (requests of the peer wire):
  *
  *     lease-publish  JSON {id, method, target, headers, length?, remote, origin, prefix?}
- *                    ->  line feeds while it works | one line of JSON {status, reason?, headers, last?} | the reply's body
+ *                    ->  line feeds while it works | one line of JSON {status, reason?, headers, accepted?, last?} | the reply's body
  *     lease-body     JSON {id}  ->  the body of that request, once
  *
- * `last`: number of the newest entry (lease.ts) that the node accepted since the request.
+ * `accepted`: by lease, the number of the newest entry (lease.ts) that the node accepted since the request. Older nodes know only `last`,
+ * the highest of these numbers.
  */
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
@@ -31,6 +32,7 @@ const replyShape = z.object({
   status: z.int().min(200).max(599),
   reason: z.string().optional(),
   headers,
+  accepted: z.record(z.string(), z.int()).optional(),
   last: z.int().optional(),
 })
 const bodyShape = z.object({ id: z.uuid() })

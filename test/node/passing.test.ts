@@ -7,7 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import type { LeaseRecord } from '../../protocol/records.js'
 import { collect } from '../../protocol/runtime/chunks.js'
-import { encodePassed } from '../../protocol/wire/passing.js'
+import { encodeHead, encodePassed } from '../../protocol/wire/passing.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { bodyOf, ORIGIN, requestOf } from '../support/request.js'
 
@@ -22,12 +22,17 @@ const LEASE: LeaseRecord = {
   until: AT,
   promised: AT,
 }
+const OTHER: LeaseRecord = { ...LEASE, id: 'other', prefixes: ['mast/'] }
+const ELSEWHERE: LeaseRecord = { ...LEASE, id: 'elsewhere', scope: 'another repository' }
 const about = { record, name: 'deck/a.txt' }
 
 describe('what is published at another node of the site', () => {
   let handlers: Map<string, Map<string, PeerRequestHandler>>
   let near: boolean
   let answered: (HttpRequest & { text: string })[]
+  let accepted: Map<string, number>
+  /** The changes that the passing node has looked for. */
+  let awaited: string[]
   const signal = new AbortController().signal
   const member = (name: string): ConnectedPeer => ({
     peer: name,
@@ -56,8 +61,13 @@ describe('what is published at another node of the site', () => {
           yield* ask(name, peer, request, payload)
         },
       },
-      metadata: { accessAll: (subject: string) => (subject === 'lease' ? [LEASE] : []) as never },
-      pending: { of: () => [], isVisible: () => true, isInLog: async () => true, entries: [] },
+      metadata: { accessAll: (subject: string) => (subject === 'lease' ? [LEASE, OTHER, ELSEWHERE] : []) as never },
+      pending: {
+        of: () => [],
+        isVisible: () => true,
+        isInLog: async ({ lease, number }) => awaited.push(`${lease} ${number}`) > 0,
+        accepted,
+      },
       handle,
       maxBytes: 1000,
     })
@@ -70,6 +80,8 @@ describe('what is published at another node of the site', () => {
   beforeEach(() => {
     near = true
     answered = []
+    accepted = new Map()
+    awaited = []
     handlers = new Map()
     office = node('office', 'ship')
     ship = node('ship', 'office', async (request) => {
@@ -88,6 +100,24 @@ describe('what is published at another node of the site', () => {
     assert.deepEqual([method, path, query], ['PUT', '/repository/files/deck/a.txt', 'x=1'])
     assert.deepEqual([remote, origin, text], ['192.0.2.7', ORIGIN, 'hello'])
     assert.equal(headers.get('authorization'), 'Bearer mine')
+  })
+
+  it('the passing node waits for each lease of the repository that took something meanwhile, and for no other', async () => {
+    accepted.set(LEASE.id, 1)
+    node('ship', 'office', () => {
+      accepted.set(OTHER.id, 2).set(ELSEWHERE.id, 3)
+      return { status: 201, headers: {} }
+    }).start()
+    await office.pass(put(), { record, name: undefined })
+    assert.deepEqual(awaited, ['other 2'])
+  })
+
+  it('the passing node waits for the one change that a node of the previous release names', async () => {
+    handlers.get('ship')?.set('lease-publish', async function* () {
+      yield encodeHead({ status: 201, headers: {}, last: 7 })
+    })
+    await office.pass(put(), about)
+    assert.deepEqual(awaited, ['lease 7'])
   })
 
   it('a publish is not passed on if the name is not leased, or its node is far away or too old', async () => {
