@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { guardedTarget } from '../../protocol/access/denied-files.js'
+import { wholeVersionTarget } from '../../protocol/access/denied-files.js'
 import type { Gate } from '../../protocol/access/gate.js'
 import { noFile, requireFile } from '../../protocol/api/artifacts.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
@@ -88,7 +88,7 @@ function fileEndpoints({
       handle: async ({ repository, params, principal }) => {
         const format = formats.find(({ name }) => name === repository.format)
         const opened = registry.writable(repository, principal)
-        const target = guardedTarget({ gate, metadata }, principal, targetOf(opened), 'delete')
+        const target = wholeVersionTarget({ gate, metadata }, principal, targetOf(opened), 'delete')
         const { package: name } = await recorded(metadata, repository, params.path)
         await changePackage({ repository: opened, principal, target: () => target }, name, async () => {
           const file = await recorded(metadata, repository, params.path)
@@ -109,7 +109,7 @@ function fileEndpoints({
       handle: async ({ repository, params, principal, request }) => {
         const parts = { metadata, formats, restoreDays, nowMs }
         const opened = registry.writable(repository, principal)
-        const target = guardedTarget({ gate, metadata }, principal, targetOf(opened), 'write')
+        const target = wholeVersionTarget({ gate, metadata }, principal, targetOf(opened), 'write')
         await restoreVersion(parts, opened, params.path, principal, target)
         return artifactJson(repository.key, await recorded(metadata, repository, params.path), siteUrl(request))
       },

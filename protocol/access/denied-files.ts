@@ -70,6 +70,22 @@ export function guardedTarget(
   })
 }
 
+/**
+ * The same target for a request that was allowed for one file, but removes or restores a whole version. The principal needs the right for
+ * each file of it.
+ */
+export function wholeVersionTarget(
+  { gate, metadata }: GuardParts,
+  principal: Principal,
+  target: PublishTarget,
+  action: Action,
+): PublishTarget {
+  return target.checking(async (steps) => {
+    for (const { path } of await changedFiles(steps, target.record.scope, metadata))
+      requireAccess(gate, principal, action, target.record, path)
+  })
+}
+
 type NamedFile = Pick<FileRecord, 'path'>
 
 /** The right that steps take; undefined: they change no file. Replacing a file is a write. */

@@ -145,7 +145,7 @@ for (const format of formats)
       await publish(await userWith('new', { path: folder }, deny(folder, ['delete'])))
     })
 
-    it(`REST neither removes nor restores a denied ${format.name} file together with another one`, async () => {
+    it(`REST neither removes nor restores a ${format.name} file without the right to it, together with another one`, async () => {
       await fleet.repository('rest', format.name, { public: false })
       await plant(fleet.client('primary', ann), '/repository/rest', format.name, NAME)
       const parts = { metadata: fleet.ledger.state, gate: fleet.gate }
@@ -174,6 +174,7 @@ for (const format of formats)
         for (const one of [path, ...all.toSorted((a, b) => a.length - b.length)])
           await send(ann, 'POST', `${one}/restore`)
         assert.equal(await send(await as('delete'), 'DELETE', path), 'forbidden')
+        if (other) assert.equal(await send(await userWith('rest', { path, exact: true }), 'DELETE', path), 'forbidden')
         assert.deepEqual(await paths(), all)
       }
     })
