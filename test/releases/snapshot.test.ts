@@ -11,6 +11,7 @@ import { logger } from '../../protocol/observe/log.js'
 import type { Digest } from '../../protocol/records.js'
 import { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
+import { plant } from '../access/flowers.js'
 import { affected, archiveOf, downloadNpm, imported, osv, publishNpm } from '../advisories/osv.js'
 import { cairn } from '../deploy/scripted.js'
 import { chart } from '../support/chart.js'
@@ -126,6 +127,32 @@ describe('snapshots in a fleet', () => {
       await api('DELETE', `repositories/${both}/members/${away}`)
       await take(both, `${both}-1`)
       assert.match(await ask(`${both}-1/${document}`), /^200/)
+    })
+
+  for (const [format, document, listed] of [
+    ['debian', 'dists/stable/Release', /main\/binary-amd64\/Packages/],
+    ['rpm', 'repodata/repomd.xml', /primary\.xml/],
+    ['rubygems', 'versions', /^moss .*^fern /ms],
+  ] as const)
+    it(`the snapshot of a virtual ${format} repository that nobody has read has its index, or is refused`, async () => {
+      const [own, near, away] = [`${format}-new`, `${format}-near`, `${format}-down`]
+      for (const path of [document, 'dists/stable/InRelease']) upstream.answer(`/${away}/${path}`, status(503))
+      upstream.answer(`/${near}/versions`, bytes(Buffer.from(`---\nmoss 1.0.0 ${'0'.repeat(32)}\n`)))
+      await create(own, format)
+      const headers = { authorization: fleet.admin }
+      await plant(
+        (url, init) => fetch(url, { ...init, headers }),
+        `${fleet.primaryUrl}/repository/${own}`,
+        format,
+        'fern',
+      )
+      for (const member of [near, away]) {
+        await remote(member, format)
+        await create(`${member}-all`, format, { repo_type: 'virtual', members: [own, member] })
+      }
+      await assert.rejects(take(`${away}-all`, `${away}-1`), new RegExp(`503.*would lack the packages of ${away},`))
+      await take(`${near}-all`, `${near}-1`)
+      assert.match(await ask(`${near}-1/${document}`), listed)
     })
 
   it('a snapshot is listed, searched by name, found by its time, and can be a member of a virtual repository', async () => {

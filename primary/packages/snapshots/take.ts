@@ -19,7 +19,7 @@ import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import type { Repositories } from '../repositories/repositories.js'
 import { advisedVersions } from './advised.js'
-import { refuseIncomplete } from './complete.js'
+import { completeIndexes } from './complete.js'
 import { freeze } from './freeze.js'
 
 export interface SnapshotParts {
@@ -57,8 +57,9 @@ export async function takeSnapshot(
   const members = membersBelow(source, metadata)
   const keys = new Map([[source.key, key], ...members.map((one): [string, string] => [one.key, partKey(key, one.key)])])
   for (const one of keys.values()) repositories.checkKey(one)
-  await refuseIncomplete(parts, source)
   // Indexes follow publishes with a delay.
+  await Promise.all(members.map(({ scope }) => indexer.caughtUp(scope)))
+  await completeIndexes(parts, source)
   await Promise.all([source, ...members].map(({ scope }) => indexer.caughtUp(scope)))
 
   const [whole, ...others] = await inTransaction(pool, async (client) => {
