@@ -25,6 +25,12 @@ import { listing } from './generic/listing.js'
 
 const INDEX = /(?:dists|by-hash)\/.+|(?:In)?Release|Release\.gpg|(?:Packages|Sources)(?:\.[a-z0-9]+)?|key\.(?:asc|gpg)/
 
+/** For uploads whose address ends with the name of a package's file. */
+const OF_FILE = {
+  subject: ({ file = '' }: Record<string, string>) => packagePath(packageIn(file)),
+  package: ({ file = '' }: Record<string, string>) => packageIn(file),
+}
+
 export const debian: Format = {
   name: 'debian',
   title: 'Debian',
@@ -43,15 +49,16 @@ export const debian: Format = {
     // The name of the package is in the request's body, so the handler checks access itself.
     write('PUT', '/pool/:suite/:component/upload', uploadToSuite, { checksAccess: true }),
     write('POST', '/', uploadToDefault, { checksAccess: true }),
-    write('PUT', '/incoming/:file', receive, { subject: ({ file = '' }) => packagePath(packageIn(file)) }),
+    write('PUT', '/incoming/:file', receive, OF_FILE),
     write('PUT', '/:file*', uploadFile, {
-      subject: ({ file = '' }) => packagePath(packageIn(file)),
+      ...OF_FILE,
       params: { file: /[^;]+\.deb(?:;.*)?/ },
     }),
 
     write('DELETE', '/pool/:suite/:component/:package/:version/:architecture', removeFromSuite, {
       action: 'delete',
       subject: ({ package: name = '', version = '' }) => filePath(name, version, ''),
+      package: ({ package: name = '' }) => canonicalName(name),
     }),
     write('DELETE', '/pool/:package/:version/:file', removeFile, { action: 'delete' }),
   ],

@@ -22,6 +22,9 @@ import { upstream } from './rpm/upstream.js'
 import { compareVersions } from './rpm/version.js'
 import { filesBeside } from './text/beside.js'
 
+/** A package can have any path, which need not tell its name. */
+const OF_FILE = { package: ({ path = '' }: Record<string, string>) => parseFileName(path)?.name }
+
 export const rpm: Format = {
   name: 'rpm',
   title: 'RPM',
@@ -35,8 +38,8 @@ export const rpm: Format = {
     write('POST', '/upload', upload, { checksAccess: true }),
     write('PUT', '/upload', upload, { checksAccess: true }),
     read('/:path*', get),
-    write('PUT', '/:path*', put),
-    write('DELETE', '/:path*', remove, { action: 'delete' }),
+    write('PUT', '/:path*', put, OF_FILE),
+    write('DELETE', '/:path*', remove, { ...OF_FILE, action: 'delete' }),
   ],
   indexSets,
   // What people write about the packages stays until they remove it.

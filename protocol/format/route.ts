@@ -106,6 +106,8 @@ export interface FormatRoute {
   readonly params: Readonly<Record<string, RegExp>>
   /** The path that access is checked for; by default the path of the request. For routes whose URL is not the path of the object. */
   readonly subject?: ((params: Record<string, string>) => string) | undefined
+  /** The package that a write changes, if `subject` is not its name; undefined: only the body tells. A node looks for it in its leases. */
+  readonly package?: ((params: Record<string, string>) => string | undefined) | undefined
   /**
    * The handler itself checks access (`call.requireAccess`), once the body has named the package. Before it runs, the client only has to see
    * the repository.
@@ -135,6 +137,7 @@ export interface RouteOptions {
   /** Pattern of a parameter, without anchors. Default: one segment, `[^/]+`. */
   params?: Record<string, RegExp>
   subject?: (params: Record<string, string>) => string
+  package?: FormatRoute['package']
   checksAccess?: boolean
   whole?: boolean
   lists?: boolean

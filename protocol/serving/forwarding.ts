@@ -129,10 +129,10 @@ async function hereOrThere(
 /** The package that a request changes; undefined: the body names it, or there is none. */
 function packageIn(
   { format, params, path }: RequestTarget,
-  { subject, checksAccess }: FormatRoute,
+  { subject, checksAccess, package: named = subject }: FormatRoute,
 ): string | undefined {
   if (checksAccess) return undefined
-  if (subject) return subject(params)
+  if (named) return named(params)
   const { listing } = format.upstream ?? {}
   return listing ? listing.packageOf(path.slice(1)) : path.slice(1)
 }

@@ -7,8 +7,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { publishable } from '../access/flowers.js'
+import { changesOf } from '../../node/lease/pending.js'
+import { changedPackage } from '../../protocol/metadata/reduce.js'
+import { plant, publishable } from '../access/flowers.js'
 import { World } from '../support/leased-node.js'
+import type { Send } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'
 import type { Place, Step } from './script.js'
 import { scripts } from './scripts.js'
@@ -27,6 +30,7 @@ const CASES = scripts.flatMap((script) => [
     : []),
 ])
 
+const ANN = `Basic ${Buffer.from('ann:x').toString('base64')}`
 /** Steps about accounts, which are changed at the primary only. */
 const OF_ACCOUNTS = /log-in|tokens? |version check/
 
@@ -39,22 +43,41 @@ describe('publishing under a lease', () => {
 
   for (const [format, path] of [
     ['debian', '/pool/stable/main/upload'],
+    ['debian', '/NAME_1.0_all.deb;deb.distribution=stable;deb.component=main'],
     ['rpm', '/upload'],
+    ['rpm', '/el9/NAME.rpm'],
   ] as const)
-    it(`a lease on some names covers a ${format} upload whose address names no package`, async () => {
+    it(`a lease on some names covers a ${format} upload to ${path}, and no other package`, async () => {
       await using world = await World.open(folder)
       await world.repository('hosted', format)
       await world.lease('hosted', ['own*'])
-      const headers = { authorization: `Basic ${Buffer.from('ann:x').toString('base64')}` }
+      const headers = { authorization: ANN }
       const upload = async (name: string) => {
         const init = { method: 'PUT', headers, body: publishable(format, name) }
-        const { status } = await world.client('node')(`${ORIGIN}/repository/hosted${path}`, init)
+        const { status } = await world.client('node')(`${ORIGIN}/repository/hosted${path.replace('NAME', name)}`, init)
         return [status, world.pending.entries.length]
       }
       assert.deepEqual(await upload('other'), [201, 0])
       world.cutOff = true
       assert.deepEqual(await upload('own'), [201, 1])
       assert.deepEqual(await upload('third'), [503, 1])
+    })
+
+  for (const { format } of scripts)
+    it(`a lease on the name of one ${format} package covers all requests that publish it`, async () => {
+      await using world = await World.open(folder)
+      const publish = (key: string) => {
+        const send: Send = (url, init) =>
+          world.client('node')(url, { ...init, headers: { ...init?.headers, authorization: ANN } })
+        return plant(send, `${ORIGIN}/repository/${key}`, format, 'own')
+      }
+      for (const key of ['all', 'one']) await world.repository(key, format)
+      await world.lease('all', ['*'])
+      await publish('all')
+      const names = world.pending.entries.flatMap(changesOf).map(({ change }) => `${changedPackage(change)}*`)
+      await world.lease('one', [...new Set(names)])
+      world.cutOff = true
+      await publish('one')
     })
 
   for (const { script, what, names, cutOff } of CASES)
@@ -73,7 +96,7 @@ describe('publishing under a lease', () => {
         writeTo: `${ORIGIN}/repository/hosted`,
         readFrom: `${ORIGIN}/repository/hosted`,
         send: world.client(side),
-        authorization: `Basic ${Buffer.from('ann:x').toString('base64')}`,
+        authorization: ANN,
         user: { name: 'ann', password: 'x' },
       })
       for (const step of writes) it(`write at the node: ${step.name}`, () => step.run(place('node')))
