@@ -54,6 +54,8 @@ interface IndexedRepository {
   hasFailed: boolean
   /** Beats at the end of each build. */
   ended: Pulse
+  /** Ends the backoff after a failed build. */
+  retry: Pulse
 }
 
 const EVERY_MS = 1000
@@ -137,8 +139,11 @@ export class Indexer implements IndexProgress {
   /** Resolves when the indexes of a scope have been built after all changes so far, however long that takes, or could not be. */
   async caughtUp(scope: string): Promise<void> {
     await Promise.resolve()
-    const { running, waiting } = this.#indexed.get(scope) ?? {}
-    if (running) await Promise.race([running, new Promise<void>((resolve) => waiting?.push(resolve))])
+    const indexed = this.#indexed.get(scope)
+    if (!indexed?.running) return
+    const built = new Promise<void>((resolve) => indexed.waiting.push(resolve))
+    indexed.retry.beat()
+    await Promise.race([indexed.running, built])
   }
 
   /** Signs the indexes of a scope with the keys that it has at the moment. Waits for that like `built`. */
@@ -209,6 +214,7 @@ export class Indexer implements IndexProgress {
   #rebuild(record: RepositoryRecord): void {
     const before = this.#indexed.get(record.scope)
     this.#indexed.delete(record.scope)
+    before?.retry.beat()
     const indexed = this.#open(record)
     if (!indexed) return
     indexed.ready = Promise.all([before?.running, this.#proposing])
@@ -233,6 +239,7 @@ export class Indexer implements IndexProgress {
       dueMs: 0,
       hasFailed: false,
       ended: new Pulse(),
+      retry: new Pulse(),
     }
     this.#indexed.set(record.scope, indexed)
     return indexed
@@ -251,7 +258,9 @@ export class Indexer implements IndexProgress {
     const { everyMs = EVERY_MS } = this.#options
     let retryMs = FIRST_RETRY_MS
     let isDone = false
-    while (!isDone && !signal.aborted) {
+    // The next configuration waits for this loop, and may be the remedy for a build that keeps failing.
+    const isGivenUp = () => indexed.hasFailed && this.#indexed.get(indexed.record.scope) !== indexed
+    while (!isDone && !signal.aborted && !isGivenUp()) {
       const startedMs = performance.now()
       let waitMs = everyMs
       const waiting = indexed.waiting.splice(0)
@@ -267,8 +276,9 @@ export class Indexer implements IndexProgress {
         retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)
       }
       this.#makeRoom(indexed)
-      const leftMs = waitMs - (performance.now() - startedMs)
-      if (leftMs > 0) await setTimeout(leftMs, undefined, { signal }).catch(() => undefined)
+      const leftMs = Math.max(0, waitMs - (performance.now() - startedMs))
+      if (!indexed.hasFailed) await setTimeout(leftMs, undefined, { signal }).catch(() => undefined)
+      else if (indexed.waiting.length === 0 && !isGivenUp()) await indexed.retry.next({ signal, timeoutMs: leftMs })
       if (indexed.changed.size > 0) isDone = false
     }
   }

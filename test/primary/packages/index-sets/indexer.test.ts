@@ -213,6 +213,33 @@ describe('the indexer', () => {
     await indexer.close()
   })
 
+  it('builds for a new configuration although the builds for the previous one keep failing', async () => {
+    const built: string[] = []
+    const mended = { ...record, description: 'mended' }
+    let current = record
+    const indexer = new Indexer({
+      open: (opened) => ({
+        build: async () =>
+          void (opened === mended ? built.push(opened.description) : assert.fail('the upstream is down')),
+        include: () => assert.fail(),
+        propose: () => assert.fail(),
+        bytes: 0,
+      }),
+      repositories: () => [current],
+      covering: () => [current],
+      merging: () => [],
+      onError: () => undefined,
+      everyMs: 0,
+    })
+    indexer.start()
+    assert.equal(await indexer.listed(record), false)
+    current = mended
+    indexer.start()
+    assert.equal(await indexer.listed(mended), true)
+    assert.deepEqual(built, ['mended'])
+    await indexer.close()
+  })
+
   it('ignores changes to the index sets themselves', async () => {
     const builds: string[][] = []
     const indexer = indexerOf(async (names) => void builds.push([...names]))
