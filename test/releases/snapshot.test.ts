@@ -155,6 +155,19 @@ describe('snapshots in a fleet', () => {
       assert.match(await ask(`${near}-1/${document}`), listed)
     })
 
+  it('a snapshot is refused directly after a member was added whose upstream is down, and taken after its removal', async () => {
+    upstream.answer('/debian-down/InRelease', status(503))
+    await create('grown', 'debian', { repo_type: 'virtual', members: ['debian-new'] })
+    assert.match(await ask('grown/dists/stable/Release'), /^200/)
+    await api('POST', 'repositories/grown/members', { member_key: 'debian-down' })
+    await assert.rejects(take('grown', 'grown-1'), /503.*would lack the packages of debian-down,/)
+    await api('DELETE', 'repositories/grown/members/debian-down')
+    await take('grown', 'grown-1')
+    const reply = await fetch(`${fleet.primaryUrl}/repository/grown-1/dists/stable/Release`)
+    assert.deepEqual([reply.status, reply.headers.get('warning')], [200, null])
+    await reply.arrayBuffer()
+  })
+
   it('a snapshot is listed, searched by name, found by its time, and can be a member of a virtual repository', async () => {
     const { repo_type, snapshot_of, max_staleness_seconds } = await api('GET', 'repositories/spring')
     assert.deepEqual([repo_type, snapshot_of, max_staleness_seconds], ['local', 'libs', null])

@@ -26,7 +26,7 @@ export interface CompletenessParts {
 
 const EMPTY_LIST = sha256('')
 
-/** The indexes of local members must be up to date. Throws `unavailable`, and names the members. */
+/** No build of indexes must be due. Throws `unavailable`, and names the members. */
 export async function completeIndexes(parts: CompletenessParts, source: RepositoryRecord): Promise<void> {
   const format = parts.formats.find(({ name }) => name === source.format)
   const remote = parts.registry.members(source).filter(({ record }) => record.type === 'remote')
@@ -51,31 +51,31 @@ async function leftOutOfSets(
 ): Promise<string[]> {
   const { metadata, indexer } = parts
   const scopes: string[] = []
-  for (const set of await setsToBuild(parts, source)) {
-    const isAnswered = (await indexer.include(source, set).catch(ignoreOutage)) !== undefined
+  for (const set of await setsInUse(parts, source)) {
+    if ((await indexer.include(source, set).catch(ignoreOutage)) === false) continue
     const built = await metadata.version(source.scope, set, '')
-    if (built) scopes.push(...(notesIn(built.meta).leftOut ?? []))
-    else if (!isAnswered)
-      for (const { record } of remote) if (!(await metadata.version(record.scope, set, ''))) scopes.push(record.scope)
+    const { absent = [], leftOut = [] } = built ? notesIn(built.meta) : {}
+    scopes.push(...leftOut)
+    // The set could not be built, or not since the member was added.
+    for (const { record } of remote)
+      if (!absent.includes(record.scope) && !(await metadata.version(record.scope, set, ''))) scopes.push(record.scope)
   }
   return scopes
 }
 
 /**
- * The sets that leave out a member, and those with local packages that nobody has read. If nobody has read any, also those that remote
- * members have. Other sets are not in use here, so an upstream's outage must not stop the snapshot because of them.
+ * The sets that have been built, and those with local packages. If none has been built, also those that remote members have. An upstream's
+ * outage must not stop a snapshot because of any other set.
  */
-async function setsToBuild({ metadata, registry }: CompletenessParts, source: RepositoryRecord): Promise<Set<string>> {
-  const built = await setsOf(metadata, source)
-  const due = new Set(built.flatMap(({ package: set, meta }) => (notesIn(meta).leftOut ? set : [])))
-  for (const { record } of registry.members(source)) {
-    if (record.type !== 'local' && built.length > 0) continue
-    for (const { package: set, meta } of await setsOf(metadata, record)) {
-      const isEmpty = record.type === 'local' && Object.values(notesOf(meta).lists).every((one) => one === EMPTY_LIST)
-      if (!isEmpty && !built.some((one) => one.package === set)) due.add(set)
-    }
-  }
-  return due
+async function setsInUse({ metadata, registry }: CompletenessParts, source: RepositoryRecord): Promise<Set<string>> {
+  const sets = new Set((await setsOf(metadata, source)).map(({ package: set }) => set))
+  const isUnread = sets.size === 0
+  for (const { record } of registry.members(source))
+    if (record.type === 'local' || isUnread)
+      for (const { package: set, meta } of await setsOf(metadata, record))
+        if (record.type !== 'local' || Object.values(notesOf(meta).lists).some((digest) => digest !== EMPTY_LIST))
+          sets.add(set)
+  return sets
 }
 
 async function setsOf(metadata: CompletenessParts['metadata'], { scope }: RepositoryRecord): Promise<VersionRecord[]> {

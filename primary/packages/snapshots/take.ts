@@ -58,9 +58,10 @@ export async function takeSnapshot(
   const keys = new Map([[source.key, key], ...members.map((one): [string, string] => [one.key, partKey(key, one.key)])])
   for (const one of keys.values()) repositories.checkKey(one)
   // Indexes follow publishes with a delay.
-  await Promise.all(members.map(({ scope }) => indexer.caughtUp(scope)))
+  const caughtUp = () => Promise.all([source, ...members].map(({ scope }) => indexer.caughtUp(scope)))
+  await caughtUp()
   await completeIndexes(parts, source)
-  await Promise.all([source, ...members].map(({ scope }) => indexer.caughtUp(scope)))
+  await caughtUp()
 
   const [whole, ...others] = await inTransaction(pool, async (client) => {
     await client.query('set transaction isolation level repeatable read read only')
