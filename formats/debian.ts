@@ -52,6 +52,7 @@ export const debian: Format = {
     write('PUT', '/incoming/:file', receive, OF_FILE),
     write('PUT', '/:file*', uploadFile, {
       ...OF_FILE,
+      package: ({ file = '' }) => (file.includes('_') ? packageIn(file) : undefined),
       params: { file: /[^;]+\.deb(?:;.*)?/ },
     }),
 

@@ -44,6 +44,7 @@ describe('publishing under a lease', () => {
   for (const [format, path] of [
     ['debian', '/pool/stable/main/upload'],
     ['debian', '/NAME_1.0_all.deb;deb.distribution=stable;deb.component=main'],
+    ['debian', '/latest.deb;deb.distribution=stable;deb.component=main'],
     ['rpm', '/upload'],
     ['rpm', '/el9/NAME.rpm'],
   ] as const)
