@@ -23,7 +23,10 @@ export interface BlockParts {
 }
 
 type BlockChange = z.input<typeof blockedShape>
-type BlockState = Pick<z.input<typeof whoUsesShape>, 'blocked_in' | 'partly_blocked_in' | 'blocked_earlier'>
+type BlockState = Pick<
+  z.input<typeof whoUsesShape>,
+  'blocked_in' | 'partly_blocked_in' | 'blocked_earlier' | 'can_unblock'
+>
 
 /** The longest range that REST takes in a rule. */
 const LONGEST_RANGE = 300
@@ -48,6 +51,7 @@ export function blockStateIn(records: readonly RepositoryRecord[], question: Use
     blocked_in: states.filter(({ isWhole }) => isWhole).map(({ key }) => key),
     partly_blocked_in: states.filter(({ isWhole, isPart }) => isPart && !isWhole).map(({ key }) => key),
     blocked_earlier: [...new Set(states.flatMap(({ earlier }) => earlier))],
+    can_unblock: records.some((record) => liftedBy(question, record).length > 0),
   }
 }
 
@@ -76,10 +80,7 @@ export async function block(
 
 /** The reply names the repositories that had such a block. */
 export async function unblock(parts: BlockParts, question: UseQuestion, by: string): Promise<BlockChange> {
-  const liftedIn = (record: RepositoryRecord) => {
-    const image = imageIn(question, record)
-    return rulesOf(question, record, image && formerlyTagged(image, ownBlocks(record.rules)))
-  }
+  const liftedIn = (record: RepositoryRecord) => liftedBy(question, record)
   const images = concernedBy(parts, question).flatMap((record) => {
     const image = imageIn(question, record)
     if (!image) return []
@@ -134,6 +135,12 @@ function imageIn({ suspects }: UseQuestion, record: RepositoryRecord): Suspect |
 function rulesOf(question: UseQuestion, record: RepositoryRecord, earlier: readonly string[] = []): BlockRule[] {
   const [image, rules] = [imageIn(question, record), ownBlocks(record.rules)]
   return image ? rulesOfImages(image, rules, earlier) : rules.filter((rule) => isRuleOf(question, record, rule))
+}
+
+/** The rules that unblocking removes. */
+function liftedBy(question: UseQuestion, record: RepositoryRecord): BlockRule[] {
+  const image = imageIn(question, record)
+  return rulesOf(question, record, image && formerlyTagged(image, ownBlocks(record.rules)))
 }
 
 function isRuleOf({ advisories, suspects }: UseQuestion, record: RepositoryRecord, rule: BlockRule): boolean {

@@ -303,9 +303,11 @@ describe('who uses a version', () => {
       assert.deepEqual([blocked_in, partly_blocked_in], [[], ['images']])
       const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
       const page = async () => (await session.get('/admin/who-uses?format=oci&q=multi:v1')).text
-      assert.match(await page(), /only partly blocked in images.*Block everywhere/s)
+      assert.match(await page(), /only partly blocked in images.*another index or platform.*Block everywhere/s)
+      assert.doesNotMatch(await page(), /Unblock everywhere/)
       assert.match(await change('multi:v1', '--block', 'Bad'), new RegExp(`The block covers ${digests.v1}`))
       assert.doesNotMatch(await page(), /partly|Block everywhere/)
+      assert.match(await page(), /Unblock everywhere/)
       await change('multi:v1', '--unblock')
       assert.equal(await refused(), 'first')
     })

@@ -79,6 +79,10 @@ export const whoUsesShape = z
       .array(z.string())
       .default([])
       .meta({ description: 'Digests of images that were blocked by this tag before it moved, and still are' }),
+    can_unblock: z
+      .boolean()
+      .default(true)
+      .meta({ description: 'Unblocking lifts a rule. If not, any block here is that of another index or platform' }),
     has_more: z.boolean().meta({ description: 'A list is longer than `limit`' }),
     is_complete: z.boolean().meta({ description: 'False while the newest changes are still being read' }),
   })
