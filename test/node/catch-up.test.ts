@@ -60,7 +60,6 @@ describe('a replica that is behind', () => {
       held: (start, end) => replica.entries(start, end),
       blame: (name) => blamed.push(name),
       log: () => undefined,
-      deadlineMs: 300,
     })
   const equal = async (one: Replica, other: Replica) => {
     for (const of of ['epoch', 'number'] as const) assert.equal(one.head[of], other.head[of])
@@ -262,7 +261,7 @@ describe('a replica that is behind', () => {
   for (const [does, refusal, evil] of liars)
     it(`asks another source if a peer ${does}`, async () => {
       const source = honest('good', peer)
-      const ranges = fetching([evil(), source])
+      const ranges = fetching([evil(), source], node, refusal === 'silent' ? { deadlineMs: 5000 } : {})
       assert.equal(await catchUp(node, ranges, signal), true)
       await equal(node, peer)
       assert.ok(ranges.refusals[refusal] > 0, JSON.stringify(ranges.refusals))

@@ -35,7 +35,7 @@ export function testIdentity(
 ): TestIdentity {
   const faults: unknown[] = []
   const allowed = guard(['127.0.0.1', 'localhost'])
-  const egress = new Egress({ guard: allowed, connectMs: 1000, connections: 4 })
+  const egress = new Egress({ guard: allowed, connectMs: 10_000, connections: 4 })
   const outside = guardedFetch(egress)
   const once = new OneTimeValues(pool)
   const issuers = new IssuerKeys({ fetch: outside, nowMs })

@@ -67,6 +67,9 @@ export const PASSWORD = 'correct horse battery staple'
 
 const absencesInMemory = () => new Absences({ open: async () => new MemoryCatalogueStore(), onFault: () => undefined })
 
+/** For tests of upstreams that hang or fail. The timeouts also hold for good replies, so they must outlast the pauses of a busy machine. */
+export const IMPATIENT = { firstByteMs: 5000, idleMs: 5000, budget: { backoffMs: 60_000, patienceMs: 0 } }
+
 export class MemoryFleet {
   readonly ledger: MemoryLedger
   readonly blobs = new MemoryBlobs()

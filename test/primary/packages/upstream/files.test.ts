@@ -4,7 +4,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { until } from '../../../support/fleet.js'
-import { type FleetLimits, MemoryFleet } from '../../../support/memory-fleet.js'
+import { type FleetLimits, IMPATIENT, MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
 import {
   bytes,
@@ -40,7 +40,7 @@ describe('files from an upstream', () => {
 
   beforeEach(async () => {
     upstream = await scriptedUpstream()
-    fleet = await MemoryFleet.open({ firstByteMs: 300, idleMs: 300, budget: { backoffMs: 60_000, patienceMs: 0 } })
+    fleet = await MemoryFleet.open(IMPATIENT)
     await fleet.repository('files', 'generic', { type: 'remote', upstream: upstream.url })
   })
   afterEach(async () => {
@@ -297,7 +297,7 @@ describe('files from an upstream', () => {
 
   it('an endless file is cut off at the limit', async () => {
     await fleet.close()
-    fleet = await MemoryFleet.open({ idleMs: 300 }, { maxUploadBytes: 8 * 1024 * 1024 })
+    fleet = await MemoryFleet.open({}, { maxUploadBytes: 8 * 1024 * 1024 })
     await fleet.repository('files', 'generic', { type: 'remote', upstream: upstream.url })
     upstream.answer('/endless', endless())
     await assert.rejects(get('endless'))

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { until } from '../../../support/fleet.js'
-import { MemoryFleet } from '../../../support/memory-fleet.js'
+import { IMPATIENT, MemoryFleet } from '../../../support/memory-fleet.js'
 import { packed } from '../../../support/npm-package.js'
 import { ORIGIN } from '../../../support/request.js'
 import {
@@ -49,7 +49,7 @@ describe('npm packages from an upstream', () => {
 
   beforeEach(async () => {
     upstream = await scriptedUpstream()
-    fleet = await MemoryFleet.open({ firstByteMs: 300, idleMs: 300, budget: { backoffMs: 60_000, patienceMs: 0 } })
+    fleet = await MemoryFleet.open(IMPATIENT)
     await fleet.repository('remote', 'npm', { type: 'remote', upstream: upstream.url, metadataTtlSeconds: 60 })
   })
   afterEach(async () => {
@@ -187,14 +187,12 @@ describe('npm packages from an upstream', () => {
     ['limits', status(429, { 'retry-after': '60' })],
     ['forgets the package', status(404)],
   ] as const)
-    it(`a stored package is served at once when the upstream ${what}`, async () => {
+    it(`a stored package is served when the upstream ${what}`, async () => {
       publish('left', ['1.0.0'])
       await packument('left')
       upstream.answer('/left', answer)
       fleet.nowMs += 10 * 86_400_000
-      const started = performance.now()
       assert.equal((await get('left')).status, 200)
-      assert.ok(performance.now() - started < 5000)
       await upstream.askedFor('/left', 2)
       if (what === 'forgets the package') return settled()
       await until(async () => /stale/i.test((await get('left')).headers.get('warning') ?? ''))

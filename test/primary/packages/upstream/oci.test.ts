@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { until } from '../../../support/fleet.js'
-import { MemoryFleet } from '../../../support/memory-fleet.js'
+import { IMPATIENT, MemoryFleet } from '../../../support/memory-fleet.js'
 import { digestOf, IMAGE, INDEX, type OciRegistry, ociRegistry } from '../../../support/oci-registry.js'
 import { ORIGIN } from '../../../support/request.js'
 import {
@@ -47,7 +47,7 @@ describe('images from an upstream', () => {
 
   beforeEach(async () => {
     upstream = await ociRegistry()
-    fleet = await MemoryFleet.open({ firstByteMs: 300, idleMs: 300, budget: { backoffMs: 60_000, patienceMs: 0 } })
+    fleet = await MemoryFleet.open(IMPATIENT)
     await fleet.repository('remote', 'oci', { type: 'remote', upstream: upstream.url, metadataTtlSeconds: 60 })
   })
   afterEach(async () => {
