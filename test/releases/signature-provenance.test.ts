@@ -144,8 +144,10 @@ describe('provenance as policy', () => {
     ],
     'the log entry of another signature': [
       async () => {
+        // The other entry is made second, so that its time lies within the validity of the certificate.
+        const bundle = await provenanceOf('bad')
         const { tlogEntries } = (await provenanceOf('bad')).verificationMaterial
-        return changed((material) => Object.assign(material, { tlogEntries }))
+        return { ...bundle, verificationMaterial: { ...bundle.verificationMaterial, tlogEntries } }
       },
       /transparency log/,
     ],
