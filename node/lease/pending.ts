@@ -113,7 +113,7 @@ export class Pending {
     return this.#entries.filter((entry) => entry.signed && this.isAccepted(entry)).length
   }
 
-  /** By lease, the number of the newest change that this node has accepted since it started, also if that has been returned. */
+  /** Maps each lease to the number of the newest change that this node has accepted since it started, even if the primary has it by now. */
   get accepted(): ReadonlyMap<string, number> {
     return this.#accepted
   }

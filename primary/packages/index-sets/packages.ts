@@ -33,9 +33,7 @@ export function packagesOf(record: RepositoryRecord, { metadata, members, merges
   const repository: Repository = single ?? new VirtualRepository(record, { members: repositories, hidden: [], merges })
   return {
     versions: (name) => usableVersions(repository, name),
-    async *sets() {
-      for await (const version of metadata.allVersions(record.scope)) if (isIndexSet(version.package)) yield version
-    },
+    sets: () => recordedSets(metadata, record),
     async *all() {
       const seen = new Set<string>()
       for (const member of members)
@@ -52,6 +50,14 @@ export function packagesOf(record: RepositoryRecord, { metadata, members, merges
       for (const { record: member } of members) if (member.type === 'local') yield* metadata.names(member.scope)
     },
   }
+}
+
+/** Yields the index sets that are recorded for a repository. */
+export async function* recordedSets(
+  metadata: Pick<Metadata, 'allVersions'>,
+  { scope }: RepositoryRecord,
+): AsyncIterable<VersionRecord> {
+  for await (const version of metadata.allVersions(scope)) if (isIndexSet(version.package)) yield version
 }
 
 /** A member with its rules, as it is in other records. Only local repositories differ there. */

@@ -4,18 +4,18 @@
  * are built now, such upstreams are asked once more, and the snapshot is refused if one of them still cannot be read.
  */
 import { RegistryError } from '../../../protocol/errors.js'
-import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
 import { ignoreOutage } from '../../../protocol/kinds/checks.js'
 import { ALL_PACKAGES } from '../../../protocol/kinds/listing.js'
 import { notesIn } from '../../../protocol/kinds/merged-sets.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord, VersionRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { RepositoryMember } from '../../../protocol/serving/views.js'
 import { notesOf } from '../index-sets/generation.js'
 import type { Indexer } from '../index-sets/indexer.js'
+import { recordedSets } from '../index-sets/packages.js'
 
 export interface CompletenessParts {
   metadata: Pick<Metadata, 'allVersions' | 'version' | 'listing' | 'file'>
@@ -26,7 +26,7 @@ export interface CompletenessParts {
 
 const EMPTY_LIST = sha256('')
 
-/** No build of indexes must be due. Throws `unavailable`, and names the members. */
+/** The caller first waits for the builds that are due. Throws `unavailable`, and names the members. */
 export async function completeIndexes(parts: CompletenessParts, source: RepositoryRecord): Promise<void> {
   const format = parts.formats.find(({ name }) => name === source.format)
   const remote = parts.registry.members(source).filter(({ record }) => record.type === 'remote')
@@ -64,24 +64,21 @@ async function leftOutOfSets(
 }
 
 /**
- * The sets that have been built, and those with local packages. If none has been built, also those that remote members have. An upstream's
- * outage must not stop a snapshot because of any other set.
+ * Returns the sets that have been built, and those with local packages. If none has been built, it adds those that remote members have. An
+ * upstream's outage must not stop a snapshot because of any other set.
  */
 async function setsInUse({ metadata, registry }: CompletenessParts, source: RepositoryRecord): Promise<Set<string>> {
-  const sets = new Set((await setsOf(metadata, source)).map(({ package: set }) => set))
-  const isUnread = sets.size === 0
-  for (const { record } of registry.members(source))
-    if (record.type === 'local' || isUnread)
-      for (const { package: set, meta } of await setsOf(metadata, record))
-        if (record.type !== 'local' || Object.values(notesOf(meta).lists).some((digest) => digest !== EMPTY_LIST))
-          sets.add(set)
+  const sets = new Set<string>()
+  for await (const { package: set } of recordedSets(metadata, source)) sets.add(set)
+  const members = registry.members(source).filter(({ record }) => record.type === 'local' || sets.size === 0)
+  for (const { record } of members)
+    for await (const { package: set, meta } of recordedSets(metadata, record))
+      if (record.type !== 'local' || hasPackages(meta)) sets.add(set)
   return sets
 }
 
-async function setsOf(metadata: CompletenessParts['metadata'], { scope }: RepositoryRecord): Promise<VersionRecord[]> {
-  const sets: VersionRecord[] = []
-  for await (const version of metadata.allVersions(scope)) if (isIndexSet(version.package)) sets.push(version)
-  return sets
+function hasPackages(meta: string): boolean {
+  return Object.values(notesOf(meta).lists).some((digest) => digest !== EMPTY_LIST)
 }
 
 /** For formats whose common index is made for each request, from each upstream's list of all packages. Returns the scope if there is none. */
