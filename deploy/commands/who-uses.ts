@@ -111,6 +111,7 @@ function usesText(uses: Uses): string {
     lists.length === 0 && 'Nothing that you may see has, needs or contains it.',
     uses.projects.length > 0 && `Projects: ${uses.projects.join(', ')}.`,
     uses.blocked_in.length > 0 && `Blocked in ${uses.blocked_in.join(', ')}.`,
+    uses.name_blocked_in.length > 0 && `All its versions are blocked in ${uses.name_blocked_in.join(', ')}.`,
     uses.partly_blocked_in.length > 0 && `Only partly blocked in ${uses.partly_blocked_in.join(', ')}.`,
     uses.blocked_earlier.length > 0 && `The tag has moved. Its block still refuses ${uses.blocked_earlier.join(', ')}.`,
     uses.unread_images > 0 && `Images whose contents are not known: ${uses.unread_images}.`,

@@ -25,7 +25,7 @@ export interface BlockParts {
 type BlockChange = z.input<typeof blockedShape>
 type BlockState = Pick<
   z.input<typeof whoUsesShape>,
-  'blocked_in' | 'partly_blocked_in' | 'blocked_earlier' | 'can_unblock'
+  'blocked_in' | 'partly_blocked_in' | 'name_blocked_in' | 'blocked_earlier' | 'can_unblock'
 >
 
 /** The longest range that REST takes in a rule. */
@@ -50,9 +50,19 @@ export function blockStateIn(records: readonly RepositoryRecord[], question: Use
   return {
     blocked_in: states.filter(({ isWhole }) => isWhole).map(({ key }) => key),
     partly_blocked_in: states.filter(({ isWhole, isPart }) => isPart && !isWhole).map(({ key }) => key),
+    name_blocked_in: records.filter((record) => blocksWholeName(question, record)).map(({ key }) => key),
     blocked_earlier: [...new Set(states.flatMap(({ earlier }) => earlier))],
     can_unblock: records.some((record) => liftedBy(question, record).length > 0),
   }
+}
+
+/** Whether the question is about some versions of a package, and a rule blocks all of them by the name alone. */
+function blocksWholeName({ advisories, suspects }: UseQuestion, record: RepositoryRecord): boolean {
+  const suspect = suspects.find(({ format }) => format.name === record.format)
+  if (advisories.length > 0 || suspect?.versions === undefined) return false
+  return ownBlocks(record.rules).some(
+    ({ name, versions, digest, licence }) => name === suspect.name && (versions ?? digest ?? licence) === undefined,
+  )
 }
 
 /** `held`: the versions that were found. The reply names the repositories that block them now. */

@@ -312,6 +312,16 @@ describe('who uses a version', () => {
       assert.equal(await refused(), 'first')
     })
 
+    it('the page and the command for a tag mention a block of the whole name', async () => {
+      await change('multi', '--block', 'Bad')
+      const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+      const page = async (q: string) => (await session.get(`/admin/who-uses?format=oci&q=${q}`)).text
+      assert.match(await page('multi:v1'), /All its versions are blocked in images.*Block everywhere/s)
+      assert.doesNotMatch(await page('multi:v1'), /Unblock everywhere/)
+      assert.match(await change('multi:v1'), /All its versions are blocked in images/)
+      assert.doesNotMatch(await page('multi'), /All its versions/)
+    })
+
     it('unblocking one index keeps the platform that another blocked index contains, and says what it released', async () => {
       await change('multi:v1', '--block', 'Bad')
       await change(`multi:v2@${digests.v2}`, '--block', 'Bad')

@@ -152,11 +152,12 @@ function blocking(q: string, uses: Uses, context: PageContext): Content {
     partly.length > 0 && html`<p class="notice">It is only partly blocked in ${inWords(partly)}.</p>`,
     earlier.length > 0 && html`<p>The tag has moved. Its block still refuses ${digestsInWords(earlier)}.</p>`,
   ].filter(Boolean)
-  const undo = states.length > 0 && [
-    states,
-    uses.can_unblock
-      ? forms.form('unblock', { ...options, button: 'Unblock everywhere' })
-      : html`<p class="note">The block was made for another index or platform. Each repository's rules name it.</p>`,
+  const lift = uses.can_unblock
+    ? forms.form('unblock', { ...options, button: 'Unblock everywhere' })
+    : html`<p class="note">The block was made for another index or platform. Each repository's rules name it.</p>`
+  const undo = [
+    uses.name_blocked_in.length > 0 && html`<p>All its versions are blocked in ${inWords(uses.name_blocked_in)}.</p>`,
+    states.length > 0 && [states, lift],
   ]
   const isServed = held.some(({ refusal, is_certain }) => is_certain && !refusal)
   if (blocked.length > 0 && partly.length === 0 && !isServed) return undo

@@ -75,6 +75,10 @@ export const whoUsesShape = z
       .array(z.string())
       .default([])
       .meta({ description: 'Repositories that block only some of an index and the images of its platforms' }),
+    name_blocked_in: z
+      .array(z.string())
+      .default([])
+      .meta({ description: 'For a question about some versions: repositories that block all versions of the name' }),
     blocked_earlier: z
       .array(z.string())
       .default([])
