@@ -22,8 +22,11 @@ export interface RetainableVersion {
   tags: readonly string[]
   /** Paths outside of the version's own files whose downloads are downloads of it. */
   alsoUsed?: readonly string[]
-  /** Paths of other files that the version needs, as far as they exist. Default: none. */
-  needs?: readonly string[]
+  /**
+   * Paths of other files that the version needs, as far as they exist. Where they can be many, a function reads them on demand from what
+   * this machine holds; then `alsoUsed` must name the versions among them. Default: none.
+   */
+  needs?: readonly string[] | ((held: PackageRecords) => Promise<readonly string[]>)
 }
 
 export interface LabelledVersion extends RetainableVersion {

@@ -6,6 +6,7 @@
 import type { PackageRecords } from '../../protocol/repository.js'
 import { withoutAnnotations } from './annotations.js'
 import { readEntry } from './entry.js'
+import { INDEXES } from './manifest.js'
 
 interface Related {
   /** The digests of its blobs and manifests. */
@@ -36,11 +37,13 @@ export class Relations {
     }
   }
 
-  static async of(repository: PackageRecords, name: string): Promise<Relations> {
+  /** With `withBlobs: false`, only references to manifests are kept, so that memory does not grow with the number of layers. */
+  static async of(repository: PackageRecords, name: string, { withBlobs = true } = {}): Promise<Relations> {
     const manifests = new Map<string, Related>()
     for await (const { version, meta } of repository.versions(name)) {
-      const { references, subject } = readEntry(withoutAnnotations(meta))
-      manifests.set(version, { references, subject, tags: [] })
+      const { mediaType, references, subject } = readEntry(withoutAnnotations(meta))
+      const isKept = withBlobs || INDEXES.includes(mediaType)
+      manifests.set(version, { references: isKept ? references : [], subject, tags: [] })
     }
     for (const [tag, digest] of Object.entries(await repository.tags(name))) manifests.get(digest)?.tags.push(tag)
     return new Relations(manifests)

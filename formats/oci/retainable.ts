@@ -6,6 +6,8 @@ import type { Format } from '../../protocol/format.js'
 import type { Step } from '../../protocol/records.js'
 import type { PackageRecords } from '../../protocol/repository.js'
 import { type KeepRecord, keepWhole, type RetainablePackage, type RetainableVersion } from '../../protocol/retention.js'
+import { withoutAnnotations } from './annotations.js'
+import { readEntry } from './entry.js'
 import { blobPath, blobsOf, imageOf, isBlobs, manifestPath } from './name.js'
 import { Relations } from './relations.js'
 import { removalSteps } from './remove-manifest.js'
@@ -22,28 +24,40 @@ export async function retainable(
   keep: KeepRecord = keepWhole,
 ): Promise<RetainablePackage | undefined> {
   if (isBlobs(name)) return undefined
-  const relations = await Relations.of(repository, name)
+  // An image can have thousands of layers, so they are read only for the versions that are shown or removed.
+  const relations = await Relations.of(repository, name, { withBlobs: false })
   const versions: RetainableVersion[] = []
   for await (const record of repository.versions(name)) {
     if (relations.isPart(record.version)) continue
     const { version } = record
-    // An image can have thousands of layers, so the paths are made only when they are needed.
     versions.push({
       record: keep(record),
       tags: relations.tags(version),
       // Whoever pulls the image for one platform by its digest uses the index, too, without ever asking for it.
       get alsoUsed() {
-        return relations.references(version).map((digest) => manifestPath(name, digest))
+        return [...relations.neededBy(version)].map((digest) => manifestPath(name, digest))
       },
-      get needs() {
-        return [...relations.neededBy(version)].flatMap((digest) => [
-          manifestPath(name, digest),
-          blobPath(name, digest),
-        ])
-      },
+      needs: (held) => neededPaths(held, relations, name, version),
     })
   }
-  return { versions, removal: (chosen) => removal(repository, relations, name, [...chosen]) }
+  let withBlobs: Promise<Relations> | undefined
+  return {
+    versions,
+    async removal(chosen) {
+      withBlobs ??= Relations.of(repository, name)
+      return removal(repository, await withBlobs, name, [...chosen])
+    },
+  }
+}
+
+/** The manifests and blobs that a pull of the image can ask for, besides its own manifest. */
+async function neededPaths(held: PackageRecords, relations: Relations, name: string, image: string): Promise<string[]> {
+  const needed = relations.neededBy(image)
+  for (const manifest of [image, ...needed].filter((one) => relations.has(one))) {
+    const record = await held.version(name, manifest)
+    if (record) for (const digest of readEntry(withoutAnnotations(record.meta)).references) needed.add(digest)
+  }
+  return [...needed].flatMap((digest) => [manifestPath(name, digest), blobPath(name, digest)])
 }
 
 async function removal(

@@ -42,7 +42,7 @@ export async function contentsOf(
 
 /** The files that the reader may see, without layers and attached bills. */
 export async function ownFiles(view: CatalogueView, version: ShownVersion): Promise<PackageFile[]> {
-  return (await filesOf(view, { ...version, needs: [] })).filter((file) => !isAttachment(file))
+  return (await filesOf(view, { ...version, needs: async () => [] })).filter((file) => !isAttachment(file))
 }
 
 /** For upstreams that list versions without their files, as those of Maven do. */

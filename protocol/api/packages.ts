@@ -222,7 +222,7 @@ function startOf(versions: readonly ShownVersion[], cursor: string | undefined):
   return found < 0 || id === '' ? Number(position) : found + 1
 }
 
-/** A few at a time, so that the entries of abridged versions are never all in memory. */
+/** A few at a time, so that the entries and files of many versions are never all in memory. */
 async function rowsOf(view: CatalogueView, entry: Package, versions: readonly ShownVersion[]) {
   const rows: z.input<typeof versionRowShape>[] = []
   const read = async (version: ShownVersion) => rowOf(view, entry, await inFull(view.repository, version))
@@ -231,7 +231,7 @@ async function rowsOf(view: CatalogueView, entry: Package, versions: readonly Sh
   return rows
 }
 
-const ROWS_AT_ONCE = 25
+const ROWS_AT_ONCE = 4
 
 async function rowOf(
   view: CatalogueView,
@@ -277,7 +277,8 @@ function unknownRow(tag: string): z.input<typeof versionRowShape> {
 const FILES_AT_ONCE = 128
 
 /** The files of a version that the principal may see. */
-export async function filesOf(view: CatalogueView, { record, needs, label }: ShownVersion): Promise<PackageFile[]> {
+export async function filesOf(view: CatalogueView, version: ShownVersion): Promise<PackageFile[]> {
+  const { record, label } = version
   const held = view.repository.held()
   const revisions = view.format?.grammar?.revisions?.({ package: record.package, version: label })
   const all: PackageFile[] = [...record.files]
@@ -286,6 +287,7 @@ export async function filesOf(view: CatalogueView, { record, needs, label }: Sho
   const found: (PackageFile | undefined)[] = await Promise.all(
     all.map(async (file) => ('offered' in file ? ((await lookUp(file.path)) ?? file) : file)),
   )
+  const needs = await version.needs()
   for (let at = 0; at < needs.length; at += FILES_AT_ONCE) {
     if (at > 0 && pace.isDue) await pace.rest()
     found.push(...(await Promise.all(needs.slice(at, at + FILES_AT_ONCE).map(lookUp))))

@@ -4,6 +4,7 @@ import type { Format } from '../format.js'
 import { eachUsableVersion } from '../kinds/usable.js'
 import type { Package, VersionRecord } from '../records.js'
 import type { PackageRecords, Repository } from '../repository.js'
+import type { RetainableVersion } from '../retention.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { clearestTag, newestOf } from './newest.js'
 
@@ -13,7 +14,9 @@ export interface ShownVersion {
   record: VersionRecord
   tags: readonly string[]
   /** Paths of other files that belong to the version, as far as they exist. */
-  needs: readonly string[]
+  needs: () => Promise<readonly string[]>
+  /** Whether the file of another version belongs to this one, like the image for one platform to its index. */
+  hasPart?: (path: string) => boolean
   /** Why package rules refuse it. Absent: it may be used. */
   refusal?: VersionRefusal
   /** The entry in `record` has nothing but the version's properties. `inFull` reads the rest. */
@@ -27,6 +30,8 @@ export interface ReadPackage {
   /** Tags that an upstream has for versions that nobody has requested here yet. */
   unknownTags: readonly string[]
 }
+
+type MaybeRemote = PackageRecords & Partial<Pick<Repository, 'held'>>
 
 /** In characters: the entries that are kept in full for one package. */
 const IN_FULL = 1024 * 1024
@@ -47,10 +52,7 @@ export async function readPackage(
 }
 
 /** The version with its whole entry. One that was removed since it was listed stays abridged. */
-export async function inFull<T extends ShownVersion>(
-  repository: PackageRecords & Partial<Pick<Repository, 'held'>>,
-  version: T,
-): Promise<T> {
+export async function inFull<T extends ShownVersion>(repository: MaybeRemote, version: T): Promise<T> {
   if (!version.isAbridged) return version
   const { isAbridged: _, ...rest } = version
   const read = (from: PackageRecords | undefined) => from?.version(version.record.package, version.record.version)
@@ -79,12 +81,13 @@ export function shownVersion(
   tags: readonly string[],
   needs: readonly string[] = [],
 ): ShownVersion {
-  return { record, label: format?.grammar?.version?.(record.meta) ?? labelOf(record, tags), tags, needs }
+  const label = format?.grammar?.version?.(record.meta) ?? labelOf(record, tags)
+  return { record, label, tags, needs: async () => needs }
 }
 
 async function versionsOf(
   format: Format | undefined,
-  repository: PackageRecords,
+  repository: MaybeRemote,
   name: string,
   tags: Readonly<Record<string, string>>,
   isNeeded: ((record: VersionRecord) => boolean) | undefined,
@@ -97,10 +100,8 @@ async function versionsOf(
       .filter(({ record }) => isVersion(format, record))
       .map((one) => ({
         ...together.shown(one.record, one.tags),
-        // A format may compute the paths on demand, and a page needs those of a few versions only.
-        get needs() {
-          return one.needs ?? []
-        },
+        needs: () => needsOf(one, repository),
+        hasPart: (path) => hasPart(one, path),
       }))
   const tagged = new Map<string, string[]>()
   for (const [tag, version] of Object.entries(tags)) tagged.set(version, [...(tagged.get(version) ?? []), tag])
@@ -109,6 +110,15 @@ async function versionsOf(
   for await (const record of eachUsableVersion(repository, name))
     if (isVersion(format, record)) versions.push(each.shown(each.keep(record), tagged.get(record.version) ?? []))
   return versions
+}
+
+/** The paths of the other files that a version needs. No upstream is asked. */
+export async function needsOf({ needs = [] }: RetainableVersion, repository: MaybeRemote): Promise<readonly string[]> {
+  return typeof needs === 'function' ? needs(repository.held?.() ?? repository) : needs
+}
+
+function hasPart(version: RetainableVersion, path: string): boolean {
+  return (typeof version.needs === 'function' ? version.alsoUsed : version.needs)?.includes(path) ?? false
 }
 
 /** Keeps the first entries of one package in full, and abridges the others. */
@@ -135,7 +145,8 @@ class Abridger {
   /** `record`: a result of `keep`, or a whole record. */
   shown(record: VersionRecord, tags: readonly string[]): ShownVersion {
     if (!this.#labels.has(record)) return shownVersion(this.#format, record, tags)
-    return { record, label: this.#labels.get(record) ?? labelOf(record, tags), tags, needs: [], isAbridged: true }
+    const label = this.#labels.get(record) ?? labelOf(record, tags)
+    return { record, label, tags, needs: async () => [], isAbridged: true }
   }
 }
 

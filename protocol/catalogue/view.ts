@@ -173,8 +173,9 @@ export class CatalogueView {
     const tagged = await this.repository.tag(name, version)
     const record = await this.repository.version(name, tagged ?? version)
     if (!record || !isVersion(this.format, record) || !(sees || this.#sees(record))) return undefined
-    const whole = versions.find(({ needs }) => record.files.some(({ path }) => needs.includes(path)))
-    return shownVersion(this.format, record, tagged === undefined ? [] : [version], needsOfPart(record, whole))
+    const whole = versions.find(({ hasPart }) => record.files.some(({ path }) => hasPart?.(path)))
+    const needs = needsOfPart(record, (await whole?.needs()) ?? [])
+    return shownVersion(this.format, record, tagged === undefined ? [] : [version], needs)
   }
 
   /** The versions that a version consists of, such as the images for single platforms. `files`: all that belong to it. */
@@ -184,9 +185,9 @@ export class CatalogueView {
     const isPart = (file: PackageFile | FileRecord): file is FileRecord =>
       'version' in file && file.package === name && file.version !== version
     const parts = files.filter(isPart).map((file) => held.version(name, file.version).catch(ignoreRefusal))
-    return (await Promise.all(parts)).flatMap((record) =>
-      record ? [shownVersion(this.format, record, [], needsOfPart(record, whole))] : [],
-    )
+    const records = (await Promise.all(parts)).filter((record) => record !== undefined)
+    const needs = records.length === 0 ? [] : await whole.needs()
+    return records.map((record) => shownVersion(this.format, record, [], needsOfPart(record, needs)))
   }
 
   #named<T extends ShownVersion>(versions: readonly T[], version: string): T | undefined {
@@ -212,8 +213,8 @@ export class CatalogueView {
 }
 
 /** A part needs those files of the whole version whose digests its entry names. */
-function needsOfPart({ meta }: VersionRecord, whole: ShownVersion | undefined): string[] {
-  return (whole?.needs ?? []).filter((path) => meta.includes(path.slice(path.lastIndexOf('/') + 1)))
+function needsOfPart({ meta }: VersionRecord, ofWhole: readonly string[]): string[] {
+  return ofWhole.filter((path) => meta.includes(path.slice(path.lastIndexOf('/') + 1)))
 }
 
 /** What lists say about a package as the principal sees it. `refusal`: no version may be used, and this is why not the newest one. */

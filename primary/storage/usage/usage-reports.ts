@@ -6,6 +6,7 @@ import type pg from 'pg'
 import { z } from 'zod'
 import { cursorAt, placeOf } from '../../../protocol/api/page.js'
 import { newestFirst } from '../../../protocol/catalogue/newest.js'
+import { needsOf } from '../../../protocol/catalogue/reader.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
@@ -190,13 +191,14 @@ export class UsageReports {
   }
 
   async #versionUse(
-    { scope }: RepositoryRecord,
+    repository: RepositoryRecord,
     found: RetainablePackage,
     version: RetainableVersion,
     { label, seen }: { label: string; seen: readonly RepositoryRecord[] },
   ): Promise<VersionUse> {
     const { pool, metadata } = this.#parts
-    const { record, tags, needs = [] } = version
+    const [{ scope }, { record, tags }] = [repository, version]
+    const needs = await needsOf(version, this.#parts.open(repository))
     const sizes = record.files.map((file) => ('size' in file ? file.size : 0))
     const others = await Promise.all(needs.map(async (path) => (await metadata.file(scope, path))?.size ?? 0))
     const steps = (await found.removal(new Set([record.version]))).get(record.version) ?? []

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { oci } from '../../../formats/oci.js'
+import { needsOf } from '../../../protocol/catalogue/reader.js'
 import { retainable } from '../../../protocol/retention.js'
 import { about, digestOf, Images, imageOf, indexOf } from './images.js'
 
@@ -27,7 +28,9 @@ it('images go with their platforms, signatures and layers, and keep what others 
       [current, 'new'],
     ],
   )
-  const needs = await Promise.all((found?.versions[0]?.needs ?? []).map((path) => repository.file(path)))
+  const [old] = found?.versions ?? []
+  assert.ok(old)
+  const needs = await Promise.all((await needsOf(old, repository)).map((path) => repository.file(path)))
   const needed = needs.flatMap((file) => (file ? [file.version] : []))
   assert.deepEqual(needed.sort(), [amd, arm, '{}', 'base', 'amd64', 'arm64'].map(digestOf).sort())
   const steps = await found?.removal(new Set([digestOf(index)]))

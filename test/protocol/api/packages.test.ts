@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { helm } from '../../../formats/helm.js'
+import { Relations } from '../../../formats/oci/relations.js'
 import { inFull, readPackage } from '../../../protocol/catalogue/reader.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { digestOf, Images, imageOf, indexOf } from '../../formats/oci/images.js'
@@ -106,6 +107,25 @@ describe('packages by REST', () => {
     const { files } = await restOver(images.fleet)('/repositories/images/version?package=deep')
     // The manifest and the configuration are files, too.
     assert.equal(files.length, 72)
+  })
+
+  it('the layers of images are read on demand, for an index and for each of its platforms', async (t) => {
+    const images = await Images.open()
+    t.after(() => images.fleet.close())
+    const [amd, arm] = [imageOf(['base', 'amd64']), imageOf(['arm64'])]
+    await images.push('multi', digestOf(amd), ['base', 'amd64'])
+    await images.push('multi', digestOf(arm), ['arm64'])
+    await images.put('multi', '1', indexOf(amd, arm))
+    const relations = await Relations.of(images.fleet.primary.recorded(images.record), 'multi', { withBlobs: false })
+    assert.deepEqual([...relations.named()], [amd, arm].map(digestOf))
+
+    const digestsOf = async (version: string) => {
+      const { files } = await restOver(images.fleet)(`/repositories/images/version?package=multi&version=${version}`)
+      return files.map(({ path }: { path: string }) => path.slice(path.lastIndexOf('/') + 1)).sort()
+    }
+    const sorted = (...contents: string[]) => contents.map(digestOf).sort()
+    assert.deepEqual(await digestsOf('1'), sorted(indexOf(amd, arm), amd, arm, '{}', 'base', 'amd64', 'arm64'))
+    assert.deepEqual(await digestsOf(digestOf(arm)), sorted(arm, '{}', 'arm64'))
   })
 
   for (const side of SIDES) {
