@@ -55,21 +55,19 @@ export class MergedSets {
     const before = await this.#notesOf(set)
     const wasLeftOut = ({ record }: Repository) => before?.leftOut?.includes(record.scope) === true
     const answers = await Promise.all(
-      this.#remote.map(async (member) => {
+      this.#remote.map((member) => {
         const asked = this.#ask(member, set)
         // The build decides how long a member is waited for that has not answered before.
         const soon = (addsNothing(before, member) && member.unlessAway?.(asked)) || unlessLate(asked, SILENT_MS)
-        const answer = await soon.catch((error: unknown) => {
+        return soon.catch((error: unknown) => {
           if (before || isOutage(error)) return AWAY
           throw error
         })
-        return { member, answer }
       }),
     )
     if (!before && !(await build(set))) return false
-    // An upstream's new set leads to a build by itself. Its answer that it has none is not recorded, and does not.
-    const isAnyAbsent = answers.some(({ member, answer }) => wasLeftOut(member) && answer === false)
-    if (isAnyAbsent && answers.every(({ answer }) => answer !== AWAY)) await build(set).catch(ignoreOutage)
+    // An upstream's new set leads to a build by itself. Its answer that it has none does not, nor does the return of a list that had failed.
+    if (this.#remote.some(wasLeftOut) && !answers.includes(AWAY)) await unlessLate(build(set).catch(ignoreOutage))
     const isCurrent = !before || (await listed(path))
     const { leftOut = [] } = (await this.#notesOf(set)) ?? {}
     const missing = this.#remote.filter(({ record }) => leftOut.includes(sourceScope(record)))

@@ -155,6 +155,28 @@ describe('snapshots in a fleet', () => {
       assert.match(await ask(`${near}-1/${document}`), listed)
     })
 
+  it('the snapshot of an unread virtual repository without a local member has its index, or is refused', async () => {
+    for (const member of ['rpm-near', 'rpm-down'])
+      await create(`${member}-only`, 'rpm', { repo_type: 'virtual', members: [member] })
+    await assert.rejects(take('rpm-down-only', 'rpm-down-2'), /503.*would lack the packages of rpm-down,/)
+    await take('rpm-near-only', 'rpm-near-2')
+    assert.match(await ask('rpm-near-2/repodata/repomd.xml'), /primary\.xml/)
+  })
+
+  it('a snapshot is refused while the upstream of a member gives its document but not its list', async () => {
+    const data = `<checksum type="sha256">${'0'.repeat(64)}</checksum><location href="repodata/primary.xml.gz"/>`
+    const document = Buffer.from(`<repomd><data type="primary">${data}</data></repomd>`)
+    upstream.answer('/rpm-half/repodata/repomd.xml', bytes(document))
+    upstream.answer('/rpm-half/repodata/primary.xml.gz', status(503))
+    await remote('rpm-half', 'rpm')
+    await create('half-new', 'rpm', { repo_type: 'virtual', members: ['rpm-new', 'rpm-half'] })
+    await create('half-grown', 'rpm', { repo_type: 'virtual', members: ['rpm-new'] })
+    assert.match(await ask('half-grown/repodata/repomd.xml'), /^200/)
+    await api('POST', 'repositories/half-grown/members', { member_key: 'rpm-half' })
+    for (const key of ['half-new', 'half-grown'])
+      await assert.rejects(take(key, `${key}-1`), /503.*would lack the packages of rpm-half,/)
+  })
+
   it('a snapshot is refused directly after a member was added whose upstream is down, and taken after its removal', async () => {
     upstream.answer('/debian-down/InRelease', status(503))
     await create('grown', 'debian', { repo_type: 'virtual', members: ['debian-new'] })

@@ -155,7 +155,7 @@ export class Indexer implements IndexProgress {
     await this.built(scope)
   }
 
-  /** Builds an index set that is not recorded yet, or leaves out members. Rejects if nothing can be listed at the moment. False: no member has it. */
+  /** Builds an index set that is not recorded yet, is due, or leaves out members. Rejects if nothing can be listed at the moment. False: no member has it. */
   async include(record: RepositoryRecord, set: string): Promise<boolean> {
     const indexed = this.#indexed.get(record.scope) ?? this.#open(record)
     if (!indexed || this.#stop.signal.aborted) return false

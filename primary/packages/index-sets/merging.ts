@@ -36,6 +36,9 @@ export interface SetPlan extends MergePlan {
   members: MemberNotes
 }
 
+/** The members of which a list could not be read during one build. */
+type ListFailures = Map<SingleRepository, RegistryError>
+
 export class IndexMerging {
   readonly #parts: IndexMergingParts
   readonly #lists: MergedLists
@@ -74,13 +77,31 @@ export class IndexMerging {
   }
 
   /**
-   * `own`: the lists of local packages in the set. `before`: the notes of the previous generation. undefined: neither an upstream nor a local
-   * member has the set.
+   * `own`: the lists of local packages in the set. `before`: the notes of the previous generation, if there is one. Returns undefined if
+   * neither an upstream nor a local member has the set.
    *
    * An upstream's answer that it has no such set stands while it cannot be asked. One that has never answered is left out together with the
-   * members after it, whose packages it might hide. If nothing else is left, the build waits for it, and throws its error.
+   * members after it, whose packages it might hide. If nothing else is left, the build waits for it, and throws its error. An upstream
+   * that gives its documents but not its lists has not answered yet.
    */
-  async plan(set: string, own: ReadonlyMap<string, ListText>, before: MemberNotes): Promise<SetPlan | undefined> {
+  plan(set: string, own: ReadonlyMap<string, ListText>, before: MemberNotes | undefined): Promise<SetPlan | undefined> {
+    const failures: ListFailures = new Map()
+    const attempt = async (): Promise<SetPlan | undefined> => {
+      const known = failures.size
+      return this.#plan(set, own, before, failures).catch((error: unknown) => {
+        if (failures.size === known) throw error
+        return attempt()
+      })
+    }
+    return attempt()
+  }
+
+  async #plan(
+    set: string,
+    own: ReadonlyMap<string, ListText>,
+    before: MemberNotes | undefined,
+    failures: ListFailures,
+  ): Promise<SetPlan | undefined> {
     const { members, onFault } = this.#parts
     const sets: RecordedSet[] = []
     const absent: string[] = []
@@ -89,15 +110,17 @@ export class IndexMerging {
       const { scope } = member.record
       const isNeeded = sets.length === 0 && ![...own.values()].some(({ entries }) => entries > 0)
       try {
+        if (failures.has(member)) throw failures.get(member)
         const found = await this.#read(member, set, before, isNeeded)
-        if (found) sets.push(found)
+        // A member that is part of the previous generation is never dropped: that generation stays until its lists can be read.
+        if (found) sets.push(!before || before.leftOut?.includes(scope) ? notingFailures(found, failures) : found)
         else absent.push(scope)
       } catch (error) {
         if (!isOutage(error)) throw error
         // An upstream that cannot be understood does not stop the others.
         const isWrong = error.kind === 'upstream'
         if (isWrong) onFault(error)
-        if (before.absent?.includes(scope)) absent.push(scope)
+        if (before?.absent?.includes(scope)) absent.push(scope)
         else if (isWrong) leftOut.push(scope)
         else {
           if (isNeeded) throw error
@@ -116,7 +139,7 @@ export class IndexMerging {
   async #read(
     member: SingleRepository,
     set: string,
-    before: MemberNotes,
+    before: MemberNotes | undefined,
     isNeeded: boolean,
   ): Promise<RecordedSet | undefined> {
     const { upstream: support, merging, metadata } = this.#parts
@@ -126,6 +149,15 @@ export class IndexMerging {
     if (found === AWAY) throw new RegistryError('unavailable', 'The upstream has not answered yet', { retryAfter: 2 })
     return found
   }
+}
+
+function notingFailures(set: RecordedSet, failures: ListFailures): RecordedSet {
+  const open = (path: string) =>
+    set.open(path).catch((error: unknown) => {
+      if (isOutage(error)) failures.set(set.member, error)
+      throw error
+    })
+  return { ...set, open }
 }
 
 async function hasVersion(packages: PackageSource, name: string, version: string): Promise<boolean> {

@@ -89,13 +89,13 @@ export class RepositoryIndex {
     })
   }
 
-  /** Builds a set that is not recorded yet, or leaves out members. False: neither an upstream nor a local member has it. */
+  /** Builds a set that is not recorded yet, is due, or leaves out members. False: neither an upstream nor a local member has it. */
   include(set: string): Promise<boolean> {
     return this.#turn.run(async () => {
       await this.#read([])
       const { record, metadata } = this.#parts
       const { leftOut } = notesOf((await metadata.version(record.scope, set, ''))?.meta)
-      if (this.#recorded.has(set) && !leftOut) return true
+      if (this.#recorded.has(set) && !leftOut && !this.#due.has(set)) return true
       this.#recorded.add(set)
       try {
         await this.#publish(set)
@@ -214,7 +214,9 @@ export class RepositoryIndex {
     // Sets with packages of upstreams are built only if somebody reads them.
     const recorded = await metadata.version(record.scope, set, '')
     const contents =
-      this.#merging && !this.#recorded.has(set) ? undefined : await this.#contentsOf(set, notesOf(recorded?.meta))
+      this.#merging && !this.#recorded.has(set)
+        ? undefined
+        : await this.#contentsOf(set, recorded && notesOf(recorded.meta))
     const keys = await this.#parts.keys()
     const notes = contents && { ...contents.notes, signedBy: keys.fingerprints }
     if (!notes || (recorded && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded)))) return undefined
@@ -229,7 +231,7 @@ export class RepositoryIndex {
   }
 
   /** undefined: there is nothing to list. */
-  async #contentsOf(set: string, before: MemberNotes): Promise<SetContents | undefined> {
+  async #contentsOf(set: string, before: MemberNotes | undefined): Promise<SetContents | undefined> {
     const paths = [...this.#lists.keys()].filter((path) => this.#parts.support.setOf(path) === set).sort()
     if (this.#merging) {
       const own = new Map([...this.#lists].flatMap(([path, { text }]) => (paths.includes(path) ? [[path, text]] : [])))

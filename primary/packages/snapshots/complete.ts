@@ -4,6 +4,7 @@
  * are built now, such upstreams are asked once more, and the snapshot is refused if one of them still cannot be read.
  */
 import { RegistryError } from '../../../protocol/errors.js'
+import type { IndexSetSupport } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
 import { ignoreOutage } from '../../../protocol/kinds/checks.js'
 import { ALL_PACKAGES } from '../../../protocol/kinds/listing.js'
@@ -32,7 +33,7 @@ export async function completeIndexes(parts: CompletenessParts, source: Reposito
   const remote = parts.registry.members(source).filter(({ record }) => record.type === 'remote')
   if (source.type !== 'virtual' || !format?.indexSets || remote.length === 0) return
   const scopes = format.upstream?.indexSets?.merging
-    ? await leftOutOfSets(parts, source, remote)
+    ? await leftOutOfSets(parts, source, await setsInUse(parts, source, format.indexSets), remote)
     : (await Promise.all(remote.map((member) => withoutList(parts, format, member)))).flat()
   const keys = remote.flatMap(({ record }) => (scopes.includes(record.scope) ? record.key : []))
   if (keys.length === 0) return
@@ -45,36 +46,43 @@ export async function completeIndexes(parts: CompletenessParts, source: Reposito
 
 /** For formats whose common indexes are built and recorded. Returns scopes. */
 async function leftOutOfSets(
-  parts: CompletenessParts,
+  { metadata, indexer }: CompletenessParts,
   source: RepositoryRecord,
+  sets: ReadonlySet<string>,
   remote: readonly RepositoryMember[],
 ): Promise<string[]> {
-  const { metadata, indexer } = parts
   const scopes: string[] = []
-  for (const set of await setsInUse(parts, source)) {
-    if ((await indexer.include(source, set).catch(ignoreOutage)) === false) continue
+  for (const set of sets) {
+    const isBuilt = await indexer.include(source, set).catch(ignoreOutage)
+    if (isBuilt === false) continue
     const built = await metadata.version(source.scope, set, '')
     const { absent = [], leftOut = [] } = built ? notesIn(built.meta) : {}
-    scopes.push(...leftOut)
+    const expected = remote.map(({ record }) => record.scope).filter((scope) => !absent.includes(scope))
+    const unread = [...leftOut]
     // The set could not be built, or not since the member was added.
-    for (const { record } of remote)
-      if (!absent.includes(record.scope) && !(await metadata.version(record.scope, set, ''))) scopes.push(record.scope)
+    for (const scope of expected) if (!(await metadata.version(scope, set, ''))) unread.push(scope)
+    // A build that fails although all members have given their documents lacks a list of one of them.
+    scopes.push(...(isBuilt || unread.length > 0 ? unread : expected))
   }
   return scopes
 }
 
 /**
- * Returns the sets that have been built, and those with local packages. If none has been built, it adds those that remote members have. An
- * upstream's outage must not stop a snapshot because of any other set.
+ * Returns the sets that have been built, and those with local packages. If none has been built, it adds those that remote members have, and
+ * as a last resort those of an empty repository. An upstream's outage must not stop a snapshot because of any other set.
  */
-async function setsInUse({ metadata, registry }: CompletenessParts, source: RepositoryRecord): Promise<Set<string>> {
+async function setsInUse(
+  { metadata, registry }: CompletenessParts,
+  source: RepositoryRecord,
+  support: IndexSetSupport,
+): Promise<Set<string>> {
   const sets = new Set<string>()
   for await (const { package: set } of recordedSets(metadata, source)) sets.add(set)
   const members = registry.members(source).filter(({ record }) => record.type === 'local' || sets.size === 0)
   for (const { record } of members)
     for await (const { package: set, meta } of recordedSets(metadata, record))
       if (record.type !== 'local' || hasPackages(meta)) sets.add(set)
-  return sets
+  return sets.size > 0 ? sets : new Set(support.lists(source).map((list) => support.setOf(list)))
 }
 
 function hasPackages(meta: string): boolean {

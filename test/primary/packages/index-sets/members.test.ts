@@ -89,15 +89,18 @@ for (const [name, format] of Object.entries(FORMATS))
     /** The files of the upstreams by path, which begins with their name. */
     let files: Map<string, Uint8Array>
     let down: UpstreamName | undefined
+    /** Matches the paths that fail although their upstream is up. */
+    let failing: RegExp | undefined
     /** The upstream `vendor` begins its replies when this resolves. */
     let vendorWakes: Promise<void> | undefined
 
     beforeEach(async () => {
-      ;[files, down, vendorWakes] = [new Map(), undefined, undefined]
+      ;[files, down, failing, vendorWakes] = [new Map(), undefined, undefined, undefined]
       upstream = await scriptedUpstream((request, ...more) => {
         const path = request.url ?? ''
         const file = files.get(path)
-        const answer = path.startsWith(`/${down}/`) ? status(503) : file ? bytes(file) : status(404)
+        const isDown = path.startsWith(`/${down}/`) || failing?.test(path)
+        const answer = isDown ? status(503) : file ? bytes(file) : status(404)
         if (vendorWakes && path.startsWith('/vendor/')) void vendorWakes.then(() => answer(request, ...more))
         else answer(request, ...more)
       })
@@ -183,6 +186,21 @@ for (const [name, format] of Object.entries(FORMATS))
       await until(async () => (await listed())[1] === null)
       assert.deepEqual(await listed(), ['fern leaf moss', null])
     })
+
+    if (format.listIn)
+      it('leaves out an upstream that gives its document but not its list, until the list arrives', async () => {
+        offer('vendor', 'moss')
+        offer('open', 'fern')
+        failing = /^\/vendor\/.*\.gz$/
+        for (const side of SIDES) {
+          const [names, warning] = await listed(side)
+          assert.equal(names, 'leaf')
+          assert.match(`${warning}`, /lacks the packages of vendor, open,/)
+        }
+        failing = undefined
+        await until(async () => (await listed())[1] === null)
+        assert.deepEqual(await listed(), ['fern leaf moss', null])
+      })
 
     it('lists local packages while the first request to an upstream hangs, and merges its late answer', async () => {
       await fleet.close()
