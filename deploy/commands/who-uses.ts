@@ -59,6 +59,9 @@ function changeText(done: string, reply: z.output<typeof blockedShape>): string 
     `${done} in ${repositories.join(', ') || 'no repository'}`,
     ...(released ?? []).map((digest) => `Released ${digest}`),
     ...blocked.map((digest) => `${released ? 'Another block still refuses' : 'The block covers'} ${digest}`),
+    ...(reply.unseen_images ?? []).map(
+      (digest) => `No repository holds ${digest}. If it is an index, its platforms stay available by their own digests`,
+    ),
   ].join('\n')
 }
 

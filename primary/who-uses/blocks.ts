@@ -85,7 +85,12 @@ export async function block(
   const isRenewed = ({ reason: told, versions = '' }: BlockRule) => !hasPlatformMark(told) || digests.includes(versions)
   const replacedIn = (record: RepositoryRecord) => rulesOf(question, record).filter(isRenewed)
   const repositories = await change(parts, question, by, rulesIn, replacedIn)
-  return { repositories, ...(digests.length > 0 && { blocked_images: digests }) }
+  const unseen = question.suspects.flatMap((suspect) => suspect.unseen ?? [])
+  return {
+    repositories,
+    ...(digests.length > 0 && { blocked_images: digests }),
+    ...(unseen.length > 0 && { unseen_images: unseen }),
+  }
 }
 
 /** The reply names the repositories that had such a block. */
@@ -125,7 +130,10 @@ async function change(
       (record) => {
         const blocked = [...without(record, removedIn(record)), ...addedIn(record)]
         if (blocked.length > MAX_RULES)
-          throw new RegistryError('conflict', `${key} would have more than ${MAX_RULES} blocks`)
+          throw new RegistryError(
+            'conflict',
+            `${key} would have more than ${MAX_RULES} blocks. Remove some, or block the whole name, which takes one`,
+          )
         return { rules: { ...(record.rules ?? NO_RULES), blocked } }
       },
       by,

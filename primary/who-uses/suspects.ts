@@ -21,6 +21,8 @@ export interface Suspect {
   extent: 'all' | 'named' | 'range'
   /** The digests of the images that the question names, each with those of its platforms (tagged.ts). undefined: it names no single images. */
   images?: ReadonlyMap<string, readonly string[]>
+  /** The named digests whose manifests no repository holds, so that their platforms are not known. */
+  unseen?: readonly string[]
   /** `releases`: as in `AdvisorySubject`. */
   verdict(version: string, releases?: readonly string[]): AdvisoryVerdict
 }

@@ -263,7 +263,7 @@ describe('who uses a version', () => {
   })
 
   describe('two indexes that share a platform', () => {
-    const digests = { shared: '', first: '', second: '', v1: '', v2: '' }
+    const digests = { shared: '', first: '', second: '', v1: '', v2: '', nested: '' }
     const change = (q: string, ...flags: string[]) => command('who-uses', q, '--format', 'oci', ...flags)
     const refused = async () => {
       const names: string[] = []
@@ -293,7 +293,8 @@ describe('who uses a version', () => {
       }
       const shared = await image('shared')
       await put('v1', INDEX, { manifests: [shared, await image('first')] })
-      await put('v2', INDEX, { manifests: [shared, await image('second')] })
+      const v2 = await put('v2', INDEX, { manifests: [shared, await image('second')] })
+      await put('nested', INDEX, { manifests: [v2] })
     })
     afterEach(() => api('PATCH', 'repositories/images', { blocked: [] }))
 
@@ -310,6 +311,17 @@ describe('who uses a version', () => {
       assert.match(await page(), /Unblock everywhere/)
       await change('multi:v1', '--unblock')
       assert.equal(await refused(), 'first')
+    })
+
+    it('the block of an index covers the platforms of an index within it', async () => {
+      await change('multi:nested', '--block', 'Bad')
+      assert.equal(await refused(), 'shared second v2 nested')
+    })
+
+    it('the block of a digest that no repository holds says that platforms stay available', async () => {
+      const unseen = `sha256:${'7'.repeat(64)}`
+      assert.match(await change(`multi@${unseen}`, '--block', 'Bad'), new RegExp(`No repository holds ${unseen}`))
+      assert.doesNotMatch(await change(`multi@${digests.v1}`, '--block', 'Bad'), /No repository holds/)
     })
 
     it('the page and the command for a tag mention a block of the whole name', async () => {

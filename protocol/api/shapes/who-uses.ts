@@ -98,5 +98,8 @@ export const blockedShape = z.object({
     .array(z.string())
     .optional()
     .meta({ description: 'Digests of the image and its platforms that are blocked now, by this block or another' }),
+  unseen_images: z.array(z.string()).optional().meta({
+    description: 'Blocked digests that no repository holds. If one is an index, its platforms are not blocked',
+  }),
   released_images: z.array(z.string()).optional().meta({ description: 'Digests whose last block was lifted' }),
 })
