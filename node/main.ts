@@ -279,7 +279,6 @@ async function compose(
       link,
       pending,
       reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
-      members: (record) => registry.members(record),
     }),
     holds,
     primary: {

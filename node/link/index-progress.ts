@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import type { Format } from '../../protocol/format.js'
+import { withNestedMembers } from '../../protocol/kinds/nested.js'
 import { changedPackage } from '../../protocol/metadata/reduce.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import type { Position, RepositoryRecord } from '../../protocol/records.js'
@@ -17,12 +18,10 @@ import { type IndexProgress, indexPatience } from '../../protocol/serving/index-
 import type { PrimaryLink } from './link.js'
 
 export interface LinkIndexProgressParts {
-  state: Pick<MetadataState, 'scope' | 'onChange' | 'onTouched'>
+  state: Pick<MetadataState, 'scope' | 'repository' | 'onChange' | 'onTouched'>
   formats: readonly Format[]
   link: Pick<PrimaryLink, 'json' | 'reachable'>
   reached: (position: Position, timeoutMs: number) => Promise<boolean>
-  /** The repositories behind a virtual one. */
-  members: (record: RepositoryRecord) => readonly { record: RepositoryRecord }[]
   /** Changes under leases that are not in the log yet. */
   pending: { readonly entries: readonly { scope: string; lease: string; number: number }[] }
 }
@@ -104,8 +103,7 @@ export class LinkIndexProgress implements IndexProgress {
   #scopesOf(record: RepositoryRecord): string[] {
     // A remote repository passes on its upstream's indexes, so nothing is built for it.
     if (record.type === 'remote') return []
-    const members = record.type === 'virtual' ? this.#parts.members(record) : []
-    return [record.scope, ...members.map((member) => member.record.scope)]
+    return withNestedMembers(record, (key) => this.#parts.state.repository(key)).map(({ scope }) => scope)
   }
 
   async #ask(record: RepositoryRecord): Promise<boolean> {

@@ -6,6 +6,7 @@
 import type { Gate } from '../../protocol/access/gate.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
 import type { Format } from '../../protocol/format.js'
+import { withNestedMembers } from '../../protocol/kinds/nested.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { RepositoryRecord, UserRecord } from '../../protocol/records.js'
 import { matches } from '../../protocol/runtime/glob.js'
@@ -103,14 +104,9 @@ export class Audience {
 
   /** The repository, and the members of a virtual one at any depth. */
   sourcesOf(key: string): RepositoryRecord[] {
-    const keys = new Set([key])
-    const sources: RepositoryRecord[] = []
-    for (const next of keys) {
-      const record = this.#parts.metadata.repository(next)
-      if (record) sources.push(record)
-      for (const member of record?.members ?? []) keys.add(member)
-    }
-    return sources
+    const { metadata } = this.#parts
+    const record = metadata.repository(key)
+    return record ? withNestedMembers(record, (member) => metadata.repository(member)) : []
   }
 
   #grammarOf({ format }: RepositoryRecord): Grammar {

@@ -19,8 +19,10 @@ export function isIndexSet(packageName: string): boolean {
 /** What a client is told when the build that is due has failed or takes too long. */
 export const OUTDATED_INDEX = 'This index may lack the latest changes'
 
-/** What the record of a virtual repository's set says about the remote members that add nothing to it. */
+/** What the record of a virtual repository's set says about its members. */
 export interface MemberNotes {
+  /** Scopes of all members at the time of the build. Records from older versions of Cairn lack it. */
+  members?: readonly string[]
   /** Scopes of the members whose upstreams have no such set. */
   absent?: readonly string[]
   /** Scopes of the members whose upstreams could not be read, and of those that must wait for them. */

@@ -69,7 +69,10 @@ export class MergedSets {
     // An upstream's new set leads to a build by itself. Its answer that it has none does not, nor does the return of a list that had failed.
     if (this.#remote.some(wasLeftOut) && !answers.includes(AWAY)) await unlessLate(build(set).catch(ignoreOutage))
     const isCurrent = !before || (await listed(path))
-    const { leftOut = [] } = (await this.#notesOf(set)) ?? {}
+    const notes = await this.#notesOf(set)
+    // The set listed a former member, and has been removed.
+    if (before && !notes) return this.refresh(path)
+    const { leftOut = [] } = notes ?? {}
     const missing = this.#remote.filter(({ record }) => leftOut.includes(sourceScope(record)))
     this.warning = missing.length > 0 ? leftOutWarning(missing) : isCurrent ? undefined : OUTDATED_INDEX
     return true

@@ -34,6 +34,9 @@ export interface Generation {
   at: string
 }
 
+/** Author of the changes in the log. */
+export const BY = 'indexes'
+
 const GENERATIONS = 16
 
 export function notesOf(meta: string | undefined): SetNotes {

@@ -29,7 +29,7 @@ export interface IndexerOptions {
   memoryBytes?: number
 }
 
-type OneIndex = Pick<RepositoryIndex, 'build' | 'include' | 'propose' | 'bytes'>
+export type OneIndex = Pick<RepositoryIndex, 'build' | 'include' | 'propose' | 'bytes'>
 
 interface IndexedRepository {
   record: RepositoryRecord

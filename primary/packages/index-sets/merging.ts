@@ -81,7 +81,7 @@ export class IndexMerging {
    * neither an upstream nor a local member has the set.
    *
    * An upstream's answer that it has no such set stands while it cannot be asked. One that has never answered is left out together with the
-   * members after it, whose packages it might hide. If nothing else is left, the build waits for it, and throws its error. An upstream
+   * members after it, whose packages it might hide. If nothing else is left, the first build waits for it, and throws its error. An upstream
    * that gives its documents but not its lists has not answered yet.
    */
   plan(set: string, own: ReadonlyMap<string, ListText>, before: MemberNotes | undefined): Promise<SetPlan | undefined> {
@@ -108,12 +108,12 @@ export class IndexMerging {
     const leftOut: string[] = []
     for (const [at, member] of members.entries()) {
       const { scope } = member.record
-      const isNeeded = sets.length === 0 && ![...own.values()].some(({ entries }) => entries > 0)
+      const isNeeded = !before && sets.length === 0 && ![...own.values()].some(({ entries }) => entries > 0)
       try {
         if (failures.has(member)) throw failures.get(member)
         const found = await this.#read(member, set, before, isNeeded)
-        // A member that is part of the previous generation is never dropped: that generation stays until its lists can be read.
-        if (found) sets.push(!before || before.leftOut?.includes(scope) ? notingFailures(found, failures) : found)
+        // A member that has answered for the previous generation is not dropped: that generation stays until its lists can be read.
+        if (found) sets.push(hasAnswered(scope, before) ? found : notingFailures(found, failures))
         else absent.push(scope)
       } catch (error) {
         if (!isOutage(error)) throw error
@@ -149,6 +149,10 @@ export class IndexMerging {
     if (found === AWAY) throw new RegistryError('unavailable', 'The upstream has not answered yet', { retryAfter: 2 })
     return found
   }
+}
+
+function hasAnswered(scope: string, before: MemberNotes | undefined): boolean {
+  return before !== undefined && (before.members?.includes(scope) ?? true) && !before.leftOut?.includes(scope)
 }
 
 function notingFailures(set: RecordedSet, failures: ListFailures): RecordedSet {

@@ -1,12 +1,14 @@
 /** The indexes of all repositories whose formats have any, built for as long as the primary runs. */
 import { formats } from '../../../formats/index.js'
+import { withNestedMembers } from '../../../protocol/kinds/nested.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import type { Blobs } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { Keyring } from '../openpgp/keyring.js'
-import { Indexer, type IndexerOptions } from './indexer.js'
+import { removeSets, type SetRemovalParts } from './former-members.js'
+import { Indexer, type IndexerOptions, type OneIndex } from './indexer.js'
 import { packagesOf, proposedMember } from './packages.js'
 import { RepositoryIndex } from './repository-index.js'
 import type { SigningKeys } from './signing-keys.js'
@@ -25,14 +27,15 @@ export interface IndexerParts extends Pick<IndexerOptions, 'onError' | 'everyMs'
 }
 
 export function openIndexer({ state, ledger, blobs, registry, keys, now, ...options }: IndexerParts): Indexer {
-  const open = (record: RepositoryRecord): RepositoryIndex | undefined => {
+  const open = (record: RepositoryRecord): OneIndex | undefined => {
     const { indexSets: support, hashes, upstream } = formats.find(({ name }) => name === record.format) ?? {}
     const members = registry.members(record)
     const remote = members.flatMap((member) => (member.record.type === 'remote' ? [member.repository] : []))
     const { merging } = upstream?.indexSets ?? {}
     // Remote repositories pass on the indexes of their upstreams. A virtual one does so if their format cannot be merged.
     const isOwn = members.some((member) => member.record.type === 'local') || (record.type === 'virtual' && merging)
-    if (!support || !isOwn || record.snapshot) return undefined
+    if (!support || record.snapshot) return undefined
+    if (!isOwn) return record.type === 'virtual' ? withoutSets({ record, metadata: state, ledger }) : undefined
     const merges = (name: string) => registry.merges(record, name)
     const packages = packagesOf(record, { metadata: state, members, merges })
     const common = { record, packages, metadata: state, blobs }
@@ -41,6 +44,7 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
       // An index without packages would hide that of an upstream.
       support: remote.length > 0 && !merging ? { ...support, lists: () => [] } : support,
       hashes,
+      members: record.type === 'virtual' ? members.map((member) => member.record.scope) : undefined,
       packagesIn: (metadata) =>
         packagesOf(record, { metadata, members: members.map((one) => proposedMember(one, metadata, blobs)), merges }),
       merging:
@@ -57,12 +61,10 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
   }
   const indexed = new Set(formats.flatMap(({ name, indexSets }) => (indexSets ? [name] : [])))
   const merged = new Set(formats.flatMap(({ name, upstream }) => (upstream?.indexSets?.merging ? [name] : [])))
+  const contains = (record: RepositoryRecord, scope: string) =>
+    withNestedMembers(record, (key) => state.repository(key)).some((one) => one !== record && one.scope === scope)
   const above = (scope: string) =>
-    state
-      .repositories()
-      .filter(
-        (record) => record.type === 'virtual' && registry.members(record).some((one) => one.record.scope === scope),
-      )
+    state.repositories().filter((record) => record.type === 'virtual' && contains(record, scope))
   const indexer = new Indexer({
     ...options,
     open,
@@ -81,4 +83,14 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
   })
   state.onChange((change) => indexer.note(change))
   return indexer
+}
+
+/** A virtual repository that has lost its last local member must not keep the sets that list its packages. */
+function withoutSets(parts: SetRemovalParts): OneIndex {
+  return {
+    bytes: 0,
+    build: () => removeSets(parts),
+    include: async () => false,
+    propose: (_changed, _proposed, commit) => commit([]),
+  }
 }

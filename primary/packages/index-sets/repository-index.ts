@@ -7,7 +7,6 @@ import {
   type IndexFile,
   type IndexSetSupport,
   isIndexSet,
-  type MemberNotes,
   type StoredList,
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
@@ -17,7 +16,8 @@ import { pace } from '../../../protocol/reading/pace.js'
 import type { HashName, HeldFile, RepositoryRecord, StoredBlob, VersionRecord } from '../../../protocol/records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Keyring } from '../openpgp/keyring.js'
-import { type GenerationNotes, isMadeFrom, newestFiles, nextGeneration, notesOf } from './generation.js'
+import { removeSetsOfFormerMembers } from './former-members.js'
+import { BY, type GenerationNotes, isMadeFrom, newestFiles, nextGeneration, notesOf } from './generation.js'
 import { entryBytes, ListText, PlainText } from './list-text.js'
 import { IndexMerging, type IndexMergingParts } from './merging.js'
 import type { PackageSource } from './packages.js'
@@ -32,7 +32,9 @@ export interface RepositoryIndexParts {
   packagesIn?: (proposed: Metadata) => Pick<PackageSource, 'versions'>
   /** For a virtual repository whose indexes list packages of upstreams, too. */
   merging?: IndexMergingParts | undefined
-  metadata: Pick<Metadata, 'version'>
+  /** The scopes of a virtual repository's members. */
+  members?: readonly string[] | undefined
+  metadata: Pick<Metadata, 'version' | 'allVersions'>
   blobs: Pick<Blobs, 'write' | 'has'>
   ledger: Pick<Ledger, 'commit'>
   keys: () => Promise<Pick<Keyring, 'fingerprints' | 'signer'>>
@@ -41,8 +43,6 @@ export interface RepositoryIndexParts {
 }
 
 const LIMIT = 8 * 1024 ** 3
-/** Author of the changes in the log. */
-const BY = 'indexes'
 
 /** The lists of a set, before they are stored. */
 interface SetContents {
@@ -62,6 +62,8 @@ export class RepositoryIndex {
   readonly #due = new Set<string>()
   readonly #turn = new SerialQueue()
   #isComplete = false
+  /** Whether the sets that list former members have been removed. A change of members makes a new index. */
+  #isPruned = false
 
   constructor(parts: RepositoryIndexParts) {
     this.#parts = parts
@@ -79,6 +81,9 @@ export class RepositoryIndex {
   build(changed: Iterable<string>): Promise<void> {
     return this.#turn.run(async () => {
       await this.#read(changed)
+      // An upstream can delay the next generation for any length of time.
+      if (this.#merging && !this.#isPruned) await removeSetsOfFormerMembers(this.#parts, this.#parts.members ?? [])
+      this.#isPruned = true
       let failure: unknown
       // A set that cannot be built at the moment does not hold up the others.
       for (const set of this.#due)
@@ -94,8 +99,8 @@ export class RepositoryIndex {
     return this.#turn.run(async () => {
       await this.#read([])
       const { record, metadata } = this.#parts
-      const { leftOut } = notesOf((await metadata.version(record.scope, set, ''))?.meta)
-      if (this.#recorded.has(set) && !leftOut && !this.#due.has(set)) return true
+      const recorded = await metadata.version(record.scope, set, '')
+      if (recorded && !notesOf(recorded.meta).leftOut && !this.#due.has(set)) return true
       this.#recorded.add(set)
       try {
         await this.#publish(set)
@@ -210,7 +215,7 @@ export class RepositoryIndex {
 
   /** Stores the files of the set's next generation, and returns the proposal that records it. undefined: the recorded one is current. */
   async #next(set: string): Promise<Proposal | undefined> {
-    const { record, metadata, support, now } = this.#parts
+    const { record, metadata, support, members, now } = this.#parts
     // Sets with packages of upstreams are built only if somebody reads them.
     const recorded = await metadata.version(record.scope, set, '')
     const contents =
@@ -218,7 +223,7 @@ export class RepositoryIndex {
         ? undefined
         : await this.#contentsOf(set, recorded && notesOf(recorded.meta))
     const keys = await this.#parts.keys()
-    const notes = contents && { ...contents.notes, signedBy: keys.fingerprints }
+    const notes = contents && { ...contents.notes, signedBy: keys.fingerprints, ...(members && { members }) }
     if (!notes || (recorded && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded)))) return undefined
     const lists = await contents.store()
     const at = laterSecond(now(), recorded?.publishedAt)
@@ -231,12 +236,17 @@ export class RepositoryIndex {
   }
 
   /** undefined: there is nothing to list. */
-  async #contentsOf(set: string, before: MemberNotes | undefined): Promise<SetContents | undefined> {
+  async #contentsOf(set: string, before: GenerationNotes | undefined): Promise<SetContents | undefined> {
     const paths = [...this.#lists.keys()].filter((path) => this.#parts.support.setOf(path) === set).sort()
     if (this.#merging) {
       const own = new Map([...this.#lists].flatMap(([path, { text }]) => (paths.includes(path) ? [[path, text]] : [])))
       const plan = await this.#merging.plan(set, own, before)
-      if (!plan) return undefined
+      if (!plan) {
+        // The set has lost its last package. Its lists stay, since clients are configured for them, and become empty.
+        const lost = Object.keys(before?.lists ?? {}).filter((path) => !this.#lists.has(path))
+        for (const path of lost) this.#list(path)
+        return lost.length > 0 ? this.#contentsOf(set, before) : undefined
+      }
       const { inputs, upstreams, members, store } = plan
       return {
         notes: { lists: inputs, upstreams: upstreams.map(digestOfDocuments).join(), ...members },

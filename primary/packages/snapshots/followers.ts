@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { RegistryError } from '../../../protocol/errors.js'
+import { withNestedMembers } from '../../../protocol/kinds/nested.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { BlockRule, RepositoryRecord, Step } from '../../../protocol/records.js'
 import { hasHadScope, repositoryAfter } from '../../../protocol/restored-repository.js'
@@ -128,7 +129,6 @@ function grantsFor({ key, snapshot }: SnapshotRecord, metadata: Configuration): 
 /** A virtual repository is closed to older nodes for as long as it contains a snapshot. */
 function guarded(record: RepositoryRecord, all: ReadonlyMap<string, RepositoryRecord>): RepositoryRecord {
   const { maxStalenessSeconds: _, ...open } = record
-  const keys = new Set(record.members)
-  for (const key of keys) for (const member of all.get(key)?.members ?? []) keys.add(member)
-  return [...keys].some((key) => all.get(key)?.snapshot) ? { ...open, maxStalenessSeconds: NOT_FOR_OLDER_NODES } : open
+  const [, ...members] = withNestedMembers(record, (key) => all.get(key))
+  return members.some(({ snapshot }) => snapshot) ? { ...open, maxStalenessSeconds: NOT_FOR_OLDER_NODES } : open
 }

@@ -3,7 +3,6 @@ import { describe, it } from 'node:test'
 import { formats } from '../../../formats/index.js'
 import { LinkIndexProgress } from '../../../node/link/index-progress.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 
 /** A node that has just learnt of a new Helm repository. `answer`: what its primary replies. */
@@ -17,8 +16,7 @@ async function nodeWith(answer: () => Promise<unknown>) {
       return answer()
     },
   }
-  const members = (record: RepositoryRecord) => fleet.node.members(record)
-  const parts = { formats, link, reached: async () => true, members, pending: { entries: [] } }
+  const parts = { formats, link, reached: async () => true, pending: { entries: [] } }
   const progress = new LinkIndexProgress({ ...parts, state: fleet.ledger.state })
   return { progress, link, record: await fleet.repository('charts', 'helm'), fleet }
 }

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { NO_RULES } from '../../../../protocol/rules/review.js'
+import { plant } from '../../../access/flowers.js'
 import { chart } from '../../../support/chart.js'
 import { debOf } from '../../../support/debian-package.js'
 import { until } from '../../../support/fleet.js'
@@ -82,6 +84,28 @@ type Side = 'primary' | 'node'
 type UpstreamName = 'vendor' | 'open'
 const SIDES = ['primary', 'node'] as const
 
+it('a virtual repository of gems stops listing the gems of its last local member when that is removed', async (t) => {
+  const upstream = await scriptedUpstream(bytes(Buffer.from(`---\nmoss 1.0.0 ${'0'.repeat(32)}\n`)))
+  const fleet = await MemoryFleet.open()
+  t.after(() => Promise.all([fleet.close(), upstream.close()]))
+  await fleet.repository('own', 'rubygems')
+  await fleet.repository('open', 'rubygems', { type: 'remote', upstream: upstream.url })
+  await fleet.repository('all', 'rubygems', { type: 'virtual', members: ['own', 'open'] })
+  await plant(
+    fleet.client('primary', `Bearer ${await fleet.token('ann')}`),
+    `${ORIGIN}/repository/own`,
+    'rubygems',
+    'leaf',
+  )
+  const names = async (side: Side) => {
+    await fleet.indexer.settled()
+    return (await (await fleet.client(side)(`${ORIGIN}/repository/all/versions`)).text()).match(/^\w+/gm)
+  }
+  assert.deepEqual(await names('primary'), ['moss', 'leaf'])
+  await fleet.repository('all', 'rubygems', { type: 'virtual', members: ['open'] })
+  for (const side of SIDES) assert.deepEqual(await names(side), ['moss'], side)
+})
+
 for (const [name, format] of Object.entries(FORMATS))
   describe(`a virtual ${name} repository with two upstreams`, () => {
     let fleet: MemoryFleet
@@ -131,6 +155,11 @@ for (const [name, format] of Object.entries(FORMATS))
       })
       for (const [path, content] of Object.entries(format.indexFiles(packages)))
         files.set(`/${at}/${path}`, Buffer.from(content))
+    }
+
+    async function blockLeaf(): Promise<void> {
+      const rules = { ...NO_RULES, blocked: [{ name: 'leaf', reason: 'Bad' }] }
+      await fleet.repository('all', name, { type: 'virtual', members: ['own', 'vendor', 'open'], rules })
     }
 
     /** Afterwards the indexes of the upstreams are due. The clock of the records moves by a millisecond with each look. */
@@ -200,6 +229,53 @@ for (const [name, format] of Object.entries(FORMATS))
         failing = undefined
         await until(async () => (await listed())[1] === null)
         assert.deepEqual(await listed(), ['fern leaf moss', null])
+      })
+
+    for (const through of ['all', 'inner'])
+      it(`stops listing a member that was removed from ${through}, also while no upstream answers`, async () => {
+        if (through === 'inner') {
+          await fleet.repository('inner', name, { type: 'virtual', members: ['own', 'vendor', 'open'] })
+          await fleet.repository('all', name, { type: 'virtual', members: ['inner'] })
+        }
+        offer('vendor', 'moss')
+        down = 'vendor'
+        assert.equal((await listed())[0], 'leaf')
+        await fleet.repository(through, name, { type: 'virtual', members: ['vendor', 'open'] })
+        for (const side of SIDES) assert.equal((await ask(format.index, side)).status, 503, side)
+        down = undefined
+        await until(async () => (await ask(format.index)).ok)
+        assert.equal((await listed())[0], 'moss')
+      })
+
+    it('lists nothing once its only member is removed', async () => {
+      await fleet.repository('all', name, { type: 'virtual', members: ['own'] })
+      assert.equal((await listed())[0], 'leaf')
+      await fleet.repository('all', name, { type: 'virtual', members: [] })
+      for (const side of SIDES)
+        if (format.listIn) assert.equal((await listed(side))[0], '', side)
+        else assert.equal((await ask(format.index, side)).status, 404, side)
+    })
+
+    if (format.listIn)
+      it('stops listing its last package when a rule blocks it while no upstream answers', async () => {
+        down = 'vendor'
+        assert.equal((await listed())[0], 'leaf')
+        await blockLeaf()
+        assert.equal((await listed())[0], '')
+      })
+
+    if (name === 'debian')
+      it('empties a suite that no upstream has when a rule blocks its last package', async () => {
+        const ann = fleet.client('primary', `Bearer ${await fleet.token('ann')}`)
+        const body = debOf({ package: 'leaf', version: '2.0', architecture: 'amd64' })
+        await ann(`${ORIGIN}/repository/own/pool/other/main/upload`, { method: 'PUT', body })
+        const packages = async () => {
+          assert.equal((await ask('dists/other/Release')).status, 200)
+          return String(gunzipSync(await (await ask(`dists/other/${DEBIAN_LIST}`)).arrayBuffer()))
+        }
+        assert.match(await packages(), /^Package: leaf/)
+        await blockLeaf()
+        assert.equal(await packages(), '')
       })
 
     it('lists local packages while the first request to an upstream hangs, and merges its late answer', async () => {

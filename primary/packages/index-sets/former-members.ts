@@ -1,0 +1,34 @@
+/**
+ * The index sets of a virtual repository that list the packages of a former member. Access to a set is decided by the present members, so
+ * such a set would show private packages to everybody. It is removed wherever its replacement depends on an upstream, or never comes.
+ */
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord, Step } from '../../../protocol/records.js'
+import { BY, notesOf } from './generation.js'
+import { recordedSets } from './packages.js'
+
+export interface SetRemovalParts {
+  record: RepositoryRecord
+  metadata: Pick<Metadata, 'allVersions'>
+  ledger: Pick<Ledger, 'commit'>
+}
+
+/** `members`: the scopes of the present members. */
+export function removeSetsOfFormerMembers(parts: SetRemovalParts, members: readonly string[]): Promise<void> {
+  return removeSets(parts, (meta) => {
+    const { members: earlier = [], absent = [], leftOut = [] } = notesOf(meta)
+    return earlier.some((scope) => ![...members, ...absent, ...leftOut].includes(scope))
+  })
+}
+
+/** `isChosen` gets the notes of each set. Default: all sets are removed. */
+export async function removeSets(
+  { record, metadata, ledger }: SetRemovalParts,
+  isChosen: (meta: string) => boolean = () => true,
+): Promise<void> {
+  const steps: Step[] = []
+  for await (const { package: set, meta } of recordedSets(metadata, record))
+    if (isChosen(meta)) steps.push({ kind: 'remove', package: set, version: '' })
+  if (steps.length > 0) await ledger.commit({ scope: record.scope, by: BY, steps })
+}

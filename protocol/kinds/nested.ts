@@ -1,0 +1,16 @@
+/** Virtual repositories can be members of each other. */
+import type { RepositoryRecord } from '../records.js'
+
+/** The repository and its members at every depth, each once. Unlike `Registry.members`, the result includes virtual repositories. */
+export function withNestedMembers(
+  record: RepositoryRecord,
+  byKey: (key: string) => RepositoryRecord | undefined,
+): RepositoryRecord[] {
+  const found = new Map([[record.key, record]])
+  for (const { members } of found.values())
+    for (const key of members) {
+      const member = !found.has(key) && byKey(key)
+      if (member) found.set(key, member)
+    }
+  return [...found.values()]
+}
