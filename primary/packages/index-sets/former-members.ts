@@ -1,6 +1,7 @@
 /**
  * The index sets of a virtual repository that list the packages of a former member. Access to a set is decided by the present members, so
  * such a set would show private packages to everybody. It is removed wherever its replacement depends on an upstream, or never comes.
+ * Elsewhere the next generation keeps none of its lists.
  */
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -14,18 +15,16 @@ export interface SetRemovalParts {
   ledger: Pick<Ledger, 'commit'>
 }
 
-/** `members`: the scopes of the present members. */
-export function removeSetsOfFormerMembers(parts: SetRemovalParts, members: readonly string[]): Promise<void> {
-  return removeSets(parts, (meta) => {
-    const { members: earlier = [], absent = [], leftOut = [] } = notesOf(meta)
-    return earlier.some((scope) => ![...members, ...absent, ...leftOut].includes(scope))
-  })
+/** `meta`: the notes of a set. `members`: the scopes of the present members. undefined: the notes are too old to tell. */
+export function listsFormerMember(meta: string, members: readonly string[]): boolean | undefined {
+  const { members: earlier, absent = [], leftOut = [] } = notesOf(meta)
+  return earlier?.some((scope) => ![...members, ...absent, ...leftOut].includes(scope))
 }
 
 /** `isChosen` gets the notes of each set. Default: all sets are removed. */
 export async function removeSets(
   { record, metadata, ledger }: SetRemovalParts,
-  isChosen: (meta: string) => boolean = () => true,
+  isChosen: (meta: string) => boolean | undefined = () => true,
 ): Promise<void> {
   const steps: Step[] = []
   for await (const { package: set, meta } of recordedSets(metadata, record))

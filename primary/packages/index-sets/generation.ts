@@ -24,7 +24,7 @@ interface SetNotes extends GenerationNotes {
 export interface Generation {
   /** Name of the set. */
   set: string
-  /** The generation before. */
+  /** The generation before, if its lists stay readable. */
   recorded: { files: readonly PackageFile[]; meta: string } | undefined
   files: readonly HeldFile[]
   /** Paths of the files that are named by their digests. */

@@ -16,7 +16,7 @@ import { pace } from '../../../protocol/reading/pace.js'
 import type { HashName, HeldFile, RepositoryRecord, StoredBlob, VersionRecord } from '../../../protocol/records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Keyring } from '../openpgp/keyring.js'
-import { removeSetsOfFormerMembers } from './former-members.js'
+import { listsFormerMember, removeSets } from './former-members.js'
 import { BY, type GenerationNotes, isMadeFrom, newestFiles, nextGeneration, notesOf } from './generation.js'
 import { entryBytes, ListText, PlainText } from './list-text.js'
 import { IndexMerging, type IndexMergingParts } from './merging.js'
@@ -62,8 +62,8 @@ export class RepositoryIndex {
   readonly #due = new Set<string>()
   readonly #turn = new SerialQueue()
   #isComplete = false
-  /** Whether the sets that list former members have been removed. A change of members makes a new index. */
-  #isPruned = false
+  /** A change of members makes a new index, so only its first build can meet sets that list former members. */
+  #hasBuilt = false
 
   constructor(parts: RepositoryIndexParts) {
     this.#parts = parts
@@ -81,9 +81,9 @@ export class RepositoryIndex {
   build(changed: Iterable<string>): Promise<void> {
     return this.#turn.run(async () => {
       await this.#read(changed)
+      const { members = [] } = this.#parts
       // An upstream can delay the next generation for any length of time.
-      if (this.#merging && !this.#isPruned) await removeSetsOfFormerMembers(this.#parts, this.#parts.members ?? [])
-      this.#isPruned = true
+      if (this.#merging && !this.#hasBuilt) await removeSets(this.#parts, (meta) => listsFormerMember(meta, members))
       let failure: unknown
       // A set that cannot be built at the moment does not hold up the others.
       for (const set of this.#due)
@@ -91,6 +91,7 @@ export class RepositoryIndex {
           failure ??= error
         })
       if (failure !== undefined) throw failure
+      this.#hasBuilt = true
     })
   }
 
@@ -224,14 +225,24 @@ export class RepositoryIndex {
         : await this.#contentsOf(set, recorded && notesOf(recorded.meta))
     const keys = await this.#parts.keys()
     const notes = contents && { ...contents.notes, signedBy: keys.fingerprints, ...(members && { members }) }
-    if (!notes || (recorded && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded)))) return undefined
+    const hasFormer = recorded && members ? listsFormerMember(recorded.meta, members) : false
+    const isCurrent = notes && recorded && !hasFormer && isMadeFrom(recorded, notes) && (await this.#isHeld(recorded))
+    if (!notes || isCurrent) return undefined
     const lists = await contents.store()
     const at = laterSecond(now(), recorded?.publishedAt)
     const files = support.files(lists, { record, set, at, signer: keys.signer(at), upstreams: contents.upstreams })
     const held: HeldFile[] = []
     for (const file of files) held.push(await this.#hold(file))
     const named = files.flatMap(({ path, isNamedByDigest }) => (isNamedByDigest ? [path] : []))
-    const manifest = nextGeneration({ set, recorded, files: held, named, notes, at })
+    const keepsEarlier = hasFormer === undefined ? this.#hasBuilt : !hasFormer
+    const manifest = nextGeneration({
+      set,
+      recorded: keepsEarlier ? recorded : undefined,
+      files: held,
+      named,
+      notes,
+      at,
+    })
     return { scope: record.scope, by: BY, redeploy: true, steps: [{ kind: 'publish', manifest }] }
   }
 

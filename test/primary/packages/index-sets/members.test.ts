@@ -256,6 +256,28 @@ for (const [name, format] of Object.entries(FORMATS))
         else assert.equal((await ask(format.index, side)).status, 404, side)
     })
 
+    for (const members of format.listIn ? [[], ['vendor']] : [])
+      it(`withdraws the earlier lists that name the packages of a removed member, with ${members.length} upstreams`, async () => {
+        offer('vendor', 'moss')
+        const { scope } = await fleet.repository('all', name, { type: 'virtual', members: ['own', ...members] })
+        await listed()
+        const naming = async () => {
+          await fleet.indexer.settled()
+          const paths: string[] = []
+          for (const { path } of await fleet.ledger.state.files(scope, { limit: 1000 })) {
+            const bytes = Buffer.from(await (await ask(path)).arrayBuffer())
+            if ((bytes[0] === 0x1f ? gunzipSync(bytes) : bytes).includes('leaf')) paths.push(path)
+          }
+          return paths
+        }
+        const earlier = await naming()
+        assert.notDeepEqual(earlier, [])
+        await fleet.repository('all', name, { type: 'virtual', members })
+        assert.deepEqual(await naming(), [])
+        for (const path of earlier.filter((one) => /[0-9a-f]{64}/.test(one)))
+          for (const side of SIDES) assert.equal((await ask(path, side)).status, 404, path)
+      })
+
     if (format.listIn)
       it('stops listing its last package when a rule blocks it while no upstream answers', async () => {
         down = 'vendor'
