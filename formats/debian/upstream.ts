@@ -68,6 +68,7 @@ const indexSets: UpstreamIndexSupport = {
   merging: {
     // The public key is needed before anything else.
     setOf: (path) => (/^key\.(?:asc|gpg)$/.test(path) ? FLAT_SET : undefined),
+    keySet: FLAT_SET,
     lists: (path, document) =>
       path.endsWith('.gpg') ? undefined : withoutRepetition(parseRelease(path, document), document),
     partOf,

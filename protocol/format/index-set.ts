@@ -160,6 +160,8 @@ export interface OfferSupport {
 export interface MergeSupport {
   /** The set that must exist before a path can be read that belongs to no set of an upstream, such as that of the public key. */
   setOf(path: string): string | undefined
+  /** The set that provides the public key, where a repository has several sets. It does not wait for upstreams that have never answered. */
+  keySet?: string
   /** Like `lists` of the upstream, without lists that only repeat what others have. */
   lists(path: string, document: Uint8Array): ReadonlyMap<string, NamedList> | undefined
   /** The list here that an upstream's list belongs to; undefined: it always goes on unchanged. */

@@ -15,7 +15,7 @@ import type { StoredBlob } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { compressPiece, GZIP_HEADER, ListText, PlainText } from './list-text.js'
-import type { RecordedSet } from './upstream-sets.js'
+import { ignoreMissing, type RecordedSet } from './upstream-sets.js'
 
 export interface MergedListsParts {
   scope: string
@@ -266,10 +266,6 @@ async function readableForm(set: RecordedSet, texts: readonly string[]): Promise
     forms = forms.filter((one) => one.path !== path)
   }
   return undefined
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!(error instanceof RegistryError) || error.kind !== 'missing') throw error
 }
 
 function isShort({ set, texts }: { set: RecordedSet; texts: string[] }): boolean {

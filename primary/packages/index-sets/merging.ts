@@ -102,25 +102,28 @@ export class IndexMerging {
     before: MemberNotes | undefined,
     failures: ListFailures,
   ): Promise<SetPlan | undefined> {
-    const { members, onFault } = this.#parts
+    const { members, merging, onFault } = this.#parts
+    // Clients need the key to read the local packages of other sets.
+    const servesLocal =
+      [...own.values()].some(({ entries }) => entries > 0) || (set === merging.keySet && this.#known.size > 0)
     const sets: RecordedSet[] = []
     const absent: string[] = []
     const leftOut: string[] = []
     for (const [at, member] of members.entries()) {
       const { scope } = member.record
-      const isNeeded = !before && sets.length === 0 && ![...own.values()].some(({ entries }) => entries > 0)
+      const isNeeded = !before && sets.length === 0 && !servesLocal
       try {
         if (failures.has(member)) throw failures.get(member)
         const found = await this.#read(member, set, before, isNeeded)
         // A member that has answered for the previous generation is not dropped: that generation stays until its lists can be read.
-        if (found) sets.push(hasAnswered(scope, before) ? found : notingFailures(found, failures))
+        if (found) sets.push(found.hasDelivered && hasAnswered(scope, before) ? found : notingFailures(found, failures))
         else absent.push(scope)
       } catch (error) {
         if (!isOutage(error)) throw error
         // An upstream that cannot be understood does not stop the others.
-        const isWrong = error.kind === 'upstream'
+        const isWrong = error.kind === 'upstream' && !failures.has(member)
         if (isWrong) onFault(error)
-        if (before?.absent?.includes(scope)) absent.push(scope)
+        if (before?.absent?.includes(scope) && !failures.has(member)) absent.push(scope)
         else if (isWrong) leftOut.push(scope)
         else {
           if (isNeeded) throw error

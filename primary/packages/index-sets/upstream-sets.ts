@@ -15,7 +15,9 @@ export interface RecordedSet extends UpstreamSet {
   member: SingleRepository
   /** Whether a client has used the list. */
   isUsed(path: string): boolean
-  /** Fetches the list if necessary. */
+  /** Whether the upstream has delivered one of its lists of packages. */
+  hasDelivered: boolean
+  /** Fetches the list if necessary. Throws `missing` only if the upstream delivers other lists of packages. */
   open(path: string): Promise<Bytes>
 }
 
@@ -37,9 +39,7 @@ export async function readUpstreamSet(
   let recorded = await read()
   if (!recorded) {
     // Reading one document records the whole set.
-    await member.file(paths[0] ?? set).catch((error: unknown) => {
-      if (!(error instanceof RegistryError) || error.kind !== 'missing') throw error
-    })
+    await member.file(paths[0] ?? set).catch(ignoreMissing)
     recorded = await read()
   }
   if (!recorded) return undefined
@@ -56,18 +56,41 @@ export async function readUpstreamSet(
     const list = lists.get(path)
     return file !== undefined && list !== undefined && isNamedList(list, file)
   }
-  return {
-    member,
-    documents,
-    lists,
-    isUsed: (path) => isCurrent(path, held.get(path)),
-    open: async (path) => {
-      const known = held.get(path)
-      const file = isCurrent(path, known) ? known : await member.file(path)
-      if (isCurrent(path, file)) return member.open(file)
-      throw new RegistryError('unavailable', `The upstream of ${member.key} is replacing its indexes ${set}`, {
-        retryAfter: 2,
-      })
-    },
+  const isUsed = (path: string) => isCurrent(path, held.get(path))
+  const unavailable = (reason: string) =>
+    new RegistryError('unavailable', `The upstream of ${member.key} ${reason}`, { retryAfter: 2 })
+  const fetchList = async (path: string) => {
+    const known = held.get(path)
+    const file = isCurrent(path, known) ? known : await member.file(path)
+    if (!isCurrent(path, file)) throw unavailable(`is replacing its indexes ${set}`)
+    return file
   }
+  const packageLists = shortestFirst(lists).filter((path) => support.offers?.isList(path))
+  const hasDelivered = packageLists.some(isUsed)
+  // Mirrors leave out whole architectures that their documents name. A mirror that has no list at all is broken, or is being updated.
+  const requireAnyList = async () => {
+    if (hasDelivered || packageLists.length === 0) return
+    for (const path of packageLists) if (await fetchList(path).catch(ignoreMissing)) return
+    throw unavailable(`delivers none of the lists of packages that its indexes ${set} name`)
+  }
+  let anyList: Promise<void> | undefined
+  const open = async (path: string) => {
+    const file = await fetchList(path).catch(async (error: unknown) => {
+      ignoreMissing(error)
+      anyList ??= requireAnyList()
+      await anyList
+      throw error
+    })
+    return member.open(file)
+  }
+  return { member, documents, lists, isUsed, hasDelivered, open }
+}
+
+/** For `catch`: a file that the upstream does not have gives undefined, and every other error is thrown again. */
+export function ignoreMissing(error: unknown): undefined {
+  if (!(error instanceof RegistryError) || error.kind !== 'missing') throw error
+}
+
+function shortestFirst(lists: UpstreamSet['lists']): string[] {
+  return [...lists].sort(([, a], [, b]) => (a.size ?? 0) - (b.size ?? 0)).map(([path]) => path)
 }

@@ -11,7 +11,7 @@ import { until } from '../../../support/fleet.js'
 import { type FleetLimits, MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
 import { rpmPackage } from '../../../support/rpm-package.js'
-import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
+import { type Answer, bytes, half, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
 
 interface IndexedFormat {
   /** The document that clients read first. */
@@ -80,6 +80,14 @@ const FORMATS: Record<string, IndexedFormat> = {
   },
 }
 
+const LIST_FAILURES: Record<string, Answer> = {
+  '503': status(503),
+  '404': status(404),
+  '403': status(403),
+  'other bytes': bytes(Buffer.from('junk')),
+  'half a reply': half(Buffer.alloc(5000)),
+}
+
 type Side = 'primary' | 'node'
 type UpstreamName = 'vendor' | 'open'
 const SIDES = ['primary', 'node'] as const
@@ -114,7 +122,7 @@ for (const [name, format] of Object.entries(FORMATS))
     let files: Map<string, Uint8Array>
     let down: UpstreamName | undefined
     /** Matches the paths that fail although their upstream is up. */
-    let failing: RegExp | undefined
+    let failing: { paths: RegExp; answer: Answer } | undefined
     /** The upstream `vendor` begins its replies when this resolves. */
     let vendorWakes: Promise<void> | undefined
 
@@ -123,8 +131,8 @@ for (const [name, format] of Object.entries(FORMATS))
       upstream = await scriptedUpstream((request, ...more) => {
         const path = request.url ?? ''
         const file = files.get(path)
-        const isDown = path.startsWith(`/${down}/`) || failing?.test(path)
-        const answer = isDown ? status(503) : file ? bytes(file) : status(404)
+        const usual = path.startsWith(`/${down}/`) ? status(503) : file ? bytes(file) : status(404)
+        const answer = failing?.paths.test(path) ? failing.answer : usual
         if (vendorWakes && path.startsWith('/vendor/')) void vendorWakes.then(() => answer(request, ...more))
         else answer(request, ...more)
       })
@@ -216,11 +224,11 @@ for (const [name, format] of Object.entries(FORMATS))
       assert.deepEqual(await listed(), ['fern leaf moss', null])
     })
 
-    if (format.listIn)
-      it('leaves out an upstream that gives its document but not its list, until the list arrives', async () => {
+    for (const [failure, answer] of format.listIn ? Object.entries(LIST_FAILURES) : [])
+      it(`leaves out an upstream that gives its document but ${failure} for its list, until the list arrives`, async () => {
         offer('vendor', 'moss')
         offer('open', 'fern')
-        failing = /^\/vendor\/.*\.gz$/
+        failing = { paths: /^\/vendor\/.*\.gz$/, answer }
         for (const side of SIDES) {
           const [names, warning] = await listed(side)
           assert.equal(names, 'leaf')
@@ -230,6 +238,41 @@ for (const [name, format] of Object.entries(FORMATS))
         await until(async () => (await listed())[1] === null)
         assert.deepEqual(await listed(), ['fern leaf moss', null])
       })
+
+    if (format.listIn)
+      it('warns when an upstream that had no index gets one whose list fails', async () => {
+        offer('open', 'fern')
+        assert.deepEqual(await listed(), ['fern leaf', null])
+        offer('vendor', 'moss')
+        failing = { paths: /^\/vendor\/.*\.gz$/, answer: status(404) }
+        await later()
+        await until(async () => (await listed())[1] !== null)
+        assert.match(`${(await listed())[1]}`, /lacks the packages of vendor, open,/)
+        failing = undefined
+        await until(async () => (await listed())[1] === null)
+        assert.deepEqual(await listed(), ['fern leaf moss', null])
+      })
+
+    if (name === 'debian') {
+      it('merges a mirror that lacks one of the architectures that its Release file names', async () => {
+        offer('vendor', 'moss')
+        offer('open', 'fern')
+        const [release, list] = [`/vendor/${format.index}`, `/vendor/dists/stable/${DEBIAN_LIST}`]
+        files.set(list.replace('amd64', 'arm64'), files.get(list) ?? assert.fail())
+        files.delete(list)
+        const text = Buffer.from(files.get(release) ?? []).toString()
+        files.set(release, Buffer.from(text + text.replace('SHA256:\n', '').replace('amd64', 'arm64')))
+        assert.deepEqual(await listed(), ['fern leaf', null])
+        const arm = await ask(`dists/stable/${DEBIAN_LIST.replace('amd64', 'arm64')}`)
+        assert.match(String(gunzipSync(await arm.arrayBuffer())), /^Package: moss/)
+      })
+
+      for (const side of SIDES)
+        it(`serves its key at the ${side} while an upstream has never answered`, async () => {
+          down = 'vendor'
+          assert.match(await (await ask('key.asc', side)).text(), /^-----BEGIN PGP PUBLIC KEY BLOCK/)
+        })
+    }
 
     for (const through of ['all', 'inner'])
       it(`stops listing a member that was removed from ${through}, also while no upstream answers`, async () => {
