@@ -44,7 +44,8 @@ export function readFiles(header: RpmHeader): FileList {
 }
 
 export function* pathsOf(entries: readonly FolderEntries[] = []): Generator<string, void, undefined> {
-  for (const [folder, ...names] of entries) for (const name of names) yield folder + name
+  // Destructuring would copy up to half a million names.
+  for (const entry of entries) for (let at = 1; at < entry.length; at++) yield `${entry[0]}${entry[at]}`
 }
 
 /** Paths that other packages commonly require. Clients find them without the whole list. */

@@ -5,11 +5,11 @@ import { subjectOf } from '../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import type { Format } from '../../protocol/format.js'
-import { decodeChange } from '../../protocol/log/entry.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { Change, FileRecord, Manifest, RepositoryRecord, VersionKey } from '../../protocol/records.js'
 import type { SingleRepository } from '../../protocol/repository.js'
+import { changesIn, readLogPage } from '../database/log/entries.js'
 import { type HeldSubject, keyText, type SubjectKey } from './subject-table.js'
 
 export interface HoldingsParts {
@@ -54,12 +54,9 @@ export class Holdings {
   async *changed(from: number, to: number): AsyncIterable<HoldingsPage> {
     const { scope } = this.#record
     for (let after = from, isMore = true; isMore; ) {
-      const { rows } = await this.#parts.pool.query<{ number: string; body: Buffer | null }>(
-        `select number, body from log where scope = $1 and number > $2 and number <= $3 order by number limit ${CHANGES}`,
-        [scope, after, to],
-      )
+      const { items, isFull } = await readLogPage(this.#parts.pool, after, CHANGES, { scope, last: to })
       const touched = new Map<string, { key: VersionKey; change: Change }>()
-      for (const change of rows.flatMap(({ body }) => (body ? decodeChange(body) : []))) {
+      for (const { change } of await changesIn(items)) {
         const key = versionIn(change)
         if (key) touched.set(keyText(key), { key, change })
       }
@@ -71,8 +68,8 @@ export class Holdings {
       })
       await Promise.all(reading)
       if (touched.size > 0) yield page
-      after = Number(rows.at(-1)?.number)
-      isMore = rows.length === CHANGES
+      after = items.at(-1)?.item.number ?? to
+      isMore = isFull
     }
   }
 

@@ -1,9 +1,8 @@
 /** Reads the log as events. The log is the outbox: durable, ordered, without gaps. */
 import type pg from 'pg'
-import { decodeChange } from '../../protocol/log/entry.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { type Change, FLEET, type Position, type RepositoryRecord } from '../../protocol/records.js'
-import { readLog } from '../database/log/signer.js'
+import { changesIn, readLogPage } from '../database/log/entries.js'
 import type { RegistryEvent } from './event.js'
 import { eventsOf, type TranslationParts } from './translate.js'
 
@@ -67,11 +66,9 @@ export class EventLog {
       repository: async (scope: string) => metadata.scope(scope) ?? (await this.#removed(scope)),
       replaced: (key: string, at: number) => this.#replaced(key, at),
     }
-    const items = await readLog(pool, number, PAGE)
-    const read = items.flatMap(({ item }) =>
-      'body' in item ? [{ number: item.number, change: decodeChange(item.body) }] : [],
-    )
-    const kept = items.length < PAGE ? read : wholeRequests(read)
+    const { items, isFull } = await readLogPage(pool, number, PAGE)
+    const read = await changesIn(items)
+    const kept = isFull ? wholeRequests(read) : read
     const changes = kept.map(({ change }) => change)
     const events: RegistryEvent[] = []
     for (const [i, one] of kept.entries())

@@ -46,8 +46,9 @@ import { type LockQuestion, lockReportShape } from '../../protocol/wire/lock-sur
 import { decodeRangeAsk } from '../../protocol/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/wire/swarm.js'
 import { MOST_WANTED_LEAVES } from '../../protocol/wire/wanted.js'
+import { readLog, readLogPage } from '../database/log/entries.js'
 import { rangeLog } from '../database/log/postgres-log.js'
-import { readLog, type Signer } from '../database/log/signer.js'
+import type { Signer } from '../database/log/signer.js'
 import type { SnapshotPublisher } from '../database/log/snapshots.js'
 import type { PieceRequests } from '../storage/content/piece-requests.js'
 import { FleetBlobs, type FleetBlobsParts } from './blobs.js'
@@ -286,14 +287,19 @@ export class Fleet {
     const after = naturalNumber(query.get('after'))
     const limit = Math.min(Math.max(naturalNumber(query.get('limit')), 1), MAX_LOG_PAGE)
     const { beginnings } = this.#options.signer
-    const end = await this.#checkpoint(after, limit)
+    const { items: page } = await readLogPage(this.#options.pool, after, limit)
+    const end = await this.#checkpoint(after, page.length)
     if (!end)
       return {
         status: 200,
         headers: {},
         body: encodeBatch({ items: [], note: this.#options.signer.latest.note, beginnings }, sees),
       }
-    const items = await readLog(this.#options.pool, after, end.number - after)
+    const beyond = end.number - after - page.length
+    const items =
+      beyond > 0
+        ? page.concat(await readLog(this.#options.pool, after + page.length, beyond))
+        : page.slice(0, end.number - after)
     return {
       status: 200,
       headers: BYTES,

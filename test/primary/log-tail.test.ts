@@ -56,6 +56,21 @@ describe('the tail of the log on the primary’s disk', () => {
     assert.deepEqual(await numbersAfter(second, 1), [2, 3])
   })
 
+  it('gives back entries of megabytes and hidden entries byte for byte', async () => {
+    const tail = await LogTail.open(dir, log.fleet)
+    await add(tail, 'a')
+    const salt = Buffer.alloc(16, 7)
+    const items = [
+      { number: 2, salt, body: Buffer.alloc(2_000_002, 'seven b').subarray(1) },
+      { number: 3, leaf: Buffer.alloc(32, 9) },
+      { number: 4, salt, body: Buffer.alloc(3 * 1024 * 1024, 'five.') },
+    ]
+    await tail.add(tail.end ?? assert.fail(), { items, beginnings: ['a "note"\n'] })
+    const parts = []
+    for await (const part of (await LogTail.open(dir, log.fleet)).after(0)) parts.push(part)
+    assert.deepEqual(parts[1], { note: tail.end?.note, beginnings: ['a "note"\n'], items })
+  })
+
   it('keeps the newest entries when it is full', async () => {
     const tail = await LogTail.open(dir, log.fleet, 1)
     for (const key of ['a', 'b', 'c']) await add(tail, key)

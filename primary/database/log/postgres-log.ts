@@ -3,7 +3,8 @@ import type pg from 'pg'
 import type { ProvableLog } from '../../../protocol/log/prover.js'
 import type { RangeLog } from '../../../protocol/log/ranges.js'
 import { LogTree } from '../../../protocol/log/tree.js'
-import { readLog, type Signer } from './signer.js'
+import { readLog, readLogPage } from './entries.js'
+import type { Signer } from './signer.js'
 
 type Signing = Pick<Signer, 'latest' | 'onBatch' | 'hurry'>
 
@@ -34,7 +35,11 @@ export function rangeLog(pool: Pick<pg.Pool, 'query'>, signer: Signing): RangeLo
     },
     length: () => signer.latest.checkpoint.number,
     async *items(start, end) {
-      for (let at = start; at < end; at += PAGE) yield* await readLog(pool, at, Math.min(PAGE, end - at))
+      for (let at = start; at < end; ) {
+        const { items, isFull } = await readLogPage(pool, at, Math.min(PAGE, end - at))
+        yield* items
+        at = isFull ? at + items.length : end
+      }
     },
     tree: treeOf(pool),
     note: async (start, end) => {

@@ -9,12 +9,11 @@
 
 import type pg from 'pg'
 import type { Checkpoint } from '../../../protocol/log/checkpoint.js'
-import type { LogItem } from '../../../protocol/log/entry.js'
-import { openGroupEnd } from '../../../protocol/log/groups.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
 import { FLEET } from '../../../protocol/records.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import type { PostgresLedger } from '../postgres/ledger.js'
+import { readWholeGroups, type ScopedLogItem } from './entries.js'
 import type { SigningKeys } from './signing.js'
 import { isBefore, type LogTail, type SignedEnd } from './tail.js'
 
@@ -29,7 +28,7 @@ const READ_PAGE = 5000
 
 export interface SignedBatch {
   /** With their scopes, so that a feed can leave out what its node may not see. */
-  items: { scope: string; item: LogItem; leaf: Uint8Array }[]
+  items: ScopedLogItem[]
   checkpoint: Checkpoint
   note: string
   /** Notes that introduce new keys of the log, which sign from here on. */
@@ -232,38 +231,4 @@ export class Signer {
     if (this.#unsigned[0]?.item.number === size + 1) return [...this.#unsigned]
     return readWholeGroups(this.#pool, size, READ_PAGE)
   }
-}
-
-/** Like `readLog`, but goes beyond the limit rather than end within a group of changes. */
-export async function readWholeGroups(
-  pool: Pick<pg.Pool, 'query'>,
-  after: number,
-  limit: number,
-): Promise<SignedBatch['items']> {
-  const page = await readLog(pool, after, limit)
-  const [last, end] = [after + page.length, openGroupEnd(page.map(({ item }) => item))]
-  return end === undefined ? page : page.concat(await readLog(pool, last, end - last))
-}
-
-/** The entries after a position, in order. */
-export async function readLog(
-  pool: Pick<pg.Pool, 'query'>,
-  after: number,
-  limit: number,
-): Promise<SignedBatch['items']> {
-  const { rows } = await pool.query<{ number: string; scope: string; salt: Buffer; leaf: Buffer; body: Buffer | null }>(
-    {
-      name: 'log_read',
-      text: 'select number, scope, salt, leaf, body from log where number > $1 order by number limit $2',
-      values: [after, limit],
-    },
-  )
-  return rows.map((row) => {
-    const number = Number(row.number)
-    return {
-      scope: row.scope,
-      leaf: row.leaf,
-      item: row.body ? { number, salt: row.salt, body: row.body } : { number, leaf: row.leaf },
-    }
-  })
 }

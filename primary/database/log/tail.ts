@@ -33,6 +33,8 @@ export interface SignedEnd {
 }
 
 const MAX_FILE_BYTES = 16 * 1024 * 1024
+/** Others get their turn between the pieces of a long line. A multiple of three bytes needs no padding in Base64. */
+const PIECE = 3 * 128 * 1024
 
 export class LogTail {
   readonly #dir: string
@@ -67,13 +69,14 @@ export class LogTail {
   /** Adds a signed batch. A checkpoint without new entries is written only if it is the first of its epoch. */
   async add(end: SignedEnd, { items, beginnings }: Pick<SignedPart, 'items' | 'beginnings'>): Promise<void> {
     if (items.length > 0 || this.#end?.checkpoint.epoch !== end.checkpoint.epoch) {
-      const line = `${JSON.stringify({ note: end.note, frontier: end.frontier, beginnings, items: items.map(textOf) })}\n`
       if (this.#bytes > this.#maxBytes) {
         await rename(this.#path('tail'), this.#path('tail.old'))
         this.#bytes = 0
       }
-      await appendFile(this.#path('tail'), line, { mode: 0o600 })
-      this.#bytes += line.length
+      for (const piece of inPieces(lineOf(end, items, beginnings))) {
+        await appendFile(this.#path('tail'), piece, { mode: 0o600 })
+        this.#bytes += piece.length
+      }
     }
     this.#end = end
   }
@@ -113,9 +116,36 @@ export function isBefore(one: Position, other: Position): boolean {
 
 type ItemText = [number: number, leafOrSalt: string, body?: string]
 
-function textOf(item: LogItem): ItemText {
-  const base64 = (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64')
-  return 'leaf' in item ? [item.number, base64(item.leaf)] : [item.number, base64(item.salt), base64(item.body)]
+/** The JSON text of a batch, in parts. */
+function* lineOf(
+  { note, frontier }: SignedEnd,
+  items: readonly LogItem[],
+  beginnings: readonly string[],
+): Generator<string, void, undefined> {
+  yield `${JSON.stringify({ note, frontier, beginnings }).slice(0, -1)},"items":[`
+  for (const [i, item] of items.entries()) {
+    yield `${i === 0 ? '' : ','}[${item.number}`
+    for (const bytes of 'leaf' in item ? [item.leaf] : [item.salt, item.body]) {
+      const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+      yield ',"'
+      for (let at = 0; at < buffer.length; at += PIECE) yield buffer.toString('base64', at, at + PIECE)
+      yield '"'
+    }
+    yield ']'
+  }
+  yield ']}\n'
+}
+
+function* inPieces(parts: Iterable<string>): Generator<string, void, undefined> {
+  let piece = ''
+  for (const part of parts) {
+    if (piece.length >= PIECE) {
+      yield piece
+      piece = ''
+    }
+    piece += part
+  }
+  yield piece
 }
 
 function itemOf([number, leafOrSalt, body]: ItemText): LogItem {

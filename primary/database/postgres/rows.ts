@@ -124,7 +124,9 @@ export class PostgresRows implements Rows {
     const found = new Map<string, Tables[Table]>()
     for (const { at, value } of rows) {
       const key = keys[Number(at) - 1]
-      if (key) found.set(key.text, JSON.parse(value) as Tables[Table])
+      if (!key) continue
+      if (value.length > LARGE_ROW && pace.isDue) await pace.rest()
+      found.set(key.text, JSON.parse(value) as Tables[Table])
     }
     const head = { epoch: Number(first.epoch), number: Number(first.number) }
     this.#recent?.read(keys, found, head.number)
