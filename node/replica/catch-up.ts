@@ -5,7 +5,7 @@
  */
 import { type KnownLog, ProvedRange } from '../../protocol/log/range.js'
 import { MAX_RANGE } from '../../protocol/wire/range.js'
-import type { FetchedRange, RangeFetch } from './range-fetch.js'
+import { type FetchedRange, type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
 
 /** Number of ranges that are fetched in advance. */
@@ -30,11 +30,14 @@ export async function catchUp(
   )
   let waiting: ProvedRange[] = []
   try {
-    for (let piece = pieces.next(); piece && replica.head.number < length; piece = pieces.next())
-      for (const { range, note } of await piece) {
+    while (replica.head.number < length) {
+      const piece = await pieces.next()
+      if (!piece) break
+      for (const { range, note } of piece) {
         await replica.extend(ProvedRange.join(waiting, range), target.note, note)
         waiting = [...waiting, range].filter(({ end }) => end > replica.head.number)
       }
+    }
   } finally {
     signal.removeEventListener('abort', end)
     stop.abort()
@@ -59,16 +62,23 @@ class Pieces {
     this.#fetch = fetch
   }
 
-  next(): Promise<FetchedRange[]> | undefined {
+  async next(): Promise<FetchedRange[] | undefined> {
     while (this.#underWay.length < AHEAD && this.#start < this.#log.length) {
-      const end = Math.min(this.#start + MAX_RANGE, this.#log.length)
-      const piece = this.#fetch(this.#log, this.#start, end)
-      // Errors are handled when the range's turn comes.
-      piece.catch(() => undefined)
-      this.#underWay.push(piece)
-      this.#start = end
+      this.#underWay.push(this.#begin(this.#start))
+      this.#start = rangeEnd(this.#start, this.#log)
     }
-    return this.#underWay.shift()
+    const piece = await this.#underWay.shift()
+    const end = piece?.at(-1)?.range.end
+    // A range of large entries arrives in several pieces.
+    if (end !== undefined && end < rangeEnd(end - 1, this.#log)) this.#underWay.unshift(this.#begin(end))
+    return piece
+  }
+
+  #begin(start: number): Promise<FetchedRange[]> {
+    const piece = this.#fetch(this.#log, start, rangeEnd(start, this.#log))
+    // Errors are handled when the range's turn comes.
+    piece.catch(() => undefined)
+    return piece
   }
 
   async settled(): Promise<void> {

@@ -20,11 +20,14 @@ import {
   type Table,
   type Tables,
 } from '../../protocol/metadata/rows.js'
+import { pace } from '../../protocol/reading/pace.js'
 import type { Digest, StoredBlob } from '../../protocol/records.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 
 const CRC_CHARACTERS = 8
+/** In characters. Others get their turn between such rows. */
+const LARGE_ROW = 16 * 1024
 
 export class LevelRows implements Rows {
   readonly generation: string
@@ -65,6 +68,7 @@ export class LevelRows implements Rows {
   ): AsyncIterable<{ key: RowKey<T>; value: Tables[T] }> {
     const head = `${this.generation}\0${table}\0${scope}\0`
     for await (const [name, text] of this.#guarded(this.#db.iterator(bounds(head, scan)))) {
+      if (text.length > LARGE_ROW && pace.isDue) await pace.rest()
       const [rowName = '', sub = ''] = name.slice(head.length).split('\0')
       const key = rowKey(table, scope, rowName, sub)
       if (scan.anyCase === undefined || isInScan(key, scan)) yield { key, value: this.#open(name, text) as Tables[T] }

@@ -9,7 +9,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { RegistryError } from '../../protocol/errors.js'
-import { type LogItem, leafOf, SALT_BYTES } from '../../protocol/log/entry.js'
+import { bytesOf, type LogItem, leafOf, SALT_BYTES } from '../../protocol/log/entry.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 import { seal, unseal } from './level-rows.js'
@@ -28,6 +28,8 @@ export interface StoredNote {
 const ENTRY = 1
 const HIDDEN = 2
 const HEADER = Buffer.alloc(5)
+/** One entry can have 16 MiB, so what is read into memory ends early once it has this size. */
+const READ_BYTES = 8 * 1024 * 1024
 
 export class LogStore {
   readonly #db: Database
@@ -55,10 +57,15 @@ export class LogStore {
     }
   }
 
-  /** Entries (after, end], undefined for each that is damaged or lost. */
+  /** Entries (after, end], undefined for each that is damaged or lost. If they are large, only the first ones. */
   async held(after: number, end: number): Promise<(LogItem | undefined)[]> {
     const found = Array.from({ length: end - after }, (): LogItem | undefined => undefined)
-    for await (const item of this.#sound(after, end)) found[item.number - after - 1] = item
+    let bytes = 0
+    for await (const item of this.#sound(after, end)) {
+      found[item.number - after - 1] = item
+      bytes += bytesOf(item)
+      if (bytes >= READ_BYTES) return found.slice(0, item.number - after)
+    }
     return found
   }
 
@@ -108,8 +115,8 @@ export class LogStore {
   }
 
   /**
-   * Entries after a number, up to a checkpoint that this node verified, or up to `last` if that comes first. Returns undefined if there is
-   * nothing newer or an entry is damaged.
+   * Entries after a number, up to a checkpoint that this node verified, or up to `last` if that comes first. Large entries end
+   * at an earlier checkpoint. Returns undefined if there is nothing newer or an entry is damaged.
    */
   async tail(after: number, limit: number, last?: StoredNote): Promise<Tail | undefined> {
     try {
@@ -166,12 +173,16 @@ export class LogStore {
     const end = last && (!found || found.number > last.number) ? last : found
     if (!end || end.number <= after) return undefined
     const items: LogItem[] = []
+    let size = 0
     for await (const [key, bytes] of this.#iterate(after, end.number)) {
       const item = decode(key, bytes)
       if (item?.number !== after + items.length + 1) return undefined
       items.push(item)
+      size += bytes.length
+      const note = item.number === end.number ? end.note : size >= READ_BYTES && (await this.note(item.number))
+      if (note) return { items, note }
     }
-    return after + items.length === end.number ? { items, note: end.note } : undefined
+    return undefined
   }
 
   /** The last checkpoint within the limit, or the first one beyond it. */

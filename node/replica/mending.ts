@@ -4,12 +4,11 @@
  * this check, a peer that asks for such an entry would be the first to notice.
  */
 import { setTimeout } from 'node:timers/promises'
-import type { LogItem } from '../../protocol/log/entry.js'
+import { bytesOf } from '../../protocol/log/entry.js'
 import type { KnownLog } from '../../protocol/log/range.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
-import { MAX_RANGE } from '../../protocol/wire/range.js'
-import type { RangeFetch } from './range-fetch.js'
+import { type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
 
 export interface MendOptions {
@@ -24,24 +23,22 @@ export async function mendLog({ replica, ranges, bytesPerSecond }: MendOptions, 
   const log: KnownLog = { epoch, length, root: replica.root }
   const begunMs = performance.now()
   let [mended, read] = [0, 0]
-  for (let start = 0; start < length; start += MAX_RANGE) {
+  for (let start = 0; start < length; ) {
     signal.throwIfAborted()
-    const end = Math.min(start + MAX_RANGE, length)
+    const end = rangeEnd(start, log)
     const held = await replica.entries(start, end)
-    const lost = held.filter((item) => item === undefined).length
-    for (const { range } of lost > 0 ? await ranges.fetch(log, start, end, signal) : [])
-      await replica.mend(range, epoch)
-    mended += lost
-    read += held.reduce((sum, item) => sum + sizeOf(item), 0)
+    const fetched = held.includes(undefined) ? await ranges.fetch(log, start, end, signal) : []
+    for (const { range } of fetched) await replica.mend(range, epoch)
+    // Large entries are read and fetched a few at a time.
+    const checked = held.slice(0, (fetched.at(-1)?.range.end ?? end) - start)
+    for (const item of checked)
+      if (item) read += bytesOf(item)
+      else mended++
+    start += checked.length
     const aheadMs = (read / bytesPerSecond) * 1000 - (performance.now() - begunMs)
     await setTimeout(Math.max(0, aheadMs), undefined, { signal })
   }
   return mended
-}
-
-function sizeOf(item: LogItem | undefined): number {
-  if (!item) return 0
-  return 'leaf' in item ? item.leaf.length : item.body.length
 }
 
 const EVERY_MS = 86_400_000

@@ -4,12 +4,18 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import type { LogItem } from '../../protocol/log/entry.js'
+import { bytesOf, type LogItem } from '../../protocol/log/entry.js'
 import { type KnownLog, ProvedRange } from '../../protocol/log/range.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { deadlineBy } from '../../protocol/runtime/deadline.js'
-import { decodeRange, MAX_RANGE_ANSWER_BYTES, type RangeAnswer, type RangeAsk } from '../../protocol/wire/range.js'
+import {
+  decodeRange,
+  MAX_RANGE,
+  MAX_RANGE_ANSWER_BYTES,
+  type RangeAnswer,
+  type RangeAsk,
+} from '../../protocol/wire/range.js'
 
 /** A peer, or the primary. */
 export interface LogSource {
@@ -24,7 +30,7 @@ export interface LogSource {
 export interface RangeFetchOptions {
   /** Current sources, best first. */
   sources: () => LogSource[]
-  /** Entries [start, end) as stored here; undefined for each missing one. */
+  /** Entries [start, end) as stored here, or the first of them; undefined for each missing one. */
   held: (start: number, end: number) => Promise<(LogItem | undefined)[]>
   /** True if this node may see every repository. A source that hides an entry from it lacks or withholds it. */
   seesAll?: () => boolean
@@ -47,6 +53,8 @@ export type SourceRefusal = 'wrong' | 'silent' | 'absent'
 
 /** Concurrent requests to one source. */
 const AT_ONCE = 3
+/** One fetch ends early once its entries have this size. */
+const FETCH_BYTES = 8 * 1024 * 1024
 const DEADLINE_MS = 30_000
 const REST_MS: Record<SourceRefusal, number> = { wrong: 600_000, silent: 60_000, absent: 5_000 }
 
@@ -67,15 +75,18 @@ export class RangeFetch {
   }
 
   /**
-   * Returns entries [start, end) in order. The range has at most MAX_RANGE entries, and starts at a multiple of it. Throws `unavailable` if
-   * no source has them.
+   * Returns entries [start, end) in order; if they are large, only the first ones. `end`: the next multiple of MAX_RANGE, or the end of the
+   * log. Throws `unavailable` if no source has them.
    */
   async fetch(log: KnownLog, start: number, end: number, signal: AbortSignal): Promise<FetchedRange[]> {
     const held = await this.#options.held(start, end)
     const fetched: FetchedRange[] = []
-    for (let at = start; at < end; ) {
-      const part = await this.#part(log, at, held.slice(at - start, at - start + pieceAt(at, end)), signal)
+    for (let at = start, bytes = 0; at < start + held.length && bytes < FETCH_BYTES; ) {
+      const [whole, known] = [pieceAt(at, end), start + held.length - at]
+      const count = whole <= known ? whole : 2 ** Math.floor(Math.log2(known))
+      const part = await this.#part(log, at, held.slice(at - start, at - start + count), signal)
       fetched.push(part)
+      for (const item of part.range.items) bytes += bytesOf(item)
       at = part.range.end
     }
     return fetched
@@ -167,6 +178,11 @@ export class RangeFetch {
     if (refusal === 'wrong') this.#options.blame(name)
     if (refusal !== 'absent') this.#options.log(`A part of the log was not taken from ${name}`, error)
   }
+}
+
+/** Where the range ends that has the entry at this position. */
+export function rangeEnd(position: number, { length }: KnownLog): number {
+  return Math.min((Math.floor(position / MAX_RANGE) + 1) * MAX_RANGE, length)
 }
 
 /** Size of the largest subtree that begins here. */

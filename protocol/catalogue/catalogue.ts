@@ -45,8 +45,8 @@ const LONGEST_REST_MS = 10_000
 const PAGE = 500
 /** After this time, lists are looked for again that were not on this machine. */
 const LATE_LIST_MS = 60_000
-/** Packages that are read at the same time. At the primary, they share their queries. */
-const AT_ONCE = 32
+/** Packages that are read at the same time. At the primary, they share their queries. Each can have an entry of 16 MiB. */
+const AT_ONCE = 8
 /** If at least this many packages of a page are due, the whole page is read at once. */
 const MANY = 50
 

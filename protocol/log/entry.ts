@@ -50,6 +50,10 @@ export function decodeChange(body: Uint8Array): Change {
   return value as unknown as Change
 }
 
+export function bytesOf(item: LogItem): number {
+  return 'leaf' in item ? item.leaf.length : item.body.length
+}
+
 /** RFC 9162 section 2.1.1 leaf hash over salt || body. 32 bytes. */
 export function leafOf(item: LogItem): Uint8Array {
   if ('leaf' in item) return item.leaf

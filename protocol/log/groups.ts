@@ -38,5 +38,10 @@ export function* wholeRuns(items: readonly LogItem[], most: number): Generator<{
 }
 
 function groupEndOf(item: LogItem | undefined): number | undefined {
-  return item && 'body' in item ? decodeChange(item.body).groupEnd : undefined
+  if (!item || !('body' in item)) return undefined
+  const { buffer, byteOffset, byteLength } = item.body
+  // Few changes belong to a group, and looking for the field is much cheaper than parsing megabytes.
+  return Buffer.from(buffer, byteOffset, byteLength).includes('"groupEnd"')
+    ? decodeChange(item.body).groupEnd
+    : undefined
 }

@@ -1,7 +1,7 @@
 /** Answers requests for parts of the log (wire/range.ts) from the log on this machine: the primary's own log, or a node's copy. */
 import { RegistryError } from '../errors.js'
 import { encodeRange, MAX_RANGE_BYTES, type RangeAsk } from '../wire/range.js'
-import { decodeChange, type LogItem, leafOf } from './entry.js'
+import { bytesOf, decodeChange, type LogItem, leafOf } from './entry.js'
 import type { LogTree } from './tree.js'
 
 export interface RangeLog {
@@ -60,7 +60,7 @@ export class RangeAnswerer {
       for await (const { item, scope } of this.#log.items(from, to)) {
         if (item.number !== next + 1) break
         const shown = visible(item, scope)
-        bytes += 'leaf' in shown ? shown.leaf.length : shown.body.length
+        bytes += bytesOf(shown)
         if (bytes > MAX_RANGE_BYTES && next > start) return cut(items, start, next)
         items.push(shown)
         next++

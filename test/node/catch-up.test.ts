@@ -9,7 +9,7 @@ import { catchUp } from '../../node/replica/catch-up.js'
 import { mendLog } from '../../node/replica/mending.js'
 import { type LogSource, RangeFetch, type RangeFetchOptions } from '../../node/replica/range-fetch.js'
 import { Replica } from '../../node/replica/replica.js'
-import { leafOf } from '../../protocol/log/entry.js'
+import { bytesOf, type LogItem, leafOf } from '../../protocol/log/entry.js'
 import { Frontier } from '../../protocol/log/merkle.js'
 import { FLEET } from '../../protocol/records.js'
 import { publish, repositoryRecord } from '../contracts/metadata.js'
@@ -65,7 +65,20 @@ describe('a replica that is behind', () => {
     for (const of of ['epoch', 'number'] as const) assert.equal(one.head[of], other.head[of])
     for (let i = 0; i < COUNT; i += 97)
       assert.deepEqual(await one.state.file(record.scope, `p${i}`), await other.state.file(record.scope, `p${i}`))
-    assert.deepEqual(await one.entries(0, one.head.number), await other.entries(0, other.head.number))
+    for (let start = 0; start < one.head.number; ) {
+      const entries = await one.entries(start, one.head.number)
+      assert.deepEqual(entries, await other.entries(start, other.head.number))
+      start += entries.length
+    }
+  }
+  /** Changes the database of the node while it is closed. `keys`: those of its entries. */
+  const damage = async (change: (db: Level<string, string>, keys: string[]) => Promise<void>) => {
+    await node.close()
+    open.splice(open.indexOf(node), 1)
+    const db = new Level<string, string>(join(dir, 'node', 'records'))
+    await change(db, await db.keys({ gt: 'log', lt: 'log\u0001' }).all())
+    await db.close()
+    node = await replicaIn('node')
   }
 
   beforeEach(async () => {
@@ -130,16 +143,12 @@ describe('a replica that is behind', () => {
 
   it('finds entries that its disk lost or damaged, and fetches only those', async () => {
     await catchUp(node, fetching([honest('one', peer)]), signal)
-    await node.close()
-    open.splice(open.indexOf(node), 1)
-    const db = new Level<string, string>(join(dir, 'node', 'records'))
-    const keys = await db.keys({ gt: 'log', lt: 'log\u0001' }).all()
-    assert.equal(keys.length, COUNT + 1)
-    for (const at of [3, 4, 700, 2048]) await db.del(keys[at] ?? '')
-    const spoiled = (await db.get(keys[2500] ?? '')) ?? ''
-    await db.put(keys[2500] ?? '', spoiled.replace(/[a-f]/, 'x'))
-    await db.close()
-    node = await replicaIn('node')
+    await damage(async (db, keys) => {
+      assert.equal(keys.length, COUNT + 1)
+      for (const at of [3, 4, 700, 2048]) await db.del(keys[at] ?? '')
+      const spoiled = (await db.get(keys[2500] ?? '')) ?? ''
+      await db.put(keys[2500] ?? '', spoiled.replace(/[a-f]/, 'x'))
+    })
     const source = honest('one', peer)
     const options = { replica: node, ranges: fetching([source]), bytesPerSecond: 1e9 }
     assert.equal(await mendLog(options, signal), 5)
@@ -181,6 +190,41 @@ describe('a replica that is behind', () => {
     assert.equal(await catchUp(node, fetching([source]), signal), true)
     await equal(node, peer)
     assert.ok(source.asks.length > 4, `${source.asks.length}`)
+  })
+
+  it('holds only a few large entries at a time while it catches up, mends its log and rebuilds its rows', async () => {
+    const MIB = 1024 * 1024
+    // The large entries are 3,052 to 3,081, on both sides of the end of a range.
+    await publishMany(50, COUNT)
+    for (let i = 0; i < 30; i++) {
+      await publishMany(1, COUNT + 50 + i, MIB)
+      await node.receive([], await tell(peer))
+    }
+    const sizes: number[] = []
+    const measure = (items: readonly (LogItem | undefined)[]) =>
+      sizes.push(items.reduce((sum, item) => sum + (item ? bytesOf(item) : 0), 0))
+    const measured: Pick<RangeFetch, 'fetch'> = {
+      async fetch(...asked) {
+        const fetched = await fetching([honest('one', peer)]).fetch(...asked)
+        measure(fetched.flatMap(({ range }) => range.items))
+        return fetched
+      },
+    }
+    assert.equal(await catchUp(node, measured, signal), true)
+    await equal(node, peer)
+
+    const lost = [2050, 3052, 3060, 3061, 3071, 3072, 3080]
+    await damage(async (db, keys) => {
+      for (const at of lost) await db.del(keys[at] ?? '')
+    })
+    assert.equal(await mendLog({ replica: node, ranges: measured, bytesPerSecond: 1e12 }, signal), lost.length)
+    await equal(node, peer)
+
+    measure((await peer.tail(COUNT + 1, 5000))?.items ?? assert.fail())
+    await node.reinterpret()
+    assert.equal(node.head.number, peer.head.number)
+    assert.equal((await node.state.version(record.scope, `p${COUNT + 79}`, '1'))?.meta.length, MIB + 2)
+    assert.ok(Math.max(...sizes) < 16 * MIB, sizes.join())
   })
 
   it('gets only the leaf hashes of entries that it may not see, and still verifies the root', async () => {
