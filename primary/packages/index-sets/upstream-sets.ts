@@ -65,9 +65,10 @@ export async function readUpstreamSet(
     if (!isCurrent(path, file)) throw unavailable(`is replacing its indexes ${set}`)
     return file
   }
-  const packageLists = shortestFirst(lists).filter((path) => support.offers?.isList(path))
+  const isList = support.offers?.namesFiles ?? support.offers?.isList
+  const packageLists = shortestFirst(lists).filter((path) => isList?.(path))
   const hasDelivered = packageLists.some(isUsed)
-  // Mirrors leave out whole architectures that their documents name. A mirror that has no list at all is broken, or is being updated.
+  // Mirrors leave out whole architectures, or all but the sources, that their documents name. A mirror that has no list at all is broken, or is being updated.
   const requireAnyList = async () => {
     if (hasDelivered || packageLists.length === 0) return
     for (const path of packageLists) if (await fetchList(path).catch(ignoreMissing)) return

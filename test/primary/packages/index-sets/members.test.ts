@@ -267,6 +267,17 @@ for (const [name, format] of Object.entries(FORMATS))
         assert.match(String(gunzipSync(await arm.arrayBuffer())), /^Package: moss/)
       })
 
+      it('merges a mirror that has only sources, and the members after it', async () => {
+        offer('vendor', 'moss')
+        offer('open', 'fern')
+        const [release, sources] = [`/vendor/${format.index}`, gzipSync('Package: reed\nVersion: 1.0\n')]
+        files.delete(`/vendor/dists/stable/${DEBIAN_LIST}`)
+        files.set('/vendor/dists/stable/main/source/Sources.gz', sources)
+        const text = Buffer.from(files.get(release) ?? []).toString()
+        files.set(release, Buffer.from(`${text} ${sha256(sources)} ${sources.length} main/source/Sources.gz\n`))
+        assert.deepEqual(await listed(), ['fern leaf', null])
+      })
+
       for (const side of SIDES)
         it(`serves its key at the ${side} while an upstream has never answered`, async () => {
           down = 'vendor'
