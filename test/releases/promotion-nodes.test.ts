@@ -111,7 +111,8 @@ describe('a node that is cut off', () => {
         while (start % size !== 0 || Math.min(start + size, items.length) > cut) size /= 2
         ranges.push(await rangeOf(start, size))
       }
-      const fetch = async () => ranges
+      // The source has nothing beyond the cut.
+      const fetch = async () => ranges.splice(0)
       await catchUp(replica, { fetch }, new AbortController().signal)
     }
     return { open: () => Replica.open(options), receive }
