@@ -12,6 +12,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { SnapshotRow } from '../../protocol/log/snapshot.js'
 import {
   isInScan,
+  LARGE_ROW,
   type RowKey,
   type RowScan,
   type Rows,
@@ -26,8 +27,6 @@ import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 
 const CRC_CHARACTERS = 8
-/** In characters. Others get their turn between such rows. */
-const LARGE_ROW = 16 * 1024
 
 export class LevelRows implements Rows {
   readonly generation: string

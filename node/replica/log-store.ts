@@ -115,8 +115,8 @@ export class LogStore {
   }
 
   /**
-   * Entries after a number, up to a checkpoint that this node verified, or up to `last` if that comes first. Large entries end
-   * at an earlier checkpoint. Returns undefined if there is nothing newer or an entry is damaged.
+   * Entries after a number, up to a checkpoint that this node verified, or up to `last` if that comes first. If they are large, the result
+   * ends at an earlier checkpoint. Returns undefined if there is nothing newer or an entry is damaged.
    */
   async tail(after: number, limit: number, last?: StoredNote): Promise<Tail | undefined> {
     try {

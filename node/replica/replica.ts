@@ -234,7 +234,10 @@ export class Replica {
     return this.#records.frontier.root()
   }
 
-  /** Entries [start, end) of the log, counted from 0, as stored here; undefined for each that is damaged or lost. Large ones end early. */
+  /**
+   * Entries [start, end) of the log, counted from 0, as stored here; undefined for each that is damaged or lost. If they are large, only
+   * the first ones are returned.
+   */
   entries(start: number, end: number): Promise<(LogItem | undefined)[]> {
     return this.#records.log.held(start, end)
   }

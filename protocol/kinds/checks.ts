@@ -253,6 +253,11 @@ export function isOutage(error: unknown): error is RegistryError {
   return error instanceof RegistryError && ['unavailable', 'throttled', 'upstream'].includes(error.kind)
 }
 
+/** For `catch`: a file that the upstream does not have gives undefined, and every other error is thrown again. */
+export function ignoreMissing(error: unknown): undefined {
+  if (!(error instanceof RegistryError) || error.kind !== 'missing') throw error
+}
+
 /** For `catch`: an outage gives undefined, and every other error is thrown again. */
 export function ignoreOutage(error: unknown): undefined {
   if (!isOutage(error)) throw error

@@ -3,12 +3,11 @@
  * (primary/packages/index-sets/merging.ts). A read of a set's document asks the upstreams if that is due, and waits for the generation that
  * contains their answers.
  */
-import { RegistryError } from '../errors.js'
 import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../format/index-set.js'
 import type { VersionRecord } from '../records.js'
 import type { Repository } from '../repository.js'
 import { sourceScope } from '../snapshots/snapshot.js'
-import { AWAY, ignoreOutage, isOutage, unlessLate } from './checks.js'
+import { AWAY, ignoreMissing, ignoreOutage, isOutage, unlessLate } from './checks.js'
 import type { ListedFiles } from './listed-files.js'
 import { SILENT_MS } from './silence.js'
 
@@ -114,7 +113,7 @@ export class MergedSets {
     try {
       for (const path of this.#parts.support.documents(set)) if (await member.file(path)) return true
     } catch (error) {
-      if (!(error instanceof RegistryError) || error.kind !== 'missing') throw error
+      ignoreMissing(error)
     }
     return false
   }

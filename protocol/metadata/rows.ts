@@ -86,3 +86,6 @@ export function isInScan({ name }: RowKey, scan: RowScan): boolean {
 export function compareKeys(a: RowKey, b: RowKey): number {
   return byBytes(a.text, b.text)
 }
+
+/** In characters. A reader lets other requests have their turn between rows that are longer than this. */
+export const LARGE_ROW = 16 * 1024

@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
 import {
   isInScan,
+  LARGE_ROW,
   type RowKey,
   type RowScan,
   type Rows,
@@ -17,8 +18,6 @@ import type { RecentRows } from './recent-rows.js'
 const PAGE = 1000
 /** A page ends early with the row that brings it to this size. */
 const PAGE_BYTES = 2 * 1024 * 1024
-/** In characters. Others get their turn between such rows. */
-const LARGE_ROW = 16 * 1024
 /** Rows of one name that are read together with those of other names. */
 const FIRST_SUBS = 50
 /** Sorts after every sub, since U+10FFFF is in no version or tag. */

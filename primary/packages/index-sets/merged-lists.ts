@@ -9,13 +9,14 @@ import type {
   StoredList,
   UpstreamSet,
 } from '../../../protocol/format/index-set.js'
+import { ignoreMissing } from '../../../protocol/kinds/checks.js'
 import type { Blobs } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { StoredBlob } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { compressPiece, GZIP_HEADER, ListText, PlainText } from './list-text.js'
-import { ignoreMissing, type RecordedSet } from './upstream-sets.js'
+import type { RecordedSet } from './upstream-sets.js'
 
 export interface MergedListsParts {
   scope: string

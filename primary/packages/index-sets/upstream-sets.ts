@@ -6,6 +6,7 @@ import {
   type UpstreamIndexSupport,
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
+import { ignoreMissing } from '../../../protocol/kinds/checks.js'
 import type { Bytes, Metadata } from '../../../protocol/ports.js'
 import type { HeldFile } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
@@ -68,7 +69,7 @@ export async function readUpstreamSet(
   const isList = support.offers?.namesFiles ?? support.offers?.isList
   const packageLists = shortestFirst(lists).filter((path) => isList?.(path))
   const hasDelivered = packageLists.some(isUsed)
-  // Mirrors leave out whole architectures, or all but the sources, that their documents name. A mirror that has no list at all is broken, or is being updated.
+  // A partial mirror lacks some lists that its documents name. A mirror that has none of them is broken, or is being updated.
   const requireAnyList = async () => {
     if (hasDelivered || packageLists.length === 0) return
     for (const path of packageLists) if (await fetchList(path).catch(ignoreMissing)) return
@@ -85,11 +86,6 @@ export async function readUpstreamSet(
     return member.open(file)
   }
   return { member, documents, lists, isUsed, hasDelivered, open }
-}
-
-/** For `catch`: a file that the upstream does not have gives undefined, and every other error is thrown again. */
-export function ignoreMissing(error: unknown): undefined {
-  if (!(error instanceof RegistryError) || error.kind !== 'missing') throw error
 }
 
 function shortestFirst(lists: UpstreamSet['lists']): string[] {
