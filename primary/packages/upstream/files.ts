@@ -4,7 +4,6 @@
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
-import { contentTypeOf } from '../../../protocol/http/mime.js'
 import { Arrival } from '../../../protocol/kinds/arrival.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
@@ -18,6 +17,7 @@ import { isMutable } from './mutable.js'
 import { conditionalHeaders, contentLengthOf, GONE, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 import type { SideDocuments } from './side-documents.js'
+import { isLabelledAsPage, isNamedAsPage } from './web-page.js'
 
 export interface UpstreamFilesParts {
   requests: UpstreamRequests
@@ -135,7 +135,10 @@ export class UpstreamFiles {
     const { path } = wanted
     const promised = { ...checksumsIn(reply.headers), ...wanted.promised }
     const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, wanted) : undefined
-    const checking = verifiedBody(body, { path, size: contentLengthOf(reply), promised, beside })
+    // An upstream without listings is a folder of plain files, any of which may contain a page.
+    const mayBePage = !format.upstream?.listing || isNamedAsPage(path)
+    const pageError = mayBePage ? undefined : () => pageInsteadOf(path, reply.url)
+    const checking = verifiedBody(body, { path, size: contentLengthOf(reply), promised, beside, pageError })
     const stored = await blobs
       .write(checking, { hashes: format.hashes, limit: maxFileBytes })
       .catch((error: unknown) => {
@@ -198,9 +201,11 @@ function refusalOf(
   if (!['identity', 'gzip', 'x-gzip'].includes(headers.get('content-encoding')?.toLowerCase() ?? 'identity'))
     return invalidReply(url, 'an encoding that was not asked for')
   if (size !== undefined && size > most) return invalidReply(url, `a file of more than ${most} bytes`)
-  // A page that says "we are down for maintenance" with a 200.
-  const isPage = /^text\/html\b/i.test(headers.get('content-type') ?? '') && !contentTypeOf(path).includes('html')
-  return isPage ? invalidReply(url, `a page instead of ${path}`) : undefined
+  return isLabelledAsPage(headers) && !isNamedAsPage(path) ? pageInsteadOf(path, url) : undefined
+}
+
+function pageInsteadOf(path: string, url: URL): RegistryError {
+  return invalidReply(url, `a page instead of ${path}`)
 }
 
 /** An upstream that refuses to send a checksum file, or sends an invalid one, gives no checksum. */
