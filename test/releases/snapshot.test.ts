@@ -318,6 +318,23 @@ describe('snapshots in a fleet', () => {
     assert.match(await ask('mirror-then/pool/fern_1.0_amd64.deb'), /^404/)
   })
 
+  it('the snapshot of a Debian mirror fetches and checks the source packages that it lists', async () => {
+    const [path, dsc] = ['pool/m/moss_1.0.dsc', Buffer.from('Source: moss\nVersion: 1.0\n')]
+    const sums = `Checksums-Sha256:\n ${sha256(dsc)} ${dsc.length} moss_1.0.dsc`
+    const list = Buffer.from(`Package: moss\nVersion: 1.0\nDirectory: pool/m\n${sums}\n\n`)
+    const release = `Suite: stable\nSHA256:\n ${sha256(list)} ${list.length} main/source/Sources\n`
+    upstream.answer('/sources/dists/stable/Release', bytes(Buffer.from(release)))
+    upstream.answer('/sources/dists/stable/main/source/Sources', bytes(list))
+    for (const one of [path, 'pool/m/moss_2.0.dsc']) upstream.answer(`/sources/${one}`, bytes(Buffer.from('other')))
+    await remote('sources', 'debian')
+    await ask('sources/dists/stable/main/source/Sources')
+    await take('sources', 'sources-then')
+    assert.match(await ask(`sources-then/${path}`, {}, fleet.primaryUrl), /^502/)
+    upstream.answer(`/sources/${path}`, bytes(dsc))
+    assert.equal(await ask(`sources-then/${path}`), `200 ${dsc}`)
+    assert.match(await ask('sources-then/pool/m/moss_2.0.dsc'), /^404/)
+  })
+
   it('the snapshot of an image mirror fetches only what its manifests name', async () => {
     const stored = (folder: string, text: string, type = '') => {
       const digest = `sha256:${sha256(text)}`

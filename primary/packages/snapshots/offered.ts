@@ -47,7 +47,7 @@ export class OfferedFiles {
   ): Promise<OwningVersion | undefined> {
     const { path } = wanted
     if (mutable?.(path)) return undefined
-    if (indexSets?.offers) return this.#inIndexes(record, indexSets.offers, path)
+    if (indexSets?.offers) return this.#inIndexes(record, indexSets.offers, wanted)
     const owner = await wanted.owner()
     if (!owner) return undefined
     const isOffered = lookup
@@ -77,11 +77,19 @@ export class OfferedFiles {
     return neighbours.some((file) => file.package === name && file.version === version)
   }
 
-  async #inIndexes(record: RepositoryRecord, support: OfferSupport, path: string): Promise<OwningVersion | undefined> {
-    for (const list of await recordedLists(this.#parts.metadata, record, support)) {
+  async #inIndexes(
+    record: RepositoryRecord,
+    support: OfferSupport,
+    wanted: OriginFileRequest,
+  ): Promise<OwningVersion | undefined> {
+    const isList = support.namesFiles ?? support.isList
+    for (const list of await recordedLists(this.#parts.metadata, record, { ...support, isList })) {
       const listed = await this.#lists.fetch(list.digest, { context: () => this.#read(record, support, list) })
-      const owner = listed?.get(path)
-      if (owner !== undefined) return JSON.parse(owner) as OwningVersion
+      const found = listed?.get(wanted.path)
+      if (found === undefined) continue
+      const owner = JSON.parse(found) as OwningVersion
+      // An entry that only names files, such as that of a source package, leaves the version to the path.
+      return { ...owner, version: owner.version || ((await wanted.owner())?.version ?? '') }
     }
     return undefined
   }
@@ -91,7 +99,7 @@ export class OfferedFiles {
     const text = unpackList(list.path, await this.#parts.blobs.open(list, scope))
     for await (const entries of entriesIn(text, support.entries))
       for (const entry of entries) {
-        const { version = '', files = [] } = support.read(entry) ?? {}
+        const { version = '', files = support.filesIn?.(list.path, entry) ?? [] } = support.read(entry) ?? {}
         for (const { path, promised } of files)
           listed.set(Buffer.from(path).toString(), JSON.stringify({ version, promised }))
       }
