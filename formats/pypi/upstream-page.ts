@@ -41,7 +41,7 @@ const MAX_LINKS = 100_000
 /** `address`: the URL of the page. Links without a valid URL are skipped. Throws `invalid` and `upstream`. */
 export function parsePage(name: string, document: Uint8Array, address: URL): Page {
   const text = new TextDecoder().decode(document)
-  return /^\s*\{/.test(text) ? readJson(name, text, address) : readHtml(text, address)
+  return /^\s*\{/.test(text) ? readJson(name, text, address) : readHtml(name, text, address)
 }
 
 function readJson(name: string, text: string, address: URL): Page {
@@ -74,8 +74,13 @@ function jsonLink(entry: JsonObject, address: URL): PageLink | undefined {
 }
 
 const TAGS = new Set(['a', 'base', 'meta'])
+const DISTRIBUTION = /\.(?:whl|zip|egg|exe|msi|rpm|tar|tgz|tbz|gz|bz2|xz)$/i
+/** Indexes and web servers put these words on a page without files. */
+const HEADING = /\b(?:links for|simple index|index of|directory listing|not found)\b/i
+/** The characters of a page in which the heading is looked for. */
+const TOP = 64 * 1024
 
-function readHtml(text: string, address: URL): Page {
+function readHtml(name: string, text: string, address: URL): Page {
   const links: PageLink[] = []
   const said = new Map<string, string>()
   let base: URL | undefined
@@ -85,8 +90,21 @@ function readHtml(text: string, address: URL): Page {
     else if (tag.name === 'base') base ??= linkFrom(address, tag.attributes.get('href'))
     else said.set(tag.attributes.get('name') ?? '', tag.attributes.get('content') ?? '')
   }
-  checkApi(said.get('pypi:repository-version'))
+  const api = said.get('pypi:repository-version')
+  checkApi(api)
+  if (api === undefined && !links.some(({ file }) => DISTRIBUTION.test(file)) && !isEmptyList(name, text.slice(0, TOP)))
+    throw new RegistryError('upstream', `The upstream sent a web page that does not list the files of ${name}`)
   return { links, status: writeStatus(said.get('pypi:project-status'), said.get('pypi:project-status-reason')) }
+}
+
+/**
+ * Tells a project without files from a page about maintenance or a sign-in. A virtual repository that took such a page for an empty list
+ * would serve another member's project of the same name.
+ */
+function isEmptyList(name: string, page: string): boolean {
+  const text = page.replace(/<[^<>]*>/g, ' ')
+  if (HEADING.test(text)) return true
+  return !/<script/i.test(page) && text.split(/\s+/).every((word) => word === '' || normalName(word) === name)
 }
 
 function htmlLink({ attributes }: HtmlTag, base: URL): [PageLink] | undefined {

@@ -155,7 +155,7 @@ describe('the project page of an upstream index', () => {
   ]
   for (const url of nowhere)
     it(`skips a link to ${url.slice(0, 60)}, in both forms`, () => {
-      assert.deepEqual(parse(html(`<a href="${url}">x</a>`)).versions, [])
+      assert.deepEqual(parse(html(`<h1>Links for left-pad</h1><a href="${url}">x</a>`)).versions, [])
       assert.deepEqual(parse(json([{ filename: WHEEL, url, hashes: {} }])).versions, [])
       // A provenance URL of this kind is skipped as well, but the file stays.
       const [file] = shown(parse(json([{ filename: WHEEL, url: WHEEL, hashes: {}, provenance: url || 7 }])))
@@ -267,8 +267,10 @@ describe('the project page of an upstream index', () => {
       `<a href="${'&#1;'.repeat(many)}">`,
       '<script'.repeat(many),
       '<script>'.repeat(many),
-    ])
-      assert.deepEqual(parse(page).versions, [])
+    ]) {
+      assert.deepEqual(parse(`Links for left-pad ${page}`).versions, [])
+      assert.throws(() => parse(`Maintenance ${page}`), { kind: 'upstream' })
+    }
   })
 
   it('is requested below the index URL, or below /simple/ for a URL without a path', () => {
