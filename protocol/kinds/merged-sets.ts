@@ -50,7 +50,10 @@ export class MergedSets {
   async refresh(path: string): Promise<boolean> {
     const { build, listed } = this.#parts
     const set = this.#setOfDocument(path)
-    if (set === undefined) return false
+    if (set === undefined) {
+      await this.#buildForList(path).catch(ignoreOutage)
+      return false
+    }
     const before = await this.#notesOf(set)
     const wasLeftOut = ({ record }: Repository) => before?.leftOut?.includes(record.scope) === true
     const answers = await Promise.all(
@@ -94,6 +97,15 @@ export class MergedSets {
     for (const later of this.#remote.slice(this.#remote.indexOf(member) + 1))
       for (const set of lacking) if (await files.has(later, offers, set, path)) return true
     return false
+  }
+
+  /** Without its set, a list that is read before any document would be the upstream's own, which lacks the local packages. */
+  async #buildForList(path: string): Promise<void> {
+    const { support } = this.#parts
+    const set = support.merging?.partOf(path) && support.setOf(path)
+    if (set === undefined || (await this.#notesOf(set))) return
+    const [document] = support.documents(set)
+    if (document !== undefined) await this.refresh(document)
   }
 
   #setOfDocument(path: string): string | undefined {

@@ -12,6 +12,7 @@ import { unlessSilent } from '../../../protocol/kinds/silence.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
+import { WebPageError } from '../upstream/web-page.js'
 import type { ListText } from './list-text.js'
 import { MergedLists, type MergePlan } from './merged-lists.js'
 import type { PackageSource } from './packages.js'
@@ -120,8 +121,8 @@ export class IndexMerging {
         else absent.push(scope)
       } catch (error) {
         if (!isOutage(error)) throw error
-        // An upstream that cannot be understood does not stop the others.
-        const isWrong = error.kind === 'upstream' && !failures.has(member)
+        // An upstream that cannot be understood does not stop the others. A web page, however, is an outage.
+        const isWrong = error.kind === 'upstream' && !(error instanceof WebPageError) && !failures.has(member)
         if (isWrong) onFault(error)
         if (before?.absent?.includes(scope) && !failures.has(member)) absent.push(scope)
         else if (isWrong) leftOut.push(scope)

@@ -11,6 +11,7 @@ import type { Bytes, Metadata } from '../../../protocol/ports.js'
 import type { HeldFile } from '../../../protocol/records.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { WebPageError } from '../upstream/web-page.js'
 
 export interface RecordedSet extends UpstreamSet {
   member: SingleRepository
@@ -60,12 +61,20 @@ export async function readUpstreamSet(
   const isUsed = (path: string) => isCurrent(path, held.get(path))
   const unavailable = (reason: string) =>
     new RegistryError('unavailable', `The upstream of ${member.key} ${reason}`, { retryAfter: 2 })
-  const fetchList = async (path: string) => {
+  const fetchForm = async (path: string) => {
     const known = held.get(path)
     const file = isCurrent(path, known) ? known : await member.file(path)
     if (!isCurrent(path, file)) throw unavailable(`is replacing its indexes ${set}`)
     return file
   }
+  // Some servers send a web page for every file that they lack. It is an outage only if they have the list in no other form either.
+  const fetchList = (path: string) =>
+    fetchForm(path).catch(async (error: unknown) => {
+      for (const other of error instanceof WebPageError ? otherForms(path, lists, merging) : [])
+        if (await fetchForm(other).catch(() => undefined))
+          throw new RegistryError('missing', `The upstream of ${member.key} does not have ${path}`)
+      throw error
+    })
   const isList = support.offers?.namesFiles ?? support.offers?.isList
   const packageLists = shortestFirst(lists).filter((path) => isList?.(path))
   const hasDelivered = packageLists.some(isUsed)
@@ -86,6 +95,14 @@ export async function readUpstreamSet(
     return member.open(file)
   }
   return { member, documents, lists, isUsed, hasDelivered, open }
+}
+
+function otherForms(path: string, lists: UpstreamSet['lists'], merging: MergeSupport): string[] {
+  const { list } = merging.partOf(path) ?? {}
+  return shortestFirst(lists).filter((other) => {
+    const part = merging.partOf(other)
+    return other !== path && part?.isText === true && part.list === list
+  })
 }
 
 function shortestFirst(lists: UpstreamSet['lists']): string[] {

@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { PromisedHashes } from '../../../protocol/records.js'
-import { beginsAsPage, PAGE_HEAD_BYTES } from './web-page.js'
 
 const NAMES = ['sha512', 'sha256', 'sha1', 'md5'] as const
 const HEX_LENGTH = { sha512: 128, sha256: 64, sha1: 40, md5: 32 }
@@ -14,36 +13,39 @@ export interface ChecksumFile {
   document: Promise<Uint8Array | undefined>
 }
 
-interface ExpectedBody {
+export interface ExpectedBody {
   path: string
   size: number | undefined
   promised: PromisedHashes
   beside?: ChecksumFile | undefined
-  /** Makes the error for a body that has no checksum and is a web page. Default: such a body is accepted. */
-  pageError?: (() => RegistryError) | undefined
 }
 
 /** Throws `upstream` at the end of a body that is not as expected. */
 export async function* verifiedBody(
   body: AsyncIterable<Uint8Array>,
-  { path, size, promised, beside, pageError }: ExpectedBody,
+  { path, size, promised, beside }: ExpectedBody,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const looked = NAMES.filter((name) => promised[name] !== undefined || beside?.hash === name)
   const hashes = looked.map((name) => ({ name, hash: createHash(name) }))
   let bytes = 0
-  let head = Buffer.alloc(0)
   for await (const chunk of body) {
-    if (bytes < PAGE_HEAD_BYTES) head = Buffer.concat([head, chunk.subarray(0, PAGE_HEAD_BYTES - bytes)])
     bytes += chunk.length
     if (size !== undefined && bytes > size) break
     for (const { hash } of hashes) hash.update(chunk)
     yield chunk
   }
   if (size !== undefined && bytes !== size) throw wrong(path, 'length')
-  const all = beside ? { [beside.hash]: hexIn(await beside.document, beside.hash), ...promised } : promised
+  const all = await sumsOf(promised, beside)
   for (const { name, hash } of hashes)
     if (all[name] !== undefined && hash.digest('hex') !== all[name]) throw wrong(path, name)
-  if (pageError && NAMES.every((name) => all[name] === undefined) && beginsAsPage(head)) throw pageError()
+}
+
+export async function hasChecksum({ promised, beside }: ExpectedBody): Promise<boolean> {
+  return Object.values(await sumsOf(promised, beside)).some(Boolean)
+}
+
+async function sumsOf(promised: PromisedHashes, beside: ChecksumFile | undefined): Promise<PromisedHashes> {
+  return beside ? { [beside.hash]: hexIn(await beside.document, beside.hash), ...promised } : promised
 }
 
 /** The first hexadecimal number of the right length; checksum files differ in what else they hold. */

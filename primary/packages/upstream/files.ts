@@ -9,7 +9,7 @@ import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
 import type { FileRecord, RepositoryRecord, Step, StoredBlob } from '../../../protocol/records.js'
 import { fileUrl } from './addresses.js'
-import { type ChecksumFile, checksumsIn, verifiedBody } from './checksums.js'
+import { type ChecksumFile, checksumsIn, type ExpectedBody, hasChecksum, verifiedBody } from './checksums.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply } from './document.js'
 import { type Documents, documentOf } from './documents.js'
@@ -17,7 +17,7 @@ import { isMutable } from './mutable.js'
 import { conditionalHeaders, contentLengthOf, GONE, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 import type { SideDocuments } from './side-documents.js'
-import { isLabelledAsPage, isNamedAsPage } from './web-page.js'
+import { isLabelledAsPage, isNamedAsPage, WebPageError, watchedForPage } from './web-page.js'
 
 export interface UpstreamFilesParts {
   requests: UpstreamRequests
@@ -68,10 +68,16 @@ export class UpstreamFiles {
       reply.cancel()
       throw refusal
     }
+    const owned = { ...wanted, ...owner }
+    const format = this.#parts.requests.formatOf(repository)
+    const promised = { ...checksumsIn(reply.headers), ...owned.promised }
+    const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, owned) : undefined
+    const expected = { path: owned.path, size, promised, beside }
     return new Arrival({
       size,
-      body: reply.body,
-      take: (body) => this.#store(repository, { ...wanted, ...owner }, reply, body),
+      // An upstream without listings is a folder of plain files, any of which may contain a page.
+      body: format.upstream?.listing ? unlessPage(reply, expected) : reply.body,
+      take: (body) => this.#store(repository, owned, reply, verifiedBody(body, expected)),
       open: (file) => this.#parts.blobs.open(file, repository.scope),
     })
   }
@@ -133,18 +139,10 @@ export class UpstreamFiles {
     const { requests, blobs, metadata, documents, maxFileBytes } = this.#parts
     const format = requests.formatOf(repository)
     const { path } = wanted
-    const promised = { ...checksumsIn(reply.headers), ...wanted.promised }
-    const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, wanted) : undefined
-    // An upstream without listings is a folder of plain files, any of which may contain a page.
-    const mayBePage = !format.upstream?.listing || isNamedAsPage(path)
-    const pageError = mayBePage ? undefined : () => pageInsteadOf(path, reply.url)
-    const checking = verifiedBody(body, { path, size: contentLengthOf(reply), promised, beside, pageError })
-    const stored = await blobs
-      .write(checking, { hashes: format.hashes, limit: maxFileBytes })
-      .catch((error: unknown) => {
-        if (!(error instanceof RegistryError && error.kind === 'too_large')) throw error
-        throw invalidReply(reply.url, `a file of more than ${maxFileBytes} bytes`)
-      })
+    const stored = await blobs.write(body, { hashes: format.hashes, limit: maxFileBytes }).catch((error: unknown) => {
+      if (!(error instanceof RegistryError && error.kind === 'too_large')) throw error
+      throw invalidReply(reply.url, `a file of more than ${maxFileBytes} bytes`)
+    })
     const held = wanted.held ?? (await metadata.file(repository.scope, path))
     if (held?.digest !== stored.digest) await this.#record(repository, wanted, stored, format)
     if (isMutable(repository, format, path))
@@ -201,11 +199,26 @@ function refusalOf(
   if (!['identity', 'gzip', 'x-gzip'].includes(headers.get('content-encoding')?.toLowerCase() ?? 'identity'))
     return invalidReply(url, 'an encoding that was not asked for')
   if (size !== undefined && size > most) return invalidReply(url, `a file of more than ${most} bytes`)
-  return isLabelledAsPage(headers) && !isNamedAsPage(path) ? pageInsteadOf(path, url) : undefined
+  return isLabelledAsPage(headers) && !isNamedAsPage(path) ? new WebPageError(path, url) : undefined
 }
 
-function pageInsteadOf(path: string, url: URL): RegistryError {
-  return invalidReply(url, `a page instead of ${path}`)
+/**
+ * The body of the reply. A web page without a checksum fails, at its beginning if no checksum file is expected. That file is awaited only
+ * at the end, because its request may need the connection that this reply holds.
+ */
+async function* unlessPage(
+  { body, url }: UpstreamReply,
+  expected: ExpectedBody,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let isPage = false
+  const refuse = async () => {
+    if (isPage && !(await hasChecksum(expected))) throw new WebPageError(expected.path, url)
+  }
+  yield* watchedForPage(body, async () => {
+    isPage = !isNamedAsPage(expected.path)
+    if (!expected.beside) await refuse()
+  })
+  await refuse()
 }
 
 /** An upstream that refuses to send a checksum file, or sends an invalid one, gives no checksum. */

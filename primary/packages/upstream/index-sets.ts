@@ -16,6 +16,7 @@ import { readDocument } from './document.js'
 import type { ReplacedFiles } from './replaced-files.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
+import { beginsAsPage, WebPageError, watchedForPage } from './web-page.js'
 
 export interface UpstreamIndexSetsParts {
   requests: UpstreamRequests
@@ -259,12 +260,13 @@ export class UpstreamIndexSets {
     }
     requireFound(reply)
     const document = await readDocument(reply, maxDocumentBytes)
-    // A page that says "we are down for maintenance" names no lists, or cannot be read.
-    await blamingUpstream(reply.url, () => support.lists(path, document))
+    await blamingUpstream(reply.url, () => support.lists(path, document)).catch((error: unknown) => {
+      throw beginsAsPage(document) ? new WebPageError(path, reply.url) : error
+    })
     return document
   }
 
-  /** undefined: the upstream does not have the list with this digest, or not any more. */
+  /** undefined: the upstream does not have the list with this digest, or not any more. Throws if it sends a web page for a list of packages. */
   async #list(
     { repository, support, name }: IndexSet,
     path: string,
@@ -272,6 +274,7 @@ export class UpstreamIndexSets {
   ): Promise<StoredBlob | undefined> {
     const { requests, blobs, maxFileBytes } = this.#parts
     const places = new Set([support.lastingPath?.(path, digest) ?? path, path])
+    let page: RegistryError | undefined
     for (const place of places) {
       const url = fileUrl(requests.baseOf(repository), place)
       const reply = await requests.get(repository, { subject: name, url, headers: UNENCODED, isFile: true })
@@ -279,7 +282,10 @@ export class UpstreamIndexSets {
         reply.cancel()
         continue
       }
-      const body = verifiedBody(reply.body, { path: place, size, promised: { [hash ?? 'sha256']: digest } })
+      const watched = watchedForPage(reply.body, () => {
+        page = new WebPageError(place, reply.url)
+      })
+      const body = verifiedBody(watched, { path: place, size, promised: { [hash ?? 'sha256']: digest } })
       const hashes = [...requests.formatOf(repository).hashes, ...(hash ? [hash] : [])]
       try {
         return await blobs.write(body, { hashes, limit: maxFileBytes })
@@ -287,6 +293,7 @@ export class UpstreamIndexSets {
         if (!(error instanceof RegistryError) || error.code !== 'upstream_mismatch') throw error
       }
     }
+    if (page && (support.offers?.namesFiles ?? support.offers?.isList)?.(path)) throw page
     return undefined
   }
 

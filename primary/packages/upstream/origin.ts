@@ -2,6 +2,7 @@
  * Upstreams as the origin of the primary's remote repositories. Everything that arrives is checked, stored and committed before a client
  * has all of it; what is unchanged makes no entry in the log. The format decides which documents of the upstream are read.
  */
+import { RegistryError } from '../../../protocol/errors.js'
 import type { DocumentRequest } from '../../../protocol/format/upstream.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Arrival } from '../../../protocol/kinds/arrival.js'
@@ -128,7 +129,11 @@ export class UpstreamOrigin implements RepositoryOrigin {
       contextOf: (reply, headers) => this.#sideDocuments.contextOf(repository, name, reply, headers),
       elsewhere: (urls) => urlsElsewhere(urls, base),
     }
-    return listing.parts ? this.#wholeDocuments.check(check) : checkListing(check, this.#parts)
+    const checking = listing.parts ? this.#wholeDocuments.check(check) : checkListing(check, this.#parts)
+    return checking.catch((error: unknown) => {
+      if (error instanceof RegistryError && error.kind === 'upstream') this.#sideDocuments.forget(repository)
+      throw error
+    })
   }
 
   async #lookUp(repository: RepositoryRecord, name: string, reference: string): Promise<OriginCheck> {

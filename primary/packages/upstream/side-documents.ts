@@ -69,6 +69,11 @@ export class SideDocuments {
     return readDocument(reply, MAX_BYTES)
   }
 
+  /** Drops the remembered documents of a repository, because one of them may be what could not be understood. */
+  forget({ scope }: RepositoryRecord): void {
+    for (const key of [...this.#known.keys()]) if (key.startsWith(`${scope}\0`)) this.#known.delete(key)
+  }
+
   async #recent(
     repository: RepositoryRecord,
     name: string,

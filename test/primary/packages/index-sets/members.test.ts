@@ -80,7 +80,9 @@ const FORMATS: Record<string, IndexedFormat> = {
   },
 }
 
+const PAGE = Buffer.from('<html>We are down for maintenance</html>')
 const LIST_FAILURES: Record<string, Answer> = {
+  'a web page': bytes(PAGE),
   '503': status(503),
   '404': status(404),
   '403': status(403),
@@ -253,7 +255,56 @@ for (const [name, format] of Object.entries(FORMATS))
         assert.deepEqual(await listed(), ['fern leaf moss', null])
       })
 
+    it('leaves out the members after an upstream that sends a web page for its index', async () => {
+      offer('open', 'fern')
+      failing = { paths: /^\/vendor\//, answer: bytes(PAGE, { 'content-type': 'text/html' }) }
+      const [names, warning] = await listed()
+      assert.equal(names, 'leaf')
+      assert.match(`${warning}`, /lacks the packages of vendor, open,/)
+    })
+
     if (name === 'debian') {
+      /** Adds a list to the Release file of `vendor`, and lets the upstream deliver it. */
+      const addList = (path: string, list: Buffer) => {
+        const release = `/vendor/${format.index}`
+        files.set(`/vendor/dists/stable/${path}`, list)
+        const text = Buffer.from(files.get(release) ?? []).toString()
+        files.set(release, Buffer.from(`${text} ${sha256(list)} ${list.length} ${path}\n`))
+      }
+      const sources = gzipSync('Package: reed\nVersion: 1.0\n')
+
+      for (const side of SIDES)
+        it(`merges a list that is read at the ${side} before the Release file`, async () => {
+          offer('vendor', 'moss')
+          const list = String(gunzipSync(await (await ask(`dists/stable/${DEBIAN_LIST}`, side)).arrayBuffer()))
+          assert.deepEqual(list.match(format.namePattern)?.sort(), ['Package: leaf', 'Package: moss'])
+        })
+
+      it('does not take an upstream that sends a web page for one of its lists for a partial mirror', async () => {
+        offer('vendor', 'moss')
+        offer('open', 'fern')
+        addList('main/source/Sources.gz', sources)
+        failing = { paths: /^\/vendor\/.*Packages/, answer: bytes(PAGE) }
+        const [names, warning] = await listed()
+        assert.equal(names, 'leaf')
+        assert.match(`${warning}`, /lacks the packages of vendor, open,/)
+      })
+
+      it('merges an upstream that sends a web page for a form of a list that it lacks', async () => {
+        offer('vendor', 'moss')
+        offer('open', 'fern')
+        addList(
+          'main/binary-amd64/Packages',
+          gunzipSync(files.get(`/vendor/dists/stable/${DEBIAN_LIST}`) ?? assert.fail()),
+        )
+        for (const form of ['Packages', 'Packages.gz']) {
+          await fleet.close()
+          await openFleet()
+          failing = { paths: new RegExp(`^/vendor/.*/${form}$`), answer: bytes(PAGE) }
+          assert.deepEqual(await listed(), ['fern leaf moss', null], form)
+        }
+      })
+
       it('merges a mirror that lacks one of the architectures that its Release file names', async () => {
         offer('vendor', 'moss')
         offer('open', 'fern')
@@ -270,11 +321,8 @@ for (const [name, format] of Object.entries(FORMATS))
       it('merges a mirror that has only sources, and the members after it', async () => {
         offer('vendor', 'moss')
         offer('open', 'fern')
-        const [release, sources] = [`/vendor/${format.index}`, gzipSync('Package: reed\nVersion: 1.0\n')]
         files.delete(`/vendor/dists/stable/${DEBIAN_LIST}`)
-        files.set('/vendor/dists/stable/main/source/Sources.gz', sources)
-        const text = Buffer.from(files.get(release) ?? []).toString()
-        files.set(release, Buffer.from(`${text} ${sha256(sources)} ${sources.length} main/source/Sources.gz\n`))
+        addList('main/source/Sources.gz', sources)
         assert.deepEqual(await listed(), ['fern leaf', null])
       })
 

@@ -27,7 +27,7 @@ describe('a web page from an upstream', () => {
     usual = status(404)
     upstream = await scriptedUpstream((...request) => usual(...request))
     fleet = await MemoryFleet.open()
-    for (const format of ['rubygems', 'maven', 'generic'])
+    for (const format of ['rubygems', 'maven', 'nuget', 'generic'])
       await fleet.repository(format, format, { type: 'remote', upstream: upstream.url, metadataTtlSeconds: 0 })
   })
   afterEach(async () => {
@@ -50,7 +50,6 @@ describe('a web page from an upstream', () => {
     })
 
     it(`is not stored as a jar when the checksum file is the same page (${type})`, async () => {
-      usual = status(404)
       for (const path of [JAR, `${JAR}.sha1`]) upstream.answer(`/${path}`, bytes(PAGE, label))
       const refused = await get('maven', JAR)
       assert.equal(refused.status, 502)
@@ -60,12 +59,81 @@ describe('a web page from an upstream', () => {
     })
   }
 
+  it('is not remembered as the service index of a NuGet registry', async () => {
+    const versions = () => get('nuget', 'v3/package/moss/index.json')
+    usual = bytes(PAGE)
+    assert.equal((await versions()).status, 502)
+    const resources = [{ '@id': `${upstream.url}all/`, '@type': 'RegistrationsBaseUrl' }]
+    const leaf = { catalogEntry: { id: 'Moss', version: '1.0.0' }, packageContent: `${upstream.url}moss.nupkg` }
+    upstream.answer('/index.json', bytes(Buffer.from(JSON.stringify({ resources }))))
+    upstream.answer('/all/moss/index.json', bytes(Buffer.from(JSON.stringify({ items: [{ items: [leaf] }] }))))
+    fleet.nowMs += 10_000
+    assert.deepEqual(await (await versions()).json(), { versions: ['1.0.0'] })
+  })
+
+  describe('in place of the page of a Python project', () => {
+    /** The reply of a virtual repository whose first member gets this text, and whose second member has the project. */
+    const project = async (text: string) => {
+      for (const key of ['vendor', 'open'])
+        await fleet.repository(key, 'pypi', { type: 'remote', upstream: `${upstream.url}${key}/` })
+      await fleet.repository('pypi', 'pypi', { type: 'virtual', members: ['vendor', 'open'] })
+      upstream.answer('/vendor/moss/', bytes(Buffer.from(text), { 'content-type': 'text/html' }))
+      upstream.answer('/open/moss/', bytes(Buffer.from('<a href="moss-99.tar.gz">moss-99.tar.gz</a>')))
+      return get('pypi', 'simple/moss/')
+    }
+
+    for (const text of [
+      String(PAGE),
+      '<h1>Sign in</h1><a href="/login?next=/vendor/moss/">Continue</a>',
+      '<html><script src="/app.js"></script></html>',
+      'Service unavailable',
+    ])
+      it(`does not let a later member serve the project: ${JSON.stringify(text)}`, async () =>
+        assert.equal((await project(text)).status, 502))
+
+    for (const text of [
+      '<html><body></body></html>',
+      '<title>Moss</title>',
+      '<h1>root/all: links for moss</h1>',
+      '<h1>Index of /vendor/moss/</h1><a href="../">../</a>',
+      '<meta name="pypi:repository-version" content="1.0">Nothing here',
+      '<h1>Package not found</h1>',
+    ])
+      it(`is told from a list without files: ${text}`, async () =>
+        assert.match(await (await project(text)).text(), /moss-99\.tar\.gz/))
+  })
+
   it('is recognized when it arrives in small pieces', async () => {
     usual = (_, response) => {
       for (const byte of PAGE) response.write(Buffer.of(byte))
       response.end()
     }
     assert.equal((await get('rubygems', 'versions')).status, 502)
+  })
+
+  it('does not reach the client in place of a list when it is large', async () => {
+    usual = bytes(GEMS)
+    await (await get('rubygems', 'versions')).text()
+    usual = bytes(Buffer.concat([PAGE, Buffer.alloc(3_000_000, ' ')]))
+    fleet.nowMs += 10_000
+    assert.equal(await (await get('rubygems', 'versions')).text(), String(GEMS))
+    assert.equal(upstream.count('/versions'), 2)
+  })
+
+  it('is refused for more jars at once than the upstream gets connections', async () => {
+    usual = bytes(Buffer.concat([PAGE, Buffer.alloc(30_000, ' ')]))
+    const jars = Array.from({ length: 150 }, (_, i) => get('maven', `org/left/app/${i}/app-${i}.jar`))
+    for (const reply of await Promise.all(jars)) assert.match(await reply.text(), /a page instead of/)
+  })
+
+  it('is replaced with the setting redeploy if it was not recognized', async () => {
+    upstream.answer(`/${JAR}`, bytes(Buffer.from('We are down')))
+    await (await get('maven', JAR)).text()
+    upstream.answer(`/${JAR}`, bytes(Buffer.from('the jar')))
+    const settings = { upstream: upstream.url, metadataTtlSeconds: 0, redeploy: true }
+    await fleet.repository('maven', 'maven', { type: 'remote', ...settings })
+    fleet.nowMs += 10_000
+    assert.equal(await (await get('maven', JAR)).text(), 'the jar')
   })
 
   it('is served if it has the checksum that the upstream gives', async () => {
@@ -83,7 +151,17 @@ describe('a web page from an upstream', () => {
 })
 
 describe('the beginning of a web page', () => {
-  const pages = ['<html>', '\uFEFF\r\n <!doctype HTML PUBLIC "">', '<HTML lang="en">', '<head>', '<body>', '<h1>Down']
+  const pages = [
+    '<html>',
+    '\uFEFF\r\n <!doctype HTML PUBLIC "">',
+    '<HTML lang="en">',
+    '<head>',
+    '<body>',
+    '<h1>Down',
+    '<br/>',
+    '<!-- a\n--><html>',
+    '<?xml version="1.0"?>\n<!DOCTYPE html>',
+  ]
   const others = ['', '---\n', '<?xml version="1.0"?>', '<!-- licence --><project>', '<header>', '{"a":"<html>"}']
   for (const text of [...pages, ...others])
     it(`is ${pages.includes(text) ? '' : 'not '}seen in ${JSON.stringify(text)}`, () =>
