@@ -167,11 +167,15 @@ export class AdvisorySources {
 
 /** Returns a function that stops the counting. */
 function countInto(report: ImportReport, matcher: AdvisoryMatcher): () => void {
+  const { blockedLocal } = report
   return matcher.onAffected(({ key, type }, notes) => {
     const blocked = notes.filter(({ isBlocked }) => isBlocked)
     report.affected += notes.length
     report.blocked += blocked.length
-    for (const name of type === 'local' ? new Set(blocked.map((note) => note.package)) : [])
-      if (report.blockedLocal.length < LOCAL_TOLD) report.blockedLocal.push({ repository: key, package: name })
+    // The versions of one package may be announced in several calls.
+    for (const { package: name } of type === 'local' ? blocked : []) {
+      const isListed = blockedLocal.some((one) => one.repository === key && one.package === name)
+      if (!isListed && blockedLocal.length < LOCAL_TOLD) blockedLocal.push({ repository: key, package: name })
+    }
   })
 }

@@ -126,8 +126,11 @@ describe('advisories in a fleet', () => {
   })
 
   it("says when one's own package has the name of malware, and serves it once the name is declared", async () => {
-    await publishNpm(fleet, 'own', 'acme-billing', '1.0.0', '99.0.0')
+    await publishNpm(fleet, 'own', 'acme-billing', '1.0.0')
     assert.equal(await downloadNpm(fleet.primaryUrl, 'cache', 'acme-billing', '1.0.0'), '200')
+    // This request makes the primary note the first version, so that the import meets a known version and a new one.
+    await api('GET', 'advisories')
+    await publishNpm(fleet, 'own', 'acme-billing', '99.0.0')
     const report = await imported(fleet, 'files', [
       osv('MAL-0000-2', affected('npm', 'acme-billing', 'introduced:0')),
       osv('MAL-0000-3', affected('npm', 'acme-billing', '', { versions: ['99.0.0'] })),
