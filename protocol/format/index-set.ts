@@ -156,6 +156,11 @@ export interface OfferSupport {
   filesIn?(list: string, entry: Uint8Array): readonly { path: string; promised?: PromisedHashes }[]
 }
 
+/** Whether the file at a path of an index set is a list that names files. */
+export function isListOfFiles(offers: OfferSupport | undefined, path: string): boolean {
+  return offers?.namesFiles?.(path) ?? offers?.isList(path) ?? false
+}
+
 /** How the lists of upstreams become part of those of a virtual repository, which the primary signs. */
 export interface MergeSupport {
   /** The set that must exist before a path can be read that belongs to no set of an upstream, such as that of the public key. */

@@ -5,7 +5,7 @@
 import { LRUCache } from 'lru-cache'
 import { entriesIn } from '../catalogue/list-entries.js'
 import { easiestForm, unpackList } from '../catalogue/unpack-list.js'
-import type { OfferSupport } from '../format/index-set.js'
+import { isListOfFiles, type OfferSupport } from '../format/index-set.js'
 import type { Bytes, Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import type { HeldFile, PromisedHashes } from '../records.js'
@@ -20,7 +20,7 @@ const LIST_BYTES = 1024
 export function listsOfFiles(offers: OfferSupport, files: readonly HeldFile[]): HeldFile[] {
   const forms = new Map<string, HeldFile[]>()
   for (const file of files) {
-    if (!(offers.namesFiles?.(file.path) ?? offers.isList(file.path))) continue
+    if (!isListOfFiles(offers, file.path)) continue
     const name = file.path.replace(/\.(?:gz|xz|zst)$/, '')
     forms.set(name, [...(forms.get(name) ?? []), file])
   }

@@ -1,6 +1,7 @@
 /** Reads the index sets that remote members of a virtual repository have recorded. Only whole generations are recorded. */
 import { RegistryError } from '../../../protocol/errors.js'
 import {
+  isListOfFiles,
   isNamedList,
   type MergeSupport,
   type UpstreamIndexSupport,
@@ -75,8 +76,7 @@ export async function readUpstreamSet(
           throw new RegistryError('missing', `The upstream of ${member.key} does not have ${path}`)
       throw error
     })
-  const isList = support.offers?.namesFiles ?? support.offers?.isList
-  const packageLists = shortestFirst(lists).filter((path) => isList?.(path))
+  const packageLists = shortestFirst(lists).filter((path) => isListOfFiles(support.offers, path))
   const hasDelivered = packageLists.some(isUsed)
   // A partial mirror lacks some lists that its documents name. A mirror that has none of them is broken, or is being updated.
   const requireAnyList = async () => {

@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache'
 import { entriesIn } from '../../../protocol/catalogue/list-entries.js'
 import { recordedLists } from '../../../protocol/catalogue/offers.js'
 import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
-import type { OfferSupport } from '../../../protocol/format/index-set.js'
+import { isListOfFiles, type OfferSupport } from '../../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
@@ -82,7 +82,7 @@ export class OfferedFiles {
     support: OfferSupport,
     wanted: OriginFileRequest,
   ): Promise<OwningVersion | undefined> {
-    const isList = support.namesFiles ?? support.isList
+    const isList = (path: string) => isListOfFiles(support, path)
     for (const list of await recordedLists(this.#parts.metadata, record, { ...support, isList })) {
       const listed = await this.#lists.fetch(list.digest, { context: () => this.#read(record, support, list) })
       const found = listed?.get(wanted.path)

@@ -1,6 +1,11 @@
 import { setTimeout } from 'node:timers/promises'
 import { RegistryError } from '../../../protocol/errors.js'
-import { isNamedList, type NamedList, type UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
+import {
+  isListOfFiles,
+  isNamedList,
+  type NamedList,
+  type UpstreamIndexSupport,
+} from '../../../protocol/format/index-set.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import type { HeldFile, RepositoryRecord, Step, StoredBlob, VersionRecord } from '../../../protocol/records.js'
@@ -293,7 +298,7 @@ export class UpstreamIndexSets {
         if (!(error instanceof RegistryError) || error.code !== 'upstream_mismatch') throw error
       }
     }
-    if (page && (support.offers?.namesFiles ?? support.offers?.isList)?.(path)) throw page
+    if (page && isListOfFiles(support.offers, path)) throw page
     return undefined
   }
 
