@@ -4,6 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type Profiler, Session } from 'node:inspector'
+import { pathToFileURL } from 'node:url'
 import { threadId } from 'node:worker_threads'
 
 /** Known without the environment, of which some tests hand on only a part. */
@@ -13,12 +14,18 @@ const product = ['protocol', 'formats', 'primary', 'node', 'admin', 'deploy'].ma
 /** The bundled program: the product and its dependencies. */
 const bundles = `${dist}program/`
 
-const session = new Session()
-session.connect()
-session.post('Profiler.enable')
-session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: true })
-// Answered before `post` returns.
-process.on('exit', () => session.post('Profiler.takePreciseCoverage', (_, taken) => write(taken.result)))
+/** Counting slows a process down. It would be wasted on npm, and on the programs of test/support, which tests mostly kill. */
+const main = pathToFileURL(process.argv[1] ?? '').href
+if (main.startsWith(dist) && !main.startsWith(`${dist}test/support/`)) count()
+
+function count(): void {
+  const session = new Session()
+  session.connect()
+  session.post('Profiler.enable')
+  session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: true })
+  // The answer arrives before `post` returns.
+  process.on('exit', () => session.post('Profiler.takePreciseCoverage', (_, taken) => write(taken.result)))
+}
 
 function write(scripts: Profiler.ScriptCoverage[]): void {
   const own = scripts.filter(({ url }) => product.some((start) => url.startsWith(start)))

@@ -19,8 +19,8 @@ export function countCoverage({ isContinued }: { isContinued: boolean }): NodeJS
   return { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${preload}`.trim() }
 }
 
-/** The command that reports the coverage. `isEnforced`: it ends with 1 when too few lines are covered. */
-export function coverageReport({ isEnforced }: { isEnforced: boolean }): string[] {
+/** The command that reports the coverage. It ends with 1 when too few lines are covered. */
+export function coverageReport(): string[] {
   writeFileSync(join(counted, 'source-maps.json'), JSON.stringify(sourceMaps()))
   return [
     join(root, 'node_modules', 'c8', 'bin', 'c8.js'),
@@ -30,7 +30,8 @@ export function coverageReport({ isEnforced }: { isEnforced: boolean }): string[
     '--exclude-after-remap',
     '--extension=.ts',
     ...PRODUCT.map((name) => `--include=${name}/**`),
-    ...(isEnforced ? ['--check-coverage', `--lines=${LEAST_LINES_PERCENT}`] : []),
+    '--check-coverage',
+    `--lines=${LEAST_LINES_PERCENT}`,
     '--branches=0',
     '--functions=0',
     '--statements=0',

@@ -1,7 +1,8 @@
 /**
  * `npm test`, after the build: runs the quick tests, the long ones (`--rest`), all of them (`--all`), or the files whose path has one of the
  * words. `--changed [REVISION]` chooses those of them that a change can break. A run of all quick or all long tests also checks types, counts
- * covered lines, and looks for the tests' secrets in the logs. Ends with 1 when anything of that fails.
+ * covered lines, and looks for the tests' secrets in the logs. A run with the long tests reports the coverage. Ends with 1 when anything of
+ * that fails.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -95,7 +96,8 @@ async function run(): Promise<boolean> {
   if ((isWhole || values.changed) && !isRest && !(await succeeds([COMPILER, '--noEmit', '-p', root]))) return false
   const isPassed = summarize(await runTests()) && !stop.signal.aborted
   if (!isWhole || stop.signal.aborted) return isPassed
-  const isCovered = await succeeds(coverageReport({ isEnforced: isAll || isRest }))
+  // The quick tests only count, and leave the report to a run of the long ones.
+  const isCovered = !(isAll || isRest) || (await succeeds(coverageReport()))
   return isWithoutLeaks() && isCovered && isPassed
 }
 
