@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
 import { program } from './client.js'
 
-export const CHROMIUM = program('chromium')
+const HEADLESS_SHELL = program('chromium-headless-shell')
+/** The shell is the same engine without the windows of a browser, and needs less processor time. */
+export const CHROMIUM = HEADLESS_SHELL.command ? HEADLESS_SHELL : program('chromium')
 const DEADLINE_MS = 600_000
 
 export async function openBrowser(): Promise<Browser> {
