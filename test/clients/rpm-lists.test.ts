@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
+import { after, before, describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { LISTS, type ListName, writeEntry } from '../../formats/rpm/lists.js'
 import { RpmReader } from '../../formats/rpm/reader.js'
@@ -68,8 +68,11 @@ true
 
 const skip = missing(rpmbuild).skip || missing(createrepo).skip
 
-describe('the lists of an RPM repository', { skip }, async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'cairn-rpm-'))
+describe('the lists of an RPM repository', { skip }, () => {
+  let folder: string
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'cairn-rpm-'))
+  })
   after(() => rm(folder, { recursive: true, force: true }))
 
   it('have the same entries as those of createrepo_c', async () => {

@@ -3,7 +3,7 @@
  * memory. The upstream of a remote repository is the hosted one, over HTTP.
  */
 import assert from 'node:assert/strict'
-import { after, describe, it } from 'node:test'
+import { after, before, describe, it } from 'node:test'
 import { type Listening, serve } from '../../protocol/http/server.js'
 import { MemoryFleet, PASSWORD } from '../support/memory-fleet.js'
 import { ORIGIN } from '../support/request.js'
@@ -19,23 +19,31 @@ for (const script of scripts) {
     const isRemote = type.endsWith('remote')
     if (isRemote && script.upstream === undefined) continue
     for (const side of SIDES) {
-      describe(`${script.format}, ${type}, ${side}`, async () => {
-        const fleet = await MemoryFleet.open()
-        const upstream = isRemote ? await front(fleet) : undefined
+      describe(`${script.format}, ${type}, ${side}`, () => {
+        let fleet: MemoryFleet
+        let upstream: Listening | undefined
+        let place: Place
+        before(async () => {
+          fleet = await MemoryFleet.open()
+          upstream = isRemote ? await front(fleet) : undefined
+          place = await placeIn(fleet, script, type, { side: side === 'primary' ? side : 'node', upstream })
+        })
         after(async () => {
           await upstream?.close({ graceMs: 0 })
           await fleet.close()
         })
-        const place = await placeIn(fleet, script, type, { side: side === 'primary' ? side : 'node', upstream })
+        const run = (kind: string, steps: Step[]): void => {
+          for (const step of steps) it(`${kind}: ${step.name}`, () => step.run(place))
+        }
         const reads = script.reads.filter(({ hosted }) => !(isRemote && hosted))
-        run('write', script.writes, place)
+        run('write', script.writes)
         // A node only holds what clients have requested from it before.
-        if (isRemote && side === 'node cut off') run('fetch', reads, place)
+        if (isRemote && side === 'node cut off') run('fetch', reads)
         it('sets the link to the primary', () => {
           fleet.cutOff = side === 'node cut off'
         })
-        run('read', reads, place)
-        if (side === 'node cut off' && !isRemote) run('refuse', script.refusals, place)
+        run('read', reads)
+        if (side === 'node cut off' && !isRemote) run('refuse', script.refusals)
         it('no request failed for an internal reason', () =>
           assert.deepEqual(
             fleet.failures.filter((error) => !isCutOff(error)),
@@ -44,10 +52,6 @@ for (const script of scripts) {
       })
     }
   }
-}
-
-function run(kind: string, steps: Step[], place: Place): void {
-  for (const step of steps) it(`${kind}: ${step.name}`, () => step.run(place))
 }
 
 /** Serves the primary as an upstream of its own remote repositories. */

@@ -17,6 +17,8 @@ import type { FileReport } from './reporter.js'
 const AT_ONCE = { quick: 3 * availableParallelism(), long: 2 * availableParallelism() }
 /** Tells only a hang, on the slowest machine too. */
 const TIMEOUT_MS = 1_800_000
+/** A whole fleet runs in each process. With four times the usual room for new objects, it collects garbage less often. */
+const YOUNG_HEAP = '--max-semi-space-size=64'
 const MOST_OUTPUT = 20_000
 /** Files in these folders share processes. */
 const SHARING = ['admin/', 'formats/', 'node/', 'primary/', 'protocol/']
@@ -41,7 +43,7 @@ export async function runFiles(files: string[], { env, stop, onEnd }: TestRun): 
   }
   const runProcess = async (path: string, members: string[]): Promise<FileReport[]> => {
     const reporter = [`--test-reporter=${urlOf('reporter')}`, `--test-reporter-destination=${path}`]
-    const child = spawn(process.execPath, [...reporter, fileURLToPath(urlOf('together')), ...members], {
+    const child = spawn(process.execPath, [YOUNG_HEAP, ...reporter, fileURLToPath(urlOf('together')), ...members], {
       cwd: packageRoot(),
       env,
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -4,7 +4,9 @@
  */
 import { after, describe } from 'node:test'
 import { chargeTo } from './processor-time.js'
+import { findPromiseTracking } from './promise-tracking.js'
 
+const endTracking = findPromiseTracking()
 let start = (): void => undefined
 const ready = new Promise<void>((resolve) => {
   start = resolve
@@ -18,4 +20,5 @@ for (const file of process.argv.slice(2))
     })
   })
 chargeTo('loading')
+endTracking()
 start()
