@@ -1,28 +1,20 @@
-/** Runs test files in processes, several at a time. Small files share one, since loading the program takes longer than their tests. */
+/** Runs test files in processes, several at a time. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
-import { availableParallelism, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
 import { warningsOf } from './leaks.js'
-import { isLong } from './long.js'
+import { planOf } from './plan.js'
 import type { FileReport } from './reporter.js'
 
-/**
- * More than there are processors: much of a test's time is spent waiting. Long tests start many processes each, and too many of those
- * make the product miss its own deadlines.
- */
-const AT_ONCE = { quick: 3 * availableParallelism(), long: 2 * availableParallelism() }
 /** Tells only a hang, on the slowest machine too. */
-const TIMEOUT_MS = 1_800_000
+const TIMEOUT_MS = 2_700_000
 /** A whole fleet runs in each process. With four times the usual room for new objects, it collects garbage less often. */
 const YOUNG_HEAP = '--max-semi-space-size=64'
 const MOST_OUTPUT = 20_000
-/** Files in these folders share processes. */
-const SHARING = ['admin/', 'formats/', 'node/', 'primary/', 'protocol/']
-const MOST_IN_PROCESS = 24
 
 export interface TestRun {
   env: NodeJS.ProcessEnv
@@ -34,7 +26,8 @@ export interface TestRun {
 /** Files by their path below `dist/test`. */
 export async function runFiles(files: string[], { env, stop, onEnd }: TestRun): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'cairn-reports-'))
-  const waiting = plan(files).map((members, at) => ({ members, path: join(folder, String(at)) }))
+  const { groups, atOnce } = planOf(files)
+  const waiting = groups.map((members, at) => ({ members, path: join(folder, String(at)) }))
   const runNext = async (): Promise<void> => {
     const next = stop.aborted ? undefined : waiting.shift()
     if (!next) return
@@ -66,26 +59,16 @@ export async function runFiles(files: string[], { env, stop, onEnd }: TestRun): 
     if (unfinished !== undefined || (code !== 0 && reports.every(({ failures }) => failures.length === 0)))
       reports.push(withoutReport(unfinished ?? members.join(' '), `The process ended with ${signal ?? code}.`))
     // Only a failure makes it worth reading what the product and its clients wrote.
-    if (reports.some(({ failures }) => failures.length > 0)) process.stdout.write(output + warningsOf(child.pid))
+    if (reports.some(({ failures }) => failures.length > 0))
+      process.stdout.write(`A test failed in the process of ${members.join(' ')}\n${output}${warningsOf(child.pid)}`)
     return reports
   }
-  await Promise.all(Array.from({ length: files.every(isLong) ? AT_ONCE.long : AT_ONCE.quick }, runNext))
+  await Promise.all(Array.from({ length: atOnce }, runNext))
   await rm(folder, { recursive: true, force: true })
 }
 
 function urlOf(module: string): string {
   return new URL(`./${module}.js`, import.meta.url).href
-}
-
-/** The files of each process: long ones alone and first, so that none of them runs on by itself at the end. */
-function plan(files: string[]): string[][] {
-  const long = files.filter(isLong)
-  const sharing = files.filter((file) => !isLong(file) && SHARING.some((folder) => file.startsWith(folder)))
-  const alone = files.filter((file) => !long.includes(file) && !sharing.includes(file))
-  const shared = Math.ceil(sharing.length / MOST_IN_PROCESS)
-  // Neighbours are of a kind and take equally long, so each process gets some of each.
-  const together = Array.from({ length: shared }, (_, index) => sharing.filter((_, at) => at % shared === index))
-  return [...long.map((file) => [file]), ...together, ...alone.map((file) => [file])]
 }
 
 /** A process that ended early may have written none, or only some. */
