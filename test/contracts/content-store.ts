@@ -71,7 +71,8 @@ export function contentStoreContract(name: string, make: () => Promise<StoreSubj
         await subject.blobs.delete(stored.digest)
         assert.deepEqual(await subject.blobs.write(chunked(bytes), { limit: size, expected: stored }), stored)
         assertSame(await collect(subject.blobs.unverified(stored.digest)), bytes)
-        const other = randomBytes(size + 1)
+        // A single random byte could be a blob of another test.
+        const other = randomBytes(size + 16)
         const refused = subject.blobs.write(chunked(other), { limit: LIMIT, expected: stored })
         await assert.rejects(refused, { kind: 'corrupt' })
         assert.equal(await subject.blobs.has(sha256(other)), false)
