@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, it } from 'node:test'
+import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
 import { Level } from 'level'
 import { catchUp } from '../../node/replica/catch-up.js'
 import { mendLog } from '../../node/replica/mending.js'
@@ -22,6 +22,7 @@ const record = repositoryRecord('repo')
 const signal = new AbortController().signal
 
 describe('a replica that is behind', () => {
+  let root: string
   let dir: string
   let ledger: MemoryLedger
   let log: SignedLog
@@ -31,13 +32,15 @@ describe('a replica that is behind', () => {
   let node: Replica
   let blamed: string[]
 
-  const replicaIn = async (name: string) => {
-    const replica = await Replica.open({
-      dir: join(dir, name),
+  const openAt = (path: string) =>
+    Replica.open({
+      dir: path,
       fleet: log.fleet,
       publicKey: log.publicKey,
       onAlarm: (sentence) => alarms.push(sentence),
     })
+  const replicaIn = async (name: string) => {
+    const replica = await openAt(join(dir, name))
     open.push(replica)
     return replica
   }
@@ -81,21 +84,34 @@ describe('a replica that is behind', () => {
     node = await replicaIn('node')
   }
 
-  beforeEach(async () => {
-    dir = await mkdtemp(join(tmpdir(), 'cairn-catch-up-'))
+  const writeLog = async () => {
     ledger = await MemoryLedger.open()
     log = new SignedLog(ledger)
-    blamed = []
-    alarms.length = 0
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'repo', record }], by: 'admin' })
     await publishMany(COUNT)
-    peer = await replicaIn('peer')
+    peer = await openAt(await mkdtemp(join(root, 'peer-')))
+    await tell(peer)
+  }
+
+  before(async () => {
+    root = await mkdtemp(join(tmpdir(), 'cairn-catch-up-'))
+    await writeLog()
+  })
+  beforeEach(async () => {
+    // Most tests only read the log and the peer, and leave them to the next one.
+    if (ledger.log.length > COUNT + 1) await peer.close().then(writeLog)
+    dir = await mkdtemp(join(root, 'test-'))
+    blamed = []
+    alarms.length = 0
     node = await replicaIn('node')
-    await node.receive([], await tell(peer))
+    await node.receive([], peer.target?.note ?? assert.fail())
   })
   afterEach(async () => {
     for (const replica of open.splice(0)) await replica.close()
-    await rm(dir, { recursive: true })
+  })
+  after(async () => {
+    await peer.close()
+    await rm(root, { recursive: true })
   })
 
   it('fetches the log in ranges from several sources, and then serves it to others', async () => {

@@ -627,6 +627,11 @@ const CBC = 'http://www.w3.org/2001/04/xmlenc#aes256-cbc'
 const same = { kind: 'invalid', code: 'saml_refused', message: REFUSED }
 
 async function world(changes: object = {}, nowMs: () => number = Date.now) {
+  // Making an RSA key takes about a second, so each provider inherits the key of the one before.
+  const { rows: ownKeys } = await database.pool.query({
+    text: "select own_certificate, own_key from identity_provider where key = 'corp'",
+    rowMode: 'array',
+  })
   await database.pool.query('truncate identity, identity_provider, password, refresh_token, console_session')
   const settings = { issuer: ISSUER, metadata: idpMetadata(ISSUER, IDP, [keys.certificate]) }
   const trail: { who: string; action: string; outcome: string; detail: unknown }[] = []
@@ -657,6 +662,8 @@ async function world(changes: object = {}, nowMs: () => number = Date.now) {
     enabled: true,
     settings: { ...settings, ...changes },
   })
+  for (const own of ownKeys)
+    await database.pool.query('update identity_provider set own_certificate = $1, own_key = $2', own)
   return {
     providers: first.providers,
     trail,
