@@ -1,6 +1,6 @@
 // `build.mjs FOLDER`: builds the program, and every source as a module of its own for tests and benches. The program is bundled with the
 // packages that it uses, since loading two thousand small files takes longer than everything else in a start. What is imported only when it
-// is needed stays in files of its own.
+// is needed stays in files of its own. With `--only-program` after the folder, the modules are left out, which halves the time.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -54,7 +54,7 @@ const common = {
   logLevel: 'warning',
 }
 
-await build({ ...common, entryPoints: files, outbase: '.' })
+if (process.argv[3] !== '--only-program') await build({ ...common, entryPoints: files, outbase: '.' })
 const { metafile } = await build({
   ...common,
   entryPoints: Object.fromEntries(Object.entries(PROGRAMS).filter(([, source]) => existsSync(join(root, source)))),

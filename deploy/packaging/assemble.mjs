@@ -22,7 +22,7 @@ const copy = (from, names) => {
 mkdirSync(folder)
 const work = mkdtempSync(join(tmpdir(), 'cairn-build-'))
 try {
-  run(process.execPath, ['deploy/build.mjs', join(work, 'dist')], root)
+  run(process.execPath, ['deploy/build.mjs', join(work, 'dist'), '--only-program'], root)
   run(process.execPath, ['deploy/packaging/complete.mjs', join(work, 'dist')], root)
   const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   for (const name of files.map((pattern) => pattern.replace('/**', '')).filter((name) => name !== 'dist/types'))
