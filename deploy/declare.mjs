@@ -15,6 +15,7 @@ try {
   const compilerOptions = {
     declaration: true,
     emitDeclarationOnly: true,
+    incremental: false,
     outDir: all,
     typeRoots: [join(root, 'node_modules', '@types')],
   }
