@@ -185,7 +185,7 @@ describe('Python packages through a remote repository', { skip }, () => {
 })
 
 function pipInstall(url: string, target: string, name: string): string[] {
-  return ['install', '--no-input', '--index-url', url, '--target', target, name]
+  return ['install', '--no-input', '--no-compile', '--index-url', url, '--target', target, name]
 }
 
 function uvInstall(url: string, target: string, name: string): string[] {
