@@ -63,7 +63,9 @@ describe('https', () => {
       onTlsFault: (error) => failures.push(error),
     })
     await read(listening.port, '/')
-    await writeFile(files.certFile, 'not a certificate')
+    // A file that is written in place is empty at first, which would be a second fault.
+    await writeFile(`${files.certFile}.new`, 'not a certificate')
+    renameSync(`${files.certFile}.new`, files.certFile)
     await until(async () => failures.length > 0)
     await new Promise((resolve) => setTimeout(resolve, 100))
     assert.equal(failures.length, 1)
