@@ -60,7 +60,7 @@ describe('regions with hubs', () => {
     return ((await metric(fleet.primary, 'cairn_fleet_blob_bytes_total')) - before) / BYTES
   }
 
-  it('who writes at a node without a feed reads it there at once, and soon everywhere, from about one copy', async () => {
+  it('an upload at a node without a feed is readable there at once, and reaches all nodes from about one copy', async () => {
     // Nodes rightly turn to the primary while a busy machine pauses their peers, so there are several tries.
     const copies: number[] = []
     for (const name of ['one', 'second', 'third', 'fourth']) {
