@@ -1,7 +1,6 @@
 /** Groups I, J and K of the bad inputs for all formats except npm, then H11 and J10, sent to a primary and a node that run as processes. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { sha256 } from '../support/book.js'
 import { chart } from '../support/chart.js'
 import { crateOf, publishBody } from '../support/crate.js'
@@ -209,8 +208,6 @@ describe('bad inputs of every format', () => {
     it(`${side}: ${what}`, async () => {
       const name = `bad-${sha256(Buffer.from(format + what)).slice(0, 12)}`
       const sent = made(name)
-      // Creating the body may take so long that the other side has closed the connection.
-      await setImmediate()
       let reply = await send(at[side], sent)
       // A refusal can break off a request that is still on its way from the node to the primary.
       for (let again = 0; reply.status === 503 && again < MOST_REPEATED; again++) reply = await send(at[side], sent)

@@ -3,9 +3,12 @@
  * first test waits until all files are loaded, which blocks the process for seconds.
  */
 import { after, describe } from 'node:test'
+import { setGlobalDispatcher } from 'undici'
+import { FreshConnections } from './connections.js'
 import { chargeTo } from './processor-time.js'
 import { findPromiseTracking } from './promise-tracking.js'
 
+setGlobalDispatcher(new FreshConnections())
 const endTracking = findPromiseTracking()
 let start = (): void => undefined
 const ready = new Promise<void>((resolve) => {
