@@ -6,7 +6,7 @@
  *    nodes. Add a file to `test/formats/bare-files.test.ts`.
  * 3. Add the routes' parameters to `test/access/routes.ts`, a real client to `test/every-format.test.ts`, and a test of everything that the
  *    client can do to `test/clients/`.
- * 4. Write the page `formats/NAME.md` with the marks `client` and `end`. `node dist/test/support/manual-screens.js` writes the lines of the
+ * 4. Write the page `admin/manual/clients/NAME.md` with the marks `client` and `end`. `node dist/test/support/manual-screens.js` writes the lines of the
  *    client between them.
  */
 import type { Format } from '../protocol/format.js'

@@ -108,7 +108,7 @@ describe('the manual', () => {
   })
 
   it('describes every setting once', () => {
-    const lines = pageAt('deploy/settings.md').text.split('\n')
+    const lines = pageAt('admin/manual/reference/settings.md').text.split('\n')
     const wrong = KEYS.map(variableOf).filter(
       (name) => lines.filter((line) => line.startsWith(`- \`${name}\` (`)).length !== 1,
     )

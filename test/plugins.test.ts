@@ -68,7 +68,7 @@ describe('plugins of a registry', () => {
   const first = (name: string, more: object = {}) => ({ name, version: '1.0.0', ...more })
 
   it("the manual's recipe refuses a package with a sentence that npm prints", async () => {
-    const manual = await readFile(join(packageRoot(), 'primary', 'plugins', 'plugins.md'), 'utf8')
+    const manual = await readFile(join(packageRoot(), 'admin/manual/protection/plugins.md'), 'utf8')
     const [, file = '', source = '', command = ''] = /cat > (\S+) <<'END'\n(.*?)END\ncairn (.*?)\n/s.exec(manual) ?? []
     await writeFile(join(fleet.dir, file), source)
     assert.match((await program(command.split(' '))).err, /It wants to:\n +- See new versions.*add --yes/s)

@@ -16,7 +16,7 @@ import { NPM } from './installers.js'
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 const PIP = ofPython('pip')
 const SHELL = program('sh')
-const PAGE = await readFile(join(packageRoot(), 'primary', 'who-uses', 'bad-day.md'), 'utf8')
+const PAGE = await readFile(join(packageRoot(), 'admin/manual/protection/bad-day.md'), 'utf8')
 const LINES = [...PAGE.matchAll(/```sh\n(.*?)```/gs)].flatMap(([, block = '']) => block.trim().split('\n'))
 /** The bad version is old enough to get in. The last one is young, and newer than the day that the page names. */
 const PUBLISHED = {

@@ -1,5 +1,5 @@
 /**
- * The commands of deploy/install.md for npm, pasted into a shell with a fresh clone. The installed program runs and serves after the clone
+ * The commands of admin/manual/first-steps/install.md for npm, pasted into a shell with a fresh clone. The installed program runs and serves after the clone
  * is gone, and so does a format module. npm downloads from the registry that this machine is set to use.
  */
 import assert from 'node:assert/strict'
@@ -41,7 +41,7 @@ let machineSettings: string
 
 before(async () => {
   dir = await mkdtemp(join(tmpdir(), 'cairn-package-'))
-  const page = await readFile(join(packageRoot(), 'deploy', 'install.md'), 'utf8')
+  const page = await readFile(join(packageRoot(), 'admin/manual/first-steps/install.md'), 'utf8')
   const [inClone = '', fromGit = ''] = [...page.matchAll(/^```sh\n(npm pack[^`]+)/gm)].map(([, block]) => block)
   origin = join(dir, 'origin')
   manual = { inClone, fromGit: fromGit.replace('URL', `file://${origin}`) }

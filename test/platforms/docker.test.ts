@@ -1,4 +1,4 @@
-/** The image, run as deploy/install.md says, and with the least that a strict platform grants. The tests build on each other. */
+/** The image, run as admin/manual/first-steps/install.md says, and with the least that a strict platform grants. The tests build on each other. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { chmod, readFile } from 'node:fs/promises'

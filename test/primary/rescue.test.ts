@@ -357,7 +357,7 @@ describe('parcels of the escrow', () => {
     )
     const listed = [...CARRIED, ...REBUILT, ...Object.values(LOST).flat()]
     assert.deepEqual(listed.sort(), rows.map(({ tablename }) => tablename).sort())
-    const manual = await readFile(join(packageRoot(), 'primary/backups/rescue.md'), 'utf8')
+    const manual = await readFile(join(packageRoot(), 'admin/manual/operating/rescue.md'), 'utf8')
     for (const words of Object.keys(LOST)) assert.ok(manual.includes(words), words)
   })
 

@@ -21,7 +21,7 @@ before(async () => {
 after(() => staged?.fleet.close())
 
 it('the page leads from three repositories to a rollback', { skip }, async () => {
-  const page = await readFile(join(packageRoot(), 'primary/releases/promotion.md'), 'utf8')
+  const page = await readFile(join(packageRoot(), 'admin/manual/repositories/promotion.md'), 'utf8')
   const blocks = [...page.matchAll(/^```sh\n(.*?)\n```/gms)].map(([, block = '']) => block.split('\n'))
   const [setUp, toStaging, approve, toProduction, rollBack, ...others] = blocks
   assert.deepEqual(others, [])

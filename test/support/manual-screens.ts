@@ -1,5 +1,5 @@
 /**
- * The parts of the manual that are made from the program: the lines of one client in each page formats/NAME.md, and the lists of settings.
+ * The parts of the manual that are made from the program: the lines of one client in the page of each format, and the lists of settings.
  * Run as a program, it writes them anew: node dist/test/support/manual-screens.js
  */
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -27,8 +27,8 @@ export interface ManualScreen {
 
 export function manualScreens(): ManualScreen[] {
   return [
-    ...formats.map((format) => pageWith(`formats/${format.name}.md`, 'client', clientLines(format))),
-    pageWith('deploy/settings.md', 'settings', settingLists()),
+    ...formats.map((format) => pageWith(`admin/manual/clients/${format.name}.md`, 'client', clientLines(format))),
+    pageWith('admin/manual/reference/settings.md', 'settings', settingLists()),
   ]
 }
 
@@ -46,7 +46,7 @@ function clientLines({ name, clients }: Format): string {
   const [first, ...others] = clients?.(target) ?? []
   const blocks = blocksOf(first ? [first] : []).map(({ language, text }) => `\`\`\`${language}\n${text}\n\`\`\`\n`)
   const rest = others.map(({ client }) => client).join(', ')
-  return [...blocks, ...(rest === '' ? [] : [`[Other clients](README.md#other-clients): ${rest}\n`])].join('\n')
+  return [...blocks, ...(rest === '' ? [] : [`[Other clients](overview.md#other-clients): ${rest}\n`])].join('\n')
 }
 
 function settingLists(): string {
