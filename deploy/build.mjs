@@ -22,7 +22,7 @@ const PROGRAMS = {
   'program/format': 'deploy/format-modules/format.ts',
   'program/format-hooks': 'deploy/format-modules/format-hooks.ts',
   'program/scrypt-worker': 'primary/people/accounts/scrypt-worker.ts',
-  'program/plugin-worker': 'primary/plugins/sandbox/plugin-worker.ts',
+  'program/plugin-worker': 'primary/integrations/plugins/sandbox/plugin-worker.ts',
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',
   'program/reading-process': 'protocol/reading/reading-process.ts',

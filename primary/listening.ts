@@ -23,11 +23,11 @@ import type { Principal } from '../protocol/ports.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import { ORIGIN_HEADER, POSITION_HEADER } from '../protocol/wire/identity.js'
-import { isLogIn } from './api/auth.js'
 import type { PrimaryKeys } from './database/log/keys.js'
 import type { Signer } from './database/log/signer.js'
 import type { Fleet } from './fleet/fleet.js'
 import type { PrimaryAccounts } from './people/accounts/accounts.js'
+import { isLogIn } from './people/accounts/auth.endpoints.js'
 import type { FleetTraffic } from './storage/usage/traffic.js'
 
 const GRACE_MS = 5_000

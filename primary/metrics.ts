@@ -3,18 +3,18 @@
 import { Metrics } from '../protocol/observe/metrics.js'
 import { observeDownloads } from '../protocol/observe/part-metrics.js'
 import type { TrafficTally } from '../protocol/observe/traffic.js'
-import type { Advisories } from './advisories/advisories.js'
 import type { BackupWatch } from './backups/jobs.js'
 import type { SnapshotPublisher } from './database/log/snapshots.js'
 import type { OpenFleet } from './fleet/open.js'
+import type { OpenPlugins } from './integrations/plugins/open.js'
+import type { Webhooks } from './integrations/webhooks/webhooks.js'
 import type { Jobs } from './jobs/jobs.js'
 import type { StoreMaintenance } from './packages/repositories/store-maintenance.js'
 import { observeUpstreams } from './packages/upstream/metrics.js'
 import type { PrimaryUpstreams } from './packages/upstream/open.js'
 import type { ExpiringCredentials } from './people/accounts/expiring.js'
-import type { OpenPlugins } from './plugins/open.js'
+import type { Advisories } from './protection/advisories/advisories.js'
 import type { PrimaryStorage } from './storage/open.js'
-import type { Webhooks } from './webhooks/webhooks.js'
 
 export interface MetricsParts {
   storage: PrimaryStorage

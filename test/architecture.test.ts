@@ -18,23 +18,19 @@ const MAY_IMPORT: Record<string, string[]> = {
 
 /** The folders of primary/, the upper floors first. What puts the program together stands above them all. */
 const FLOORS = [
-  ...[
-    'api',
-    'import',
-    'backups',
-    'sbom',
-    'releases',
-    'who-uses',
-    'builds',
-    'messages',
-    'plugins',
-    'webhooks',
-    'advisories',
-    'fleet',
-    'people',
-    'packages',
-  ],
-  ...['storage', 'events', 'jobs', 'database', 'network'],
+  'import',
+  'backups',
+  'delivery',
+  'protection',
+  'integrations',
+  'fleet',
+  'people',
+  'packages',
+  'storage',
+  'events',
+  'jobs',
+  'database',
+  'network',
 ]
 
 interface Source {

@@ -1,6 +1,6 @@
 /** `cairn notify …`: has people, groups and channels told when something happens. */
 import type { Command } from 'commander'
-import { CHATS, TOPIC_NAMES } from '../../primary/messages/subscription.js'
+import { CHATS, TOPIC_NAMES } from '../../primary/integrations/messages/subscription.js'
 import { ask, type Fields, readLine, type Terminal } from '../terminal.js'
 import { wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'

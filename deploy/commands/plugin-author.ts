@@ -49,7 +49,7 @@ export function testPluginCommand(terminal: Terminal): Command {
       const beside = `${file.replace(/\.m?js$/, '')}.test.json`
       const path = flags.cases ?? (existsSync(resolve(terminal.folder, beside)) ? beside : undefined)
       const tests = path === undefined ? undefined : await readJsonFile(path, terminal)
-      const { runCases } = await import('../../primary/plugins/test-cases.js')
+      const { runCases } = await import('../../primary/integrations/plugins/test-cases.js')
       let failed = 0
       for await (const { title, lines, expected } of runCases(source, tests, assignments(flags.set ?? []))) {
         const notes = [...lines, ...(expected ? [`expected: ${expected.join(' | ') || 'nothing'}`] : [])]

@@ -15,7 +15,7 @@ import { KEYS, SETTINGS } from '../config/table.js'
 import type { Terminal } from '../terminal.js'
 import { programVersion } from '../version.js'
 import { censor } from './censor.js'
-import type { LocalPart } from './patient.js'
+import type { LocalPart } from './examined-part.js'
 import type { Examination } from './running.js'
 
 const LOG_BYTES = 256 * 1024

@@ -18,7 +18,7 @@ import { EXIT } from '../exit-code.js'
 import { portsOf, requireFreePorts } from '../ports.js'
 import { packageRoot } from '../root.js'
 import { registryFor, type Terminal } from '../terminal.js'
-import type { LocalPart } from './patient.js'
+import type { LocalPart } from './examined-part.js'
 import { type Examination, examineRunning } from './running.js'
 
 export async function examineLocal(local: LocalPart, terminal: Terminal): Promise<Examination> {

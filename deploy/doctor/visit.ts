@@ -8,8 +8,8 @@ import { typedSettings } from '../commands/options.js'
 import { EXIT } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { writeBundle } from './bundle.js'
+import { type LocalPart, localPart } from './examined-part.js'
 import { examineLocal } from './local.js'
-import { type LocalPart, localPart } from './patient.js'
 import { type Examination, examineRunning } from './running.js'
 
 export interface DoctorFlags extends ClientFlags {

@@ -1,13 +1,13 @@
 /** The doctor's checks of what works unattended, and would fail unnoticed: advisories, jobs, webhooks, plugins, notifications, credentials. */
 import { type DoctorChecks, failure, orOk, warning } from '../../protocol/doctor/examine.js'
 import type { Principal } from '../../protocol/ports.js'
-import type { Advisories } from '../advisories/advisories.js'
+import type { LoadSubscriptions } from '../integrations/messages/open.js'
+import type { OpenPlugins } from '../integrations/plugins/open.js'
+import type { Webhooks } from '../integrations/webhooks/webhooks.js'
 import type { Jobs } from '../jobs/jobs.js'
-import type { LoadSubscriptions } from '../messages/open.js'
 import type { ExpiringCredentials } from '../people/accounts/expiring.js'
-import type { OpenPlugins } from '../plugins/open.js'
+import type { Advisories } from '../protection/advisories/advisories.js'
 import type { PrimaryStorage } from '../storage/open.js'
-import type { Webhooks } from '../webhooks/webhooks.js'
 
 export interface BackgroundParts {
   storage: Pick<PrimaryStorage, 'pool'>

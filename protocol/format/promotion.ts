@@ -1,5 +1,5 @@
 /**
- * What a format says so that its versions can be recorded in another repository by reference (primary/releases/). A format whose versions
+ * What a format says so that its versions can be recorded in another repository by reference (primary/delivery/releases/). A format whose versions
  * are single records that any repository accepts says nothing.
  */
 import type { RepositoryRecord, VersionKey, VersionRecord } from '../records.js'

@@ -1,6 +1,6 @@
 /**
  * Where a format keeps the signatures of a version, and which bytes they cover. The format verifies nothing and trusts nobody: that is
- * the job of the primary (primary/packages/signatures/), which knows no format.
+ * the job of the primary (primary/protection/signatures/), which knows no format.
  */
 import type { HeldFile, Manifest } from '../records.js'
 import { isAttachment } from './attachment.js'

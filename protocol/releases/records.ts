@@ -1,5 +1,5 @@
 /**
- * What the log says about stages and releases (primary/releases/). These are access records, which nodes store without reading them, so
+ * What the log says about stages and releases (primary/delivery/releases/). These are access records, which nodes store without reading them, so
  * backups, rescues and the signed log cover releases like everything else.
  */
 import type { Severity } from '../advisories/advisory.js'

@@ -15,7 +15,7 @@ export interface SignaturePolicy {
 export interface TrustedSigner {
   /** A glob for the packages that it may sign; undefined: all. */
   packages?: string | undefined
-  /** Patterns for the identity provider, the source repository and the workflow or person (primary/packages/signatures/pattern.ts). */
+  /** Patterns for the identity provider, the source repository and the workflow or person (primary/protection/signatures/pattern.ts). */
   issuer?: string | undefined
   source?: string | undefined
   builder?: string | undefined

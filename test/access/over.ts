@@ -1,4 +1,4 @@
-import type { PrimaryApiOptions } from '../../primary/api/endpoints.js'
+import type { PrimaryApiOptions } from '../../primary/rest.js'
 
 /** Combines a few real parts into an object with many; all other properties may only be passed on. */
 export function over(real: object): object {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
-import { type ArtifactsOptions, artifactEndpoints } from '../../primary/api/artifacts.js'
+import { type ArtifactsOptions, artifactEndpoints } from '../../primary/packages/repositories/artifacts.endpoints.js'
 import { serveApi } from '../../protocol/api/serve.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Action, FileRecord, GrantRecord } from '../../protocol/records.js'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { csvLine } from '../../primary/api/csv.js'
+import { csvLine } from '../../primary/people/accounts/csv.js'
 
 describe('comma-separated values', () => {
   it('CSV cells are quoted as in RFC 4180', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { leaseEndpoints } from '../../primary/api/leases.js'
+import { leaseEndpoints } from '../../primary/fleet/leases.endpoints.js'
 import { Leases } from '../../primary/fleet/leases.js'
 import { Gate } from '../../protocol/access/gate.js'
 import { serveApi } from '../../protocol/api/serve.js'

@@ -9,8 +9,8 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import pg from 'pg'
-import { BuildTable } from '../../primary/builds/build-table.js'
-import { headOf } from '../../primary/builds/identity.js'
+import { BuildTable } from '../../primary/delivery/builds/build-table.js'
+import { headOf } from '../../primary/delivery/builds/identity.js'
 import {
   buildDetailsShape,
   buildInputList,

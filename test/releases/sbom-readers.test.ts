@@ -1,8 +1,8 @@
 /** What earlier readers have found in layers is not trusted after an upgrade, and an image over its budget is not read again. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
-import { retrySlowImages } from '../../primary/who-uses/images.js'
-import { TOO_SLOW } from '../../primary/who-uses/layer-store.js'
+import { retrySlowImages } from '../../primary/protection/who-uses/images.js'
+import { TOO_SLOW } from '../../primary/protection/who-uses/layer-store.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { digestOf, IMAGE } from '../support/oci-registry.js'

@@ -29,7 +29,7 @@ const LONG = [
   'plugins.',
   'primary/console.',
   'primary/packages/upstream/npm.',
-  'primary/plugins/isolation.',
+  'primary/integrations/plugins/isolation.',
   'primary/saml.',
   'protocol/http/flow.',
   'protocol/runtime/bzip2.',

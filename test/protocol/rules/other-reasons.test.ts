@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { formats } from '../../../formats/index.js'
-import { withheldEndpoint } from '../../../primary/api/withheld.js'
+import { withheldEndpoint } from '../../../primary/protection/rules/withheld.endpoints.js'
 import { readEndpoints } from '../../../protocol/api/reads.js'
 import { serveApi } from '../../../protocol/api/serve.js'
 import type { ReasonSource, VersionJudge } from '../../../protocol/rules/reason.js'

@@ -1,0 +1,35 @@
+/** Puts the parts of releases together. */
+import { ecosystemsOf } from '../../../formats/ecosystems.js'
+import { formats } from '../../../formats/index.js'
+import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import { Conditions } from './conditions.js'
+import { ReleaseContext } from './context.js'
+import { ReleaseHistory } from './history.js'
+import type { OpenReleasesParts } from './open.js'
+import { Releases } from './releases.js'
+import { Stages } from './stages.js'
+
+/** Versions that validators are asked about at a time. Their deadlines also run while they wait for a thread. */
+const VALIDATIONS = 4
+
+export function assemble({ storage, gate, repositories: opened, lists, readImages, now }: OpenReleasesParts): Releases {
+  const { pool, rows, ledger, state: metadata } = storage
+  const { repositories, registry, admission, indexer, signatures } = opened
+  const stages = new Stages({ metadata, ledger, repositories, now })
+  const history = new ReleaseHistory(pool, metadata)
+  const context = new ReleaseContext({ metadata, gate, stages, history, formats, registry, now })
+  const validations = new ParallelQueue(VALIDATIONS)
+  const conditions = new Conditions({
+    pool,
+    metadata,
+    rights: context.rights,
+    formats: ecosystemsOf(formats),
+    lists,
+    readImages,
+    admission,
+    validations,
+    signatures,
+    nowMs: Date.now,
+  })
+  return new Releases({ context, conditions, metadata, rows, ledger, indexer, admission, validations })
+}

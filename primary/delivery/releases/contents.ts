@@ -1,0 +1,114 @@
+/** The contents of a release: fixed when it is created, and found again in the stage that a promotion comes from. */
+
+import { shownVersion } from '../../../protocol/catalogue/reader.js'
+import { isAttachment } from '../../../protocol/format/attachment.js'
+import type { HeldFile, VersionKey, VersionRecord } from '../../../protocol/records.js'
+import type { ReleasedRecord, ReleasedVersion } from '../../../protocol/releases/records.js'
+import { heldFiles } from '../../../protocol/retention.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
+import { includesFile } from '../../packages/admission/versions.js'
+import type { FixedEntries } from './index-entries.js'
+import { keyText, type StageRepository, type TaggedRecord } from './stage-repository.js'
+
+/** A version of a release, as a repository has it now. */
+export interface SourceVersion {
+  released: ReleasedVersion
+  /** Its own record first, then its parts and signatures. Empty if the version is gone. */
+  records: TaggedRecord[]
+  /** Why it cannot be promoted from here, as sentences. */
+  problems: string[]
+}
+
+const OTHER_ENTRY = 'its entry in the index is another one; undo that, or create a release under a new name'
+
+/** Describes a version with everything that it consists of. */
+export async function releasedVersion(repository: StageRepository, record: VersionRecord): Promise<ReleasedVersion> {
+  const { format } = repository
+  const describe = async (one: VersionRecord): Promise<ReleasedRecord> => ({
+    package: one.package,
+    version: one.version,
+    files: ownFiles(one).map(({ path, digest, size }) => ({ path, digest, size })),
+    tags: await repository.tagsOf(one),
+  })
+  const [, ...keys] = await repository.closure([record], ['needs', 'includes'])
+  const parts = await repository.existing(keys)
+  const own = await describe(record)
+  const shown = format.grammar?.release?.(record.package) ?? {
+    package: record.package,
+    version: shownVersion(format, record, own.tags).label,
+  }
+  return { ...own, format: format.name, shown, parts: await Promise.all(parts.map(describe)) }
+}
+
+/** Without attached bills of materials. Like signatures, they may be added later, and go with a release. */
+export function ownFiles(record: VersionRecord): HeldFile[] {
+  return heldFiles(record).filter((file) => !isAttachment(file))
+}
+
+export function recordsOf(version: ReleasedVersion): ReleasedRecord[] {
+  return [version, ...version.parts]
+}
+
+/** Equal for releases with the same versions and bytes, in whichever repositories and order. */
+export function fingerprintOf(versions: readonly ReleasedVersion[]): string {
+  const lines = versions.flatMap((version) =>
+    recordsOf(version).map((one) =>
+      JSON.stringify([version.format, keyText(one), one.files.map(({ digest }) => digest).sort()]),
+    ),
+  )
+  return sha256(lines.sort().join('\n'))
+}
+
+export async function sourceVersion(
+  source: StageRepository,
+  released: ReleasedVersion,
+  entries: FixedEntries,
+): Promise<SourceVersion> {
+  const [label, { key }] = [labelOf(released.shown), source.record]
+  const records: TaggedRecord[] = []
+  const problems = new Set<string>()
+  for (const wanted of recordsOf(released)) {
+    const record = await source.version(wanted)
+    if (!record) {
+      const what = wanted === released ? label : `A part of ${label} (${labelOf(wanted)})`
+      return { released, records: [], problems: [`${what} is no longer in ${key}`] }
+    }
+    const changed =
+      changedFile(wanted, record) ?? (entries.hasChanged(released.format, record) ? OTHER_ENTRY : undefined)
+    if (changed) problems.add(`${label} has changed in ${key} since the release was created: ${changed}`)
+    const refusal = source.refusalOf(record)
+    if (refusal) problems.add(refusal)
+    records.push({ record: entries.asReleased(released.format, record), tags: wanted.tags })
+  }
+  return {
+    released,
+    records: [...records, ...(await descriptionsOf(source, recordsOf(released)))],
+    problems: [...problems],
+  }
+}
+
+function changedFile({ files }: ReleasedRecord, record: VersionRecord): string | undefined {
+  const now = ownFiles(record)
+  const lost = files.find((file) => !includesFile(now, file))
+  if (lost) return `${lost.path} is missing or has other bytes`
+  const added = now.find(({ path }) => !files.some((file) => file.path === path))
+  return added && `${added.path} is new`
+}
+
+/**
+ * Signatures and the like, which may be newer than the release. Nobody has approved them, so they bring no other tags than those that link
+ * them to their subjects, and none of them may be a version in its own right.
+ */
+async function descriptionsOf(source: StageRepository, own: readonly VersionKey[]): Promise<TaggedRecord[]> {
+  const keys = await source.closure(own, ['describedBy', 'needs'])
+  const tags = new Map<string, readonly string[]>()
+  for (const key of keys)
+    for (const description of (await source.relationsOf(key)).describedBy ?? [])
+      tags.set(keyText(description), description.tags)
+  const records = await source.existing(keys.slice(own.length))
+  return records.flatMap((record) => {
+    if (source.refusalOf(record) || source.format.grammar?.version?.(record.meta) !== undefined) return []
+    return [{ record, tags: tags.get(keyText(record)) ?? [] }]
+  })
+}

@@ -1,0 +1,34 @@
+/** Releases and stages of a primary. Their code is loaded when it is first needed. */
+import type { Gate } from '../../../protocol/access/gate.js'
+import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
+import type { RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import type { Releases } from './releases.js'
+
+export interface OpenReleasesParts {
+  storage: PrimaryStorage
+  gate: Gate
+  repositories: OpenRepositories
+  lists: AdvisoryLists
+  /** Finds the packages in the images that were published so far. */
+  readImages: () => Promise<void>
+  now: () => string
+}
+
+export interface OpenReleases {
+  load: () => Promise<Releases>
+  /** Tells which versions of a repository retention rules must leave. */
+  keptIn: (repository: RepositoryRecord) => Promise<(version: VersionKey) => boolean>
+}
+
+export function openReleases(parts: OpenReleasesParts): OpenReleases {
+  let loaded: Promise<Releases> | undefined
+  const load = () => {
+    loaded ??= import('./assemble.js').then(({ assemble }) => assemble(parts))
+    return loaded
+  }
+  const keptIn = async (repository: RepositoryRecord) =>
+    parts.storage.state.access('release', 'created') ? (await load()).kept.in(repository) : () => false
+  return { load, keptIn }
+}

@@ -1,0 +1,148 @@
+/** REST endpoints for releases: creating, approving, promoting and taking back. primary/delivery/releases/rights.ts says who may. */
+import { z } from 'zod'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { afterNumber, limit } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import {
+  promotionShape,
+  releaseList,
+  releaseName,
+  releaseShape,
+  rollbackShape,
+  stageName,
+} from '../../../protocol/api/shapes/releases.js'
+import type { OpenReleases } from './open.js'
+
+const MOST_VERSIONS = 1000
+
+const versions = z
+  .array(z.string().regex(/^[^\p{Cc}\p{Cs}]{1,2000}$/u, 'must name a version'))
+  .min(1)
+  .max(MOST_VERSIONS)
+  .meta({
+    description:
+      'Each like npm-dev/web@1.4.0 or images-dev/shop:1.4, a repository with the path of a file, or a package URL',
+  })
+const to = stageName.optional().meta({ description: 'Default: the only stage that can come next' })
+const dryRun = z.boolean().default(false).meta({ description: 'Says what would happen, and changes nothing' })
+
+export function releaseEndpoints(parts: { releases: OpenReleases }): ApiEndpoint[] {
+  const load = () => parts.releases.load()
+  const replies = async () => new (await import('./replies.js')).ReleaseReplies(await load())
+  return [
+    endpoint({
+      name: 'releases.list',
+      method: 'GET',
+      path: `${API}/releases`,
+      summary: 'Lists the releases whose files you may see, the newest first',
+      access: 'authenticated',
+      query: z.strictObject({
+        limit,
+        after: afterNumber,
+        stage: stageName.optional().meta({ description: 'Only those that are in this stage' }),
+      }),
+      reply: releaseList,
+      handle: async ({ query, principal }) => (await replies()).page(query, principal),
+    }),
+    endpoint({
+      name: 'releases.get',
+      method: 'GET',
+      path: `${API}/releases/{name}`,
+      summary: 'Returns a release: its contents, where it is, the conditions of the next stage, and its history',
+      access: 'authenticated',
+      reply: releaseShape,
+      handle: async ({ params, principal }) =>
+        (await replies()).release(await (await load()).get(params.name, principal), principal),
+    }),
+    endpoint({
+      name: 'releases.create',
+      method: 'POST',
+      path: `${API}/releases`,
+      summary:
+        'Creates a release from versions of one stage. Its contents never change. The same release again is answered with 200',
+      access: 'authenticated',
+      body: z.strictObject({
+        name: releaseName,
+        stage: stageName.optional().meta({ description: 'Default: that of the named repositories' }),
+        versions,
+      }),
+      reply: releaseShape,
+      status: 201,
+      handle: async ({ body, principal, note, response }) => {
+        note.created = body.name
+        const { release, isNew } = await (await load()).create(body, principal)
+        if (!isNew) response.status = 200
+        return (await replies()).release(release, principal)
+      },
+    }),
+    endpoint({
+      name: 'releases.approve',
+      method: 'POST',
+      path: `${API}/releases/{name}/approvals`,
+      summary: 'Approves a release for a stage',
+      access: 'authenticated',
+      body: z.strictObject({ to }),
+      reply: releaseShape,
+      handle: async ({ params, body, principal, note }) => {
+        note.stage = body.to ?? NEXT
+        const { release, stage } = await (await load()).approve(params.name, body.to, principal)
+        note.stage = stage.id
+        return (await replies()).release(release, principal)
+      },
+    }),
+    endpoint({
+      name: 'releases.promote',
+      method: 'POST',
+      path: `${API}/promotions`,
+      summary:
+        'Promotes a release, or versions as a release of their own: all of it or nothing, and without copying bytes',
+      access: 'authenticated',
+      body: z
+        .strictObject({ release: releaseName.optional(), versions: versions.optional(), to, dry_run: dryRun })
+        .refine(
+          (body) => (body.release === undefined) !== (body.versions === undefined),
+          'Name either a release or versions',
+        ),
+      reply: promotionShape,
+      handle: async ({ body, principal, note }) => {
+        const request = { to: body.to, isDryRun: body.dry_run }
+        Object.assign(note, {
+          release: body.release ?? String(body.versions).slice(0, 500),
+          stage: body.to ?? NEXT,
+          dry_run: body.dry_run,
+        })
+        const releases = await load()
+        const result = await (body.release === undefined
+          ? releases.promoteVersions(body.versions ?? [], request, principal)
+          : releases.promote(body.release, request, principal))
+        Object.assign(note, { release: result.release.name, stage: result.stage.id })
+        return (await replies()).promotion(result)
+      },
+    }),
+    endpoint({
+      name: 'releases.roll_back',
+      method: 'POST',
+      path: `${API}/stages/{name}/rollback`,
+      summary: 'Takes a promotion back: removes what it added and returns the tags that it moved, all of it or nothing',
+      access: 'authenticated',
+      body: z.strictObject({
+        release: releaseName.optional().meta({ description: 'Default: the one that was promoted last' }),
+        dry_run: dryRun,
+      }),
+      reply: rollbackShape,
+      handle: async ({ params, body, principal, note }) => {
+        Object.assign(note, { release: body.release ?? 'the last release', dry_run: body.dry_run })
+        const result = await (await load()).rollBack(
+          params.name,
+          { release: body.release, isDryRun: body.dry_run },
+          principal,
+        )
+        note.release = result.release.name
+        return (await replies()).rollback(result, params.name, body.dry_run)
+      },
+    }),
+  ]
+}
+
+/** For the audit trail, until the stage is known. */
+const NEXT = 'the next stage'

@@ -1,0 +1,106 @@
+/**
+ * Finds the versions that people name for a release, within one stage:
+ *
+ *     npm-dev/web@1.4.0     images-dev/shop:1.4     files-dev/docs/manual.pdf     pkg:npm/web@1.4.0
+ */
+import { inFull, readPackage } from '../../../protocol/catalogue/reader.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { packageUrl } from '../../../protocol/format/purl.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { VersionRecord } from '../../../protocol/records.js'
+import { retainable } from '../../../protocol/retention.js'
+import { isAdmitted } from '../../packages/admission/versions.js'
+import type { StageRepository } from './stage-repository.js'
+
+export interface SelectedVersion {
+  repository: StageRepository
+  record: VersionRecord
+}
+
+const PACKAGE_URL = /^(pkg:[^/]+\/)([^@?#]+)(?:@([^?#]+))?(?:[?#].*)?$/
+
+/** The key of the repository that a reference begins with; undefined for a package URL. */
+export function repositoryIn(reference: string): string | undefined {
+  return reference.startsWith('pkg:') ? undefined : reference.split('/', 1)[0]
+}
+
+export class VersionSelection {
+  readonly #repositories: readonly StageRepository[]
+  readonly #metadata: Pick<Metadata, 'names'>
+
+  /** `repositories`: those of the stage. */
+  constructor(repositories: readonly StageRepository[], metadata: Pick<Metadata, 'names'>) {
+    this.#repositories = repositories
+    this.#metadata = metadata
+  }
+
+  /** undefined: there is no such version. Layers and other parts of versions cannot be named. */
+  async find(reference: string): Promise<SelectedVersion | undefined> {
+    const key = repositoryIn(reference)
+    const repository = this.#repositories.find(({ record, format }) =>
+      key === undefined ? reference.startsWith(packageUrl(format, NO_PACKAGE)) : record.key === key,
+    )
+    if (!repository) return undefined
+    const record = await (key === undefined
+      ? this.#byUrl(repository, reference)
+      : byText(repository, reference.slice(key.length + 1)))
+    return record && record.files.length > 0 && isAdmitted(repository.format, record)
+      ? { repository, record }
+      : undefined
+  }
+
+  /** Package URLs spell some names in their own way, so a name that is not found is compared with those of all packages. */
+  async #byUrl(repository: StageRepository, url: string): Promise<VersionRecord | undefined> {
+    const [, type = '', path = '', encoded = ''] = PACKAGE_URL.exec(url) ?? []
+    const [name, version] = [decoded(path), decoded(encoded)]
+    const direct = await byName(repository, name, version)
+    if (direct) return direct
+    const found: VersionRecord[] = []
+    for await (const other of this.#metadata.names(repository.record.scope)) {
+      const isMeant = decoded(packageUrl(repository.format, { package: other, version: '' })) === type + name
+      const record = isMeant ? await byName(repository, other, version) : undefined
+      if (record) found.push(record)
+    }
+    if (found.length > 1)
+      throw new RegistryError(
+        'invalid',
+        `${url} fits several packages; name it as ${repository.record.key}/NAME@VERSION`,
+      )
+    return found[0]
+  }
+}
+
+const NO_PACKAGE = { package: '', version: '' }
+
+async function byText(repository: StageRepository, text: string): Promise<VersionRecord | undefined> {
+  for (const separator of ['@', ':']) {
+    const at = text.lastIndexOf(separator)
+    const found = at > 0 ? await byName(repository, text.slice(0, at), text.slice(at + 1)) : undefined
+    if (found) return found
+  }
+  const file = await repository.recorded.file(text)
+  return file && repository.version(file)
+}
+
+/** `given`: a version, as it is recorded or as people write it, or a tag. A version that has revisions means its newest one. */
+async function byName(repository: StageRepository, name: string, given: string): Promise<VersionRecord | undefined> {
+  const { format, recorded } = repository
+  const revisions = format.grammar?.revisions?.({ package: name, version: given })
+  if (revisions !== undefined) return (await retainable(format, recorded, revisions))?.versions.at(-1)?.record
+  const exact = await recorded.version(name, given)
+  if (exact) return exact
+  const tagged = await recorded.tag(name, given)
+  if (tagged !== undefined) return recorded.version(name, tagged)
+  const { versions = [] } = (await readPackage(format, recorded, name)) ?? {}
+  const found = versions.findLast(({ label }) => label === given)
+  return found && (await inFull(recorded, found)).record
+}
+
+function decoded(text: string): string {
+  try {
+    const plain = decodeURIComponent(text)
+    return plain.includes('\0') ? '' : plain
+  } catch {
+    return ''
+  }
+}

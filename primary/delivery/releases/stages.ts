@@ -1,0 +1,198 @@
+/** Creates, changes and removes stages. A repository belongs to one stage at most, and stages follow each other without cycles. */
+import { randomUUID } from 'node:crypto'
+import { noRepository } from '../../../protocol/access/refusal.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import { FLEET, type RepositoryRecord, type Step } from '../../../protocol/records.js'
+import type { StageConditions, StageRecord } from '../../../protocol/releases/records.js'
+import { hasHadScope } from '../../../protocol/restored-repository.js'
+import { matches } from '../../../protocol/runtime/glob.js'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Repositories } from '../../packages/repositories/repositories.js'
+
+export interface StagesParts {
+  metadata: Pick<Metadata, 'access' | 'accessAll' | 'repository'>
+  ledger: Pick<Ledger, 'commit'>
+  repositories: Pick<Repositories, 'create' | 'update'>
+  now: () => string
+}
+
+export interface StageChanges {
+  /** null: it becomes a first stage. */
+  after?: string | null | undefined
+  /** Keys. Formats that only the stage before has get a repository with the same settings as there. */
+  repositories?: readonly string[] | undefined
+  conditions?: (before: StageConditions) => StageConditions
+}
+
+const NO_CONDITIONS: StageConditions = { provenance: false, validators: [], approvals: 0 }
+
+export class Stages {
+  readonly #parts: StagesParts
+  readonly #turn = new SerialQueue()
+
+  constructor(parts: StagesParts) {
+    this.#parts = parts
+  }
+
+  /** Each stage comes after the one that it follows. */
+  all(): StageRecord[] {
+    const below = (after: string | undefined): StageRecord[] =>
+      this.following(after).flatMap((stage) => [stage, ...below(stage.id)])
+    return below(undefined)
+  }
+
+  following(name: string | undefined): StageRecord[] {
+    const stages = this.#parts.metadata.accessAll('stage')
+    return stages.filter(({ after }) => after === name).sort((a, b) => (a.id < b.id ? -1 : 1))
+  }
+
+  /** Throws `missing`. */
+  get(name: string): StageRecord {
+    const stage = this.#parts.metadata.access('stage', name)
+    if (!stage) throw noStage(name)
+    return stage
+  }
+
+  /** The stage that a repository belongs to. */
+  of(key: string): StageRecord | undefined {
+    return this.#parts.metadata
+      .accessAll('stage')
+      .find((stage) => this.repositoriesOf(stage).some((one) => one.key === key))
+  }
+
+  /** Without those that were deleted and not restored. A new repository with the same key joins only when it is named again. */
+  repositoriesOf({ repositories, scopes }: StageRecord): RepositoryRecord[] {
+    const records = repositories.flatMap((key) => this.#parts.metadata.repository(key) ?? [])
+    const local = records.filter((one) => one.type === 'local' && hasHadScope(one, scopes?.[one.key] ?? one.scope))
+    return local.filter((record) => local.find(({ format }) => format === record.format) === record)
+  }
+
+  create(name: string, changes: StageChanges, by: string): Promise<StageRecord> {
+    return this.#turn.run(() => {
+      if (this.#parts.metadata.access('stage', name))
+        throw new RegistryError('conflict', `The stage ${name} exists already`)
+      const empty = { id: name, repositories: [], conditions: NO_CONDITIONS, createdAt: this.#parts.now() }
+      return this.#save(empty, changes, by)
+    })
+  }
+
+  update(name: string, changes: StageChanges, by: string): Promise<StageRecord> {
+    return this.#turn.run(() => this.#save(this.get(name), changes, by))
+  }
+
+  /** Its repositories stay as they are. */
+  remove(name: string, by: string): Promise<void> {
+    return this.#turn.run(async () => {
+      const [next] = this.following(this.get(name).id)
+      if (next) throw new RegistryError('conflict', `The stage ${next.id} follows ${name}; change or remove it first`)
+      await this.#commit([{ kind: 'access', subject: 'stage', id: name, record: null }], by)
+    })
+  }
+
+  async #save(before: StageRecord, changes: StageChanges, by: string): Promise<StageRecord> {
+    const { id, createdAt } = before
+    const after = changes.after === undefined ? before.after : (changes.after ?? undefined)
+    const previous = after === undefined ? undefined : this.#previous(id, after)
+    const conditions = changes.conditions?.(before.conditions) ?? before.conditions
+    const own = changes.repositories?.map((key) => this.#free(key, id)) ?? this.repositoriesOf(before)
+    refuseSameFormat(own)
+    const isRearranged = changes.after !== undefined || changes.repositories !== undefined
+    if (previous && isRearranged)
+      for (const model of this.repositoriesOf(previous))
+        if (!own.some(({ format }) => format === model.format))
+          own.push(await this.#repositoryLike(model, keyIn(id, model.key, previous.id), id, by))
+    if (own.length === 0)
+      throw new RegistryError('invalid', 'Name the repositories of the stage, or a stage that it follows')
+    // A change of the conditions leaves the place of a deleted repository free for its restore.
+    const repositories = isRearranged ? own.map(({ key }) => key) : before.repositories
+    const scopes = {
+      ...(!isRearranged && before.scopes),
+      ...Object.fromEntries(own.map(({ key, scope }) => [key, scope])),
+    }
+    const record = { id, ...(after === undefined ? {} : { after }), repositories, scopes, conditions, createdAt }
+    await this.#commit([{ kind: 'access', subject: 'stage', id, record }], by)
+    return record
+  }
+
+  #previous(name: string, after: string): StageRecord {
+    for (let earlier: string | undefined = after; earlier !== undefined; earlier = this.get(earlier).after)
+      if (earlier === name) throw new RegistryError('invalid', `${name} would follow itself`)
+    return this.get(after)
+  }
+
+  /** Throws unless the repository can belong to the stage. */
+  #free(key: string, stage: string): RepositoryRecord {
+    const record = this.#parts.metadata.repository(key)
+    if (!record) throw noRepository(key)
+    if (record.type !== 'local')
+      throw new RegistryError('invalid', `${key} is a ${record.type} repository; stages consist of local ones`)
+    if (record.snapshot) throw new RegistryError('invalid', `${key} is a snapshot, which never changes`)
+    const other = this.of(key)
+    if (other && other.id !== stage) throw new RegistryError('conflict', `${key} belongs to the stage ${other.id}`)
+    return record
+  }
+
+  /** Uses the repository with this key if there is one. Nobody may read a new one who is denied that in its model. */
+  async #repositoryLike(model: RepositoryRecord, key: string, stage: string, by: string): Promise<RepositoryRecord> {
+    const { metadata, repositories } = this.#parts
+    const { format, project, redeploy, immutableTags, quota, maxStalenessSeconds, settings } = model
+    if (metadata.repository(key)?.format === format) return this.#free(key, stage)
+    if (metadata.repository(key))
+      throw new RegistryError('conflict', `${key} has another format; name the ${format} repository of ${stage}`)
+    const denies = metadata
+      .accessAll('grant')
+      .filter(
+        ({ effect, repository }) => effect === 'deny' && matches(repository, model.key) && !matches(repository, key),
+      )
+      .map((grant) => ({ ...grant, id: randomUUID(), repository: key }))
+    await this.#commit(
+      denies.map((record) => ({ kind: 'access', subject: 'grant', id: record.id, record })),
+      by,
+    )
+    // A release cannot enter a repository that holds every new version.
+    const { holdsNew: _, ...rules } = model.rules ?? NO_RULES
+    const same = { format, project, redeploy, immutableTags, quota, maxStalenessSeconds, settings }
+    const made = await repositories.create(
+      { ...same, key, type: 'local', public: model.public, rules: model.rules && rules },
+      by,
+    )
+    return model.signatures ? repositories.update(key, { signatures: model.signatures }, by) : made
+  }
+
+  async #commit(steps: Step[], by: string): Promise<void> {
+    if (steps.length > 0) await this.#parts.ledger.commit({ scope: FLEET, steps, by })
+  }
+}
+
+const NO_RULES: NonNullable<RepositoryRecord['rules']> = {
+  cooldownDays: 0,
+  cooldownExceptions: [],
+  blocked: [],
+  reservedNames: [],
+  mergedNames: [],
+}
+
+export function noStage(name: string): RegistryError {
+  return new RegistryError('missing', `There is no stage ${name} that you may see`, { code: 'stage_missing' })
+}
+
+/** npm-dev becomes npm-staging, and npm becomes npm-staging, too. */
+function keyIn(stage: string, modelKey: string, previous: string): string {
+  const padded = `-${modelKey}-`
+  const at = padded.lastIndexOf(`-${previous}-`)
+  if (at < 0) return `${modelKey}-${stage}`
+  return `${padded.slice(0, at + 1)}${stage}${padded.slice(at + 1 + previous.length)}`.slice(1, -1)
+}
+
+function refuseSameFormat(records: readonly RepositoryRecord[]): void {
+  for (const [i, { key, format }] of records.entries()) {
+    const other = records.slice(0, i).find((one) => one.format === format)
+    if (other)
+      throw new RegistryError(
+        'invalid',
+        `A stage has one repository for each format, and ${other.key} and ${key} are both ${format}`,
+      )
+  }
+}

@@ -1,0 +1,126 @@
+/** Everything that a plugin can ask of the registry. Each call is checked against the manifest; one that was not agreed to stops the run. */
+import { z } from 'zod'
+import { validate } from '../../../protocol/api/body.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { AdmissionCandidate } from '../../packages/admission/validator.js'
+import { fetchFollowing, type PluginTransport } from './fetch.js'
+import type { PluginRight } from './manifest.js'
+import { type InstalledPlugin, sees } from './plugin.js'
+import { READ_BYTES } from './sandbox/limits.js'
+import type { RunHost } from './sandbox/thread.js'
+import { isPlainUrl } from './settings.js'
+
+export interface PluginStore {
+  get(key: string): Promise<string | undefined>
+  /** null removes the key. */
+  set(key: string, json: string | null): Promise<void>
+}
+
+export interface HostParts {
+  send: PluginTransport
+  store: PluginStore
+  release: (version: ReleaseRequest) => Promise<void>
+}
+
+export type ReleaseRequest = z.output<typeof releasedShape>
+
+/** Finds the version that a run is about. undefined: there is none. */
+export type VersionFiles = () => Promise<Pick<AdmissionCandidate, 'read' | 'entries' | 'readEntry'> | undefined>
+
+const MOST_ENTRIES = 10_000
+const OWN_HEADERS = /^(?:host|connection|content-length|keep-alive|expect|upgrade|te|trailer|transfer-.*|proxy-.*)$/i
+
+const name = z
+  .string()
+  .min(1)
+  .max(4096)
+  .regex(/^[^\0]*$/)
+const key = name.max(256)
+const releasedShape = z.object({
+  repository: name,
+  package: name,
+  version: z
+    .string()
+    .max(512)
+    .regex(/^[^\0]*$/),
+  /** The files that the plugin has checked. A version that has others stays held. */
+  files: z.array(z.object({ sha256: z.string() })).optional(),
+})
+const requestShape = z.strictObject({
+  method: z
+    .string()
+    .toUpperCase()
+    .pipe(z.enum(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE']))
+    .default('GET'),
+  headers: z
+    .record(z.string().toLowerCase(), z.string().max(16_384))
+    .refine((all) => !Object.keys(all).some((one) => OWN_HEADERS.test(one)), 'has one that the registry sets itself')
+    .default({}),
+  body: z.string().optional(),
+})
+const readShape = z.strictObject({
+  entry: name.optional(),
+  encoding: z.enum(['utf8', 'latin1', 'base64']).default('utf8'),
+})
+
+export function hostCalls(plugin: InstalledPlugin, parts: HostParts, files?: VersionFiles): RunHost['answer'] {
+  const need = (right: PluginRight) => {
+    if (!plugin.manifest.may.includes(right)) throw denied(`It needs "${right}" in \`may\` of its manifest`)
+  }
+  return async (call, [first, second], signal) => {
+    switch (call) {
+      case 'fetch': {
+        const url = new URL(validate(first, z.string().max(8192).refine(isPlainUrl, 'It must be http or https'), 'URL'))
+        const request = { url, ...validate(second, requestShape, 'request') }
+        const check = (next: URL) => refuseOtherHosts(plugin, next)
+        const reply = await fetchFollowing(request, { send: parts.send, check, mostBytes: READ_BYTES }, signal)
+        return { ...reply, body: reply.body.toString('utf8') }
+      }
+      case 'get':
+        need('store')
+        return parts.store.get(validate(first, key, 'key'))
+      case 'set':
+        need('store')
+        return parts.store.set(validate(first, key, 'key'), validate(second, z.string().nullable(), 'value'))
+      case 'read': {
+        need('read-files')
+        const path = validate(first, name, 'path')
+        const { entry, encoding } = validate(second, readShape, 'second argument')
+        const version = await files?.()
+        const found = await (entry === undefined
+          ? version?.read(path, READ_BYTES, signal)
+          : version?.readEntry(path, entry, READ_BYTES, signal))
+        return found && { text: found.bytes.toString(encoding), isComplete: found.bytes.length === found.size }
+      }
+      case 'entries': {
+        need('read-files')
+        const found = await (await files?.())?.entries(validate(first, name, 'path'), signal)
+        if (!found) return undefined
+        const entries = found.entries.slice(0, MOST_ENTRIES).map(({ path, size, isFile }) => ({ path, size, isFile }))
+        return { entries, isComplete: found.isComplete && entries.length === found.entries.length }
+      }
+      case 'release': {
+        need('release')
+        const version = validate(first, releasedShape, 'version')
+        if (!sees(plugin, version.repository)) throw denied('It tried to release in a repository that it was not given')
+        return parts.release(version)
+      }
+      default:
+        throw denied('It called a function that the host does not have')
+    }
+  }
+}
+
+function refuseOtherHosts({ manifest, settings }: InstalledPlugin, url: URL): void {
+  const isNamed = manifest.hosts.some((host) =>
+    host.startsWith('*.') ? url.host.endsWith(host.slice(1)) : url.host === host,
+  )
+  const isSet = Object.entries(settings).some(
+    ([setting, value]) => manifest.settings[setting]?.type === 'url' && new URL(String(value)).origin === url.origin,
+  )
+  if (!isNamed && !isSet) throw denied(`It asked for ${url.host}, which is not among its hosts`)
+}
+
+function denied(sentence: string): RegistryError {
+  return new RegistryError('forbidden', sentence)
+}

@@ -1,0 +1,98 @@
+/**
+ * Hands events to a plugin, in order. The log is the outbox: the plugin's position moves only behind events that it has handled, and an
+ * event is repeated until it has. After a crash, the events of one page of the log may come again.
+ */
+import type { Position } from '../../../protocol/records.js'
+import { deadline } from '../../../protocol/runtime/deadline.js'
+import type { RegistryEvent } from '../../events/event.js'
+import type { EventLog } from '../../events/event-log.js'
+import { Follower, pageAfter, retryMs } from '../../events/follower.js'
+import { BACKGROUND_MS, type InstalledPlugin, sees } from './plugin.js'
+import type { PluginTable } from './plugin-table.js'
+import { PluginRunner, type RunnerParts, type RunReport } from './runner.js'
+import type { FindVersion } from './stored-version.js'
+
+export interface IntegrationParts extends RunnerParts {
+  table: Pick<PluginTable, 'position' | 'advance'>
+  events: Pick<EventLog, 'head' | 'locate' | 'after'>
+  findVersion: FindVersion
+  onError: (error: unknown) => void
+  nowMs: () => number
+}
+
+export class Integration {
+  readonly #plugin: InstalledPlugin
+  readonly #parts: IntegrationParts
+  readonly #report: RunReport
+  readonly #runner: PluginRunner
+  readonly #follower: Follower
+  /** Events after the position that need not be repeated when a later one fails. */
+  readonly #handled = new Set<string>()
+  #position: Position | undefined
+  #attempts = 0
+  #dueMs = 0
+
+  constructor(plugin: InstalledPlugin, parts: IntegrationParts, report: RunReport) {
+    this.#plugin = plugin
+    this.#parts = parts
+    this.#report = report
+    this.#runner = new PluginRunner(plugin, parts, { mostThreads: 1 })
+    this.#follower = new Follower(() => this.#follow(), parts.onError)
+  }
+
+  wake(): void {
+    this.#follower.wake()
+  }
+
+  async close(): Promise<void> {
+    const closed = this.#follower.close()
+    this.#runner.close()
+    await closed
+  }
+
+  /** Returns after how many milliseconds an event that failed is due again. */
+  async #follow(): Promise<number | undefined> {
+    const { table, events, nowMs } = this.#parts
+    const { name } = this.#plugin
+    if (this.#dueMs > nowMs()) return this.#dueMs - nowMs()
+    this.#position ??= (await table.position(name)) ?? events.head
+    while (this.#follower.isOpen) {
+      const page = await pageAfter(events, this.#position)
+      if (!page) break
+      for (const event of page.events.filter((one) => this.#wants(one))) {
+        if (!(await this.#handle(event))) {
+          // Another instance of the plugin, such as its update, begins with the change that this event belongs to.
+          await table.advance(name, { epoch: page.end.epoch, number: Number(event.id.split('.')[1]) - 1 })
+          const waitMs = retryMs(this.#attempts++)
+          this.#dueMs = nowMs() + waitMs
+          return waitMs
+        }
+        this.#attempts = 0
+        this.#handled.add(event.id)
+      }
+      await table.advance(name, page.end)
+      this.#position = page.end
+      this.#handled.clear()
+    }
+    return undefined
+  }
+
+  #wants({ id, type, repository }: RegistryEvent): boolean {
+    const isWanted = this.#plugin.manifest.events.some((wanted) => wanted === type)
+    return isWanted && repository !== undefined && sees(this.#plugin, repository.key) && !this.#handled.has(id)
+  }
+
+  async #handle({ id, type, time, subject, repository, data }: RegistryEvent): Promise<boolean> {
+    const files = async () =>
+      repository && typeof data.package === 'string' && typeof data.version === 'string'
+        ? this.#parts.findVersion(repository.key, data.package, data.version)
+        : undefined
+    const outcome = await this.#runner.run(
+      'onEvent',
+      { input: { id, type, time, subject, data }, files },
+      deadline(BACKGROUND_MS),
+    )
+    if (this.#follower.isOpen) this.#report('onEvent', `${type} of ${subject}`, outcome)
+    return 'value' in outcome
+  }
+}

@@ -1,0 +1,70 @@
+/** Puts the plugins of a primary together. Without plugins, that costs one query; nothing that runs them is loaded. */
+import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
+import type { Jobs } from '../../jobs/jobs.js'
+import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import type { CodeRequest } from './code.js'
+import type { PluginCode } from './plugin.js'
+import { PluginLog } from './plugin-log.js'
+import { PluginTable } from './plugin-table.js'
+import { Plugins } from './plugins.js'
+import { PluginRuntime } from './runtime.js'
+import type { Surroundings } from './surroundings.js'
+import { trialJob } from './trial.js'
+
+export interface OpenPluginsParts {
+  storage: PrimaryStorage
+  repositories: OpenRepositories
+  jobs: Pick<Jobs, 'define'>
+  /** How the hosts of plugins are reached. */
+  outside: UpstreamClientOptions
+  log: Logger
+  life: Lifetime
+}
+
+export interface OpenPlugins {
+  installed: Plugins
+  runtime: PluginRuntime
+  log: PluginLog
+  obtain: (request: CodeRequest) => Promise<PluginCode>
+}
+
+export async function openPlugins(parts: OpenPluginsParts): Promise<OpenPlugins> {
+  const { storage, repositories, jobs, life } = parts
+  const { pool, state: metadata, signer } = storage
+  const { admission, downloads } = repositories
+  const table = new PluginTable(pool, storage.sealingKey)
+  const log = new PluginLog(pool, (error) => parts.log.warn(errorFields(error), 'what plugins printed was not stored'))
+  let loaded: Promise<Surroundings> | undefined
+  const load = () => {
+    loaded ??= import('./surroundings.js').then(({ surroundings }) => surroundings(parts, table, log))
+    return loaded
+  }
+  const runtime = new PluginRuntime({
+    enable: async (plugin) => (await load()).enable(plugin),
+    setValidators: (validators) => admission.setValidators(validators),
+  })
+  const installed = new Plugins({ table, runtime, metadata, nowMs: Date.now })
+  const stopListening = signer.onBatch(({ items }) => {
+    if (items.length > 0) runtime.wake()
+  })
+  downloads.onWritten((counts) => runtime.count(counts))
+  life.onClose(async () => {
+    stopListening()
+    await installed.close()
+    await log.flush()
+    await (await loaded)?.close()
+  })
+  await installed.start()
+  jobs.define(
+    trialJob({
+      plugins: installed,
+      metadata,
+      storedCandidates: (repository) => admission.storedCandidates(repository),
+      hostOf: async (plugin) => (await load()).hostOf(plugin),
+    }),
+  )
+  return { installed, runtime, log, obtain: async (request) => (await load()).obtain(request) }
+}

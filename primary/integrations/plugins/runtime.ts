@@ -1,0 +1,100 @@
+/** The plugins that are enabled, and what is handed to them. */
+import type { DownloadCount } from '../../../protocol/observe/tally.js'
+import type { Validator } from '../../packages/admission/validator.js'
+import type { EnabledPlugin, PluginFailure } from './enabled-plugin.js'
+import type { ShownOnPage } from './page-facts.js'
+import { type InstalledPlugin, sees } from './plugin.js'
+import type { PluginFact } from './runner.js'
+
+export interface PluginRuntimeParts {
+  enable: (plugin: InstalledPlugin) => Promise<EnabledPlugin>
+  setValidators: (validators: readonly Validator[]) => void
+}
+
+/** Changes of this time are read together. */
+const GATHER_MS = 200
+
+export class PluginRuntime {
+  readonly #parts: PluginRuntimeParts
+  readonly #enabled = new Map<string, EnabledPlugin>()
+  /** Plugins whose predecessor may still be handling an event. */
+  readonly #replacing = new Set<string>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(parts: PluginRuntimeParts) {
+    this.#parts = parts
+  }
+
+  /** Runs this plugin under the name, in place of the one before; undefined: none. No version gets in between the two. */
+  async put(name: string, plugin: InstalledPlugin | undefined): Promise<void> {
+    const next = plugin?.isEnabled ? await this.#start(plugin) : undefined
+    const before = this.#enabled.get(name)
+    if (next) this.#enabled.set(name, next)
+    else this.#enabled.delete(name)
+    if (before?.validator || next?.validator) this.#parts.setValidators(this.#validators())
+    this.#replacing.add(name)
+    await before?.close()
+    this.#replacing.delete(name)
+    next?.integration?.wake()
+  }
+
+  /** Validators stay in place. A version that still comes is treated as if they were broken. */
+  async close(): Promise<void> {
+    clearTimeout(this.#timer)
+    await Promise.all([...this.#enabled.values()].map((one) => one.close()))
+  }
+
+  /** To be called after changes. */
+  wake(): void {
+    if (this.#enabled.size === 0) return
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined
+      for (const [name, { integration }] of this.#enabled) if (!this.#replacing.has(name)) integration?.wake()
+    }, GATHER_MS).unref()
+  }
+
+  count(counts: readonly DownloadCount[]): void {
+    for (const { downloads } of this.#enabled.values()) downloads?.add(counts)
+  }
+
+  get addsFacts(): boolean {
+    return [...this.#enabled.values()].some(({ page }) => page)
+  }
+
+  /** `facts` is undefined if the plugin has not answered yet. */
+  factsOf(version: ShownOnPage): Promise<{ plugin: string; facts: PluginFact[] | undefined }[]> {
+    const asked = this.#sorted().filter(({ plugin, page }) => page && sees(plugin, version.repository))
+    return Promise.all(asked.map(async ({ plugin, page }) => ({ plugin: plugin.name, facts: await page?.of(version) })))
+  }
+
+  failureOf(name: string): PluginFailure | undefined {
+    return this.#enabled.get(name)?.failure
+  }
+
+  get failing(): number {
+    return [...this.#enabled.values()].filter(({ failure }) => failure).length
+  }
+
+  async #start(plugin: InstalledPlugin): Promise<EnabledPlugin> {
+    const enabled = await this.#parts.enable(plugin)
+    await enabled.start()
+    return enabled
+  }
+
+  #sorted(): EnabledPlugin[] {
+    return [...this.#enabled.values()].sort((a, b) => (a.plugin.name < b.plugin.name ? -1 : 1))
+  }
+
+  #validators(): Validator[] {
+    return this.#sorted()
+      .filter(({ validator }) => validator)
+      .map(({ plugin }) => ({
+        name: plugin.name,
+        mustAgree: plugin.whenBroken !== 'pass',
+        appliesTo: ({ key }) => sees(plugin, key),
+        // A request may hold on to this object while the plugin is replaced or disabled.
+        validate: async (candidate) =>
+          (await this.#enabled.get(plugin.name)?.validator?.validate(candidate)) ?? { verdict: 'pass' },
+      }))
+  }
+}

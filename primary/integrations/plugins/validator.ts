@@ -1,0 +1,49 @@
+/** Asks a plugin about versions, within its deadline. If the plugin fails, the administrator's choice is the verdict. */
+import { RegistryError } from '../../../protocol/errors.js'
+import { deadline } from '../../../protocol/runtime/deadline.js'
+import type { AdmissionCandidate, ValidatorVerdict } from '../../packages/admission/validator.js'
+import type { InstalledPlugin } from './plugin.js'
+import { PluginRunner, type RunnerParts, type RunReport, subjectOf } from './runner.js'
+
+const THREADS = 4
+
+export class PluginValidator {
+  readonly #plugin: InstalledPlugin
+  readonly #runner: PluginRunner
+  readonly #report: RunReport
+  readonly #running = new Set<Promise<unknown>>()
+
+  constructor(plugin: InstalledPlugin, parts: RunnerParts & { nowMs: () => number }, report: RunReport) {
+    this.#plugin = plugin
+    this.#runner = new PluginRunner(plugin, parts, { mostThreads: THREADS, staysReady: true, nowMs: parts.nowMs })
+    this.#report = report
+  }
+
+  start(): Promise<void> {
+    return this.#runner.start()
+  }
+
+  /** Waits for the runs in progress, so that a change of settings decides about no version. */
+  async close(): Promise<void> {
+    await Promise.all(this.#running)
+    this.#runner.close()
+  }
+
+  async validate(candidate: AdmissionCandidate): Promise<ValidatorVerdict> {
+    const { name, deadlineMs, whenBroken } = this.#plugin
+    const run = this.#runner.validate(subjectOf(candidate), deadline(deadlineMs))
+    this.#running.add(run)
+    const outcome = await run
+    this.#running.delete(run)
+    const about = `${candidate.package} ${candidate.version} in ${candidate.repository.key}`
+    this.#report('validate', about, outcome)
+    if ('value' in outcome) return outcome.value
+    if (whenBroken === 'pass') return { verdict: 'pass' }
+    // The cause may name internal servers, so only the plugin's log has it.
+    const reason = `The check could not be made. An administrator sees why with: cairn plugin logs ${name}`
+    // The refusal of an upstream's version would be recorded for good.
+    if (whenBroken === 'refuse' && candidate.isFromUpstream)
+      throw new RegistryError('unavailable', `${name}: ${reason}`, { code: 'plugin_failed' })
+    return { verdict: whenBroken, reason }
+  }
+}

@@ -1,0 +1,221 @@
+/** Versions that are held for review: the list with the reasons, their files, and the decisions. Administrators of a repository decide. */
+
+import type pg from 'pg'
+import { z } from 'zod'
+import type { Gate } from '../../../protocol/access/gate.js'
+import { isWorkload } from '../../../protocol/access/ownership.js'
+import { requireAccess } from '../../../protocol/access/refusal.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { after, cursorAt, limit, placeOf } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import { decidedShape, heldList, type heldShape } from '../../../protocol/api/shapes/held.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Blobs } from '../../../protocol/ports.js'
+import type { VersionKey } from '../../../protocol/records.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
+import { hasReviews } from '../../../protocol/rules/review.js'
+import { tagOf } from '../../events/sentence.js'
+import type { Admission } from './admission.js'
+import type { AdmissionContext } from './context.js'
+import {
+  findUnderReview,
+  fingerprintOf,
+  notHeld,
+  type ReviewDecision,
+  type ReviewedVersion,
+  reject,
+  release,
+} from './decisions.js'
+import { countUnderReview, listUnderReview } from './review-list.js'
+import { includesFile, noteOf, shownAs } from './versions.js'
+
+export interface HeldParts {
+  pool: Pick<pg.Pool, 'query'>
+  gate: Gate
+  blobs: Pick<Blobs, 'open' | 'has'>
+  admission: Pick<Admission, 'contextOf'>
+}
+
+const MOST_DECIDED = 1000
+/** Packages that are decided about at the same time, so that their changes share commits. */
+const AT_ONCE = 32
+
+const text = z.string().refine((given) => !given.includes('\0'), 'must not hold NUL')
+const named = {
+  package: text.min(1).max(1024),
+  version: text.max(512).default('').meta({ description: 'Or a tag. Files without versions have none' }),
+}
+const label = named.package.meta({ description: 'A `label` of the list' })
+const fingerprint = z
+  .string()
+  .max(64)
+  .optional()
+  .meta({ description: 'From the list: decides only about the listed files and their entry in the index' })
+const versions = z
+  .array(z.union([label, z.strictObject({ ...named, fingerprint })]))
+  .min(1)
+  .max(MOST_DECIDED)
+const reason = z.string().trim().min(1).max(800)
+
+type NamedVersion = VersionKey & Pick<ReviewDecision, 'fingerprint'>
+
+export function heldEndpoints(parts: HeldParts): ApiEndpoint[] {
+  return [
+    listEndpoint(parts),
+    fileEndpoint(parts),
+    decisionEndpoint(parts, 'release', 'Releases held or rejected versions, so that they can be downloaded'),
+    decisionEndpoint(parts, 'reject', 'Rejects held versions. Clients that ask for one are told the reason'),
+  ]
+}
+
+function listEndpoint({ pool, admission }: HeldParts): ApiEndpoint {
+  return endpoint({
+    name: 'held.list',
+    method: 'GET',
+    path: `${API}/repositories/{key}/held`,
+    summary: 'Lists the versions that wait for a reviewer, or those that were rejected, by package',
+    access: { repository: 'audit' },
+    query: z.strictObject({ state: z.enum(['held', 'rejected']).default('held'), limit, after }),
+    reply: heldList,
+    handle: async ({ repository, query }) => {
+      const [name, version] = query.after === undefined ? ['', ''] : placeOf(query.after, z.tuple([text, text]))
+      if (!hasReviews(repository)) return { items: [], next: null, total: 0 }
+      const { format } = admission.contextOf(repository)
+      const which = { scope: repository.scope, state: query.state }
+      const found = await listUnderReview(pool, which, { after: { package: name, version }, limit: query.limit + 1 })
+      const last = found.length > query.limit ? found[query.limit - 1] : undefined
+      return {
+        items: found.slice(0, query.limit).map((one) => heldJson(format, one)),
+        next: last ? cursorAt([last.package, last.version]) : null,
+        total: await countUnderReview(pool, which),
+      }
+    },
+  })
+}
+
+function fileEndpoint({ gate, blobs, admission }: HeldParts): ApiEndpoint {
+  return endpoint({
+    name: 'held.file',
+    method: 'GET',
+    path: `${API}/repositories/{key}/held/file`,
+    summary:
+      'The bytes of a file of a held or rejected version, for reviewers and scanners. Needs the rights to audit and to read',
+    access: { repository: 'audit' },
+    query: z.strictObject({ ...named, path: text.min(1).max(4096) }),
+    reply: 'raw',
+    handle: async ({ repository, principal, query }) => {
+      requireAccess(gate, principal, 'read', repository, query.path)
+      const context = admission.contextOf(repository)
+      const files = (await requireUnderReview(context, query)).flatMap(
+        (one) => noteOf(context.format, one, one.review).files,
+      )
+      const file = files.findLast(({ path }) => path === query.path)
+      if (!file) throw new RegistryError('missing', `${labelOf(query)} has no file ${query.path}`)
+      if (repository.type === 'remote' && !(await blobs.has(file.digest)))
+        throw new RegistryError('missing', `The bytes of ${query.path} are no longer stored; the upstream has them`)
+      const headers = {
+        'content-type': 'application/octet-stream',
+        'content-disposition': `attachment; filename="${file.path
+          .split('/')
+          .at(-1)
+          ?.replace(/[^\w.+-]/g, '_')}"`,
+        'cache-control': 'no-store',
+        'x-checksum-sha256': file.digest,
+      }
+      return { status: 200, headers, body: await blobs.open(file, repository.scope) }
+    },
+  })
+}
+
+function decisionEndpoint({ admission }: HeldParts, verb: 'release' | 'reject', summary: string): ApiEndpoint {
+  return endpoint({
+    name: `held.${verb}`,
+    method: 'POST',
+    path: `${API}/repositories/{key}/held/${verb}`,
+    summary: `${summary}. Fails only if none of them can be decided`,
+    access: { repository: 'admin' },
+    body: z.strictObject({ versions, reason: reason.optional() }),
+    reply: decidedShape,
+    handle: async ({ repository, principal, body, note }) => {
+      if (isWorkload(principal))
+        throw new RegistryError('forbidden', 'The token of a CI job cannot decide about held versions')
+      const by = principal.name
+      const context = admission.contextOf(repository)
+      const given = body.reason ?? `${by} gave no reason`
+      const decided: z.input<typeof decidedShape>['decided'] = []
+      const failed: (VersionKey & { error: RegistryError })[] = []
+      const decideAbout = async ({ fingerprint: seen, ...asked }: NamedVersion) => {
+        try {
+          for (const found of await requireUnderReview(context, asked)) {
+            await (verb === 'release' ? release : reject)(context, found, { by, reason: given, fingerprint: seen })
+            decided.push({ package: found.package, version: found.version, label: labelFor(context.format, found) })
+          }
+        } catch (error) {
+          if (!(error instanceof RegistryError)) throw error
+          failed.push({ ...asked, error })
+        }
+      }
+      const all: NamedVersion[] = []
+      for (const one of body.versions) all.push(typeof one === 'string' ? await parseLabel(context, one) : one)
+      await byPackage(all, decideAbout)
+      note.versions = decided.length
+      if (decided.length === 0 && failed[0]) throw failed[0].error
+      return { decided, failed: failed.map(({ error, ...asked }) => ({ ...asked, reason: error.message })) }
+    },
+  })
+}
+
+/** Versions of one package take turns, because they share its tags. */
+async function byPackage(all: readonly NamedVersion[], work: (one: NamedVersion) => Promise<void>): Promise<void> {
+  const packages = new Map<string, NamedVersion[]>()
+  for (const one of all) packages.set(one.package, [...(packages.get(one.package) ?? []), one])
+  const left = packages.values()
+  const worker = async () => {
+    for (const own of left) for (const one of own) await work(one)
+  }
+  await Promise.all(Array.from({ length: AT_ONCE }, worker))
+}
+
+async function requireUnderReview(context: AdmissionContext, asked: VersionKey): Promise<ReviewedVersion[]> {
+  const found = await findUnderReview(context, asked)
+  if (found.length === 0) throw notHeld(context, asked)
+  return found
+}
+
+function heldJson(format: Format, held: ReviewedVersion): z.input<typeof heldShape> {
+  const { state, reasons, since, by, tags = [], arrived } = held.review
+  return {
+    package: held.package,
+    version: held.version,
+    label: labelFor(format, held),
+    state: state === 'rejected' ? 'rejected' : 'held',
+    reasons: reasons.map(({ validator = null, reason: said }) => ({ validator, reason: said })),
+    since,
+    by,
+    tags,
+    files: noteOf(format, held, held.review).files.map((file) => ({
+      path: file.path,
+      size: file.size,
+      sha256: file.digest,
+      is_new: includesFile(arrived, file),
+    })),
+    fingerprint: fingerprintOf(held),
+  }
+}
+
+function labelFor(format: Format, held: ReviewedVersion): string {
+  // The revisions of one version are told apart by their recorded names.
+  const shown = format.grammar?.release?.(held.package) ? held : shownAs(format, held)
+  const tag = tagOf({ version: shown.version, tags: held.review.tags })
+  return tag === undefined ? labelOf(shown) : `${shown.package}:${tag}`
+}
+
+/** The reverse of `labelFor`. Names can contain '@' and ':' themselves, so each reading is tried. */
+async function parseLabel(context: AdmissionContext, given: string): Promise<VersionKey> {
+  const cuts = [given.lastIndexOf('@'), given.lastIndexOf(':')].filter((at) => at > 0)
+  const whole = { package: given, version: '' }
+  for (const key of cuts.map((at) => ({ package: given.slice(0, at), version: given.slice(at + 1) })))
+    if ((await findUnderReview(context, key)).length > 0) return key
+  return whole
+}

@@ -1,0 +1,43 @@
+/** REST endpoint for what happened to a package. Everybody who may see a version may know its history. */
+import type pg from 'pg'
+import { z } from 'zod'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { afterNumber, limit, packageName } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import { historyList } from '../../../protocol/api/shapes/history.js'
+import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
+import type { Prover } from '../../../protocol/log/prover.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import { PackageHistories } from './history.js'
+
+export interface PackageHistoryOptions extends ViewParts {
+  pool: Pick<pg.Pool, 'query'>
+  authorOf: Prover['authorOf']
+}
+
+export function packageHistoryEndpoint(options: PackageHistoryOptions): ApiEndpoint {
+  const histories = new PackageHistories(options.pool, options.authorOf)
+  return endpoint({
+    name: 'packages.history',
+    method: 'GET',
+    path: `${API}/repositories/{key}/package/history`,
+    summary:
+      'Lists who published, tagged, deprecated, blocked, removed or restored versions of a package, the newest first',
+    access: { repository: 'see' },
+    query: z.strictObject({
+      package: packageName,
+      after: afterNumber,
+      limit,
+    }),
+    reply: historyList,
+    handle: async ({ repository, principal, query }) => {
+      const view = CatalogueView.ofHeld(options, repository, principal)
+      const name = view.format?.grammar?.name?.(query.package) ?? query.package
+      if (view.maySee(name) === false) return { items: [], next: null }
+      const mayLook = (record: RepositoryRecord, path: string) => options.gate.mayLook(principal, record, path)
+      const before = query.after === undefined ? undefined : Number(query.after)
+      const question = { view, name, mayLook, namesAdministrators: principal.user !== undefined }
+      return histories.page(question, { before, limit: query.limit })
+    },
+  })
+}

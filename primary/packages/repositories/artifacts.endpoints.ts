@@ -1,0 +1,228 @@
+/**
+ * REST endpoints that write artifacts. A PUT behaves like an upload on the format's own route, with the same checks. Deleting
+ * a file removes its whole version. The version can be restored for a set number of days, and its paths accept only the same
+ * bytes again.
+ */
+
+import { z } from 'zod'
+import { wholeVersionTarget } from '../../../protocol/access/denied-files.js'
+import type { Gate } from '../../../protocol/access/gate.js'
+import { noFile, requireFile } from '../../../protocol/api/artifacts.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { propertyChanges, readProperties, writeProperties } from '../../../protocol/api/properties.js'
+import { API } from '../../../protocol/api/reads.js'
+import { statisticsShape } from '../../../protocol/api/shapes/statistics.js'
+import {
+  artifactJson,
+  artifactShape,
+  encodePath,
+  propertiesShape,
+  repositoryUrl,
+} from '../../../protocol/api/shapes.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Format } from '../../../protocol/format.js'
+import { json, type Reply } from '../../../protocol/http/reply.js'
+import { type HttpRequest, siteUrl, withRequestView } from '../../../protocol/http/request.js'
+import { changePackage } from '../../../protocol/kinds/change-package.js'
+import { immutableTag } from '../../../protocol/metadata/reduce.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
+import type { FileRecord, RepositoryRecord, Step } from '../../../protocol/records.js'
+import type { PublishTarget, Repository } from '../../../protocol/repository.js'
+import { matchesAny } from '../../../protocol/runtime/glob.js'
+import { HELD_HEADER } from '../../../protocol/serving/held-notice.js'
+import type { Registry } from '../../../protocol/serving/registry.js'
+import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
+import type { Downloads, StatisticsQuery } from './downloads.js'
+import { restoreVersion } from './restore.js'
+
+export interface ArtifactsOptions {
+  metadata: Metadata
+  gate: Gate
+  formats: readonly Format[]
+  open: (record: RepositoryRecord, principal: Principal) => Repository
+  registry: Pick<Registry, 'writable' | 'members'>
+  /** Handles a request below /repository/ as if it came from the format's own client (`Registry.handle`). */
+  formatRoute: (request: HttpRequest) => Promise<Reply> | Reply | undefined
+  downloads: Downloads
+  /** Number of days during which a removed artifact can be restored. */
+  restoreDays: number
+  nowMs: () => number
+}
+
+export function artifactEndpoints(options: ArtifactsOptions): ApiEndpoint[] {
+  return [...fileEndpoints(options), ...propertyEndpoints(options)]
+}
+
+function fileEndpoints({
+  metadata,
+  gate,
+  formats,
+  registry,
+  formatRoute,
+  restoreDays,
+  nowMs,
+}: ArtifactsOptions): ApiEndpoint[] {
+  return [
+    endpoint({
+      name: 'artifacts.put',
+      method: 'PUT',
+      path: `${API}/repositories/{key}/artifacts/{path*}`,
+      summary: "Stores a file under the rules of the repository's format and returns its metadata",
+      access: { repository: 'write' },
+      body: 'stream',
+      reply: 'raw',
+      status: 201,
+      handle: async ({ repository, params, request }) => {
+        const reply = await formatRoute(redirected(request, repositoryUrl('', repository.key), params.path))
+        if (!reply) throw new RegistryError('missing', `There is nothing at ${params.path}`)
+        // Any reply but success (a refusal, or a resumable upload that expects more data) goes to the client unchanged.
+        if (reply.status !== 200 && reply.status !== 201) return reply
+        const file = await recorded(metadata, repository, params.path)
+        const held = reply.headers?.[HELD_HEADER]
+        const headers = { 'cache-control': 'no-store', ...(held === undefined ? {} : { [HELD_HEADER]: held }) }
+        return json(artifactJson(repository.key, file, siteUrl(request)), reply.status, headers)
+      },
+    }),
+    endpoint({
+      name: 'artifacts.delete',
+      method: 'DELETE',
+      path: `${API}/repositories/{key}/artifacts/{path*}`,
+      summary:
+        'Removes the version that the file belongs to. It can be restored for some days, and its paths accept only the same bytes again',
+      access: { repository: 'delete' },
+      reply: 'empty',
+      handle: async ({ repository, params, principal }) => {
+        const format = formats.find(({ name }) => name === repository.format)
+        const opened = registry.writable(repository, principal)
+        const target = wholeVersionTarget({ gate, metadata }, principal, targetOf(opened), 'delete')
+        const { package: name } = await recorded(metadata, repository, params.path)
+        await changePackage({ repository: opened, principal, target: () => target }, name, async () => {
+          const file = await recorded(metadata, repository, params.path)
+          await refuseIfImmutable(repository, metadata, file)
+          const own: Step = { kind: 'remove', package: file.package, version: file.version }
+          const others = (await format?.removedWith?.(opened, file)) ?? []
+          return { steps: [...others, own], isLocked: format?.removedWith !== undefined }
+        })
+      },
+    }),
+    endpoint({
+      name: 'artifacts.restore',
+      method: 'POST',
+      path: `${API}/repositories/{key}/artifacts/{path*}/restore`,
+      summary: 'Restores a recently removed version',
+      access: { repository: 'write' },
+      reply: artifactShape,
+      handle: async ({ repository, params, principal, request }) => {
+        const parts = { metadata, formats, restoreDays, nowMs }
+        const opened = registry.writable(repository, principal)
+        const target = wholeVersionTarget({ gate, metadata }, principal, targetOf(opened), 'write')
+        await restoreVersion(parts, opened, params.path, principal, target)
+        return artifactJson(repository.key, await recorded(metadata, repository, params.path), siteUrl(request))
+      },
+    }),
+  ]
+}
+
+function propertyEndpoints(options: ArtifactsOptions): ApiEndpoint[] {
+  const { open, downloads } = options
+  return [
+    endpoint({
+      name: 'artifacts.update',
+      method: 'PATCH',
+      path: `${API}/repositories/{key}/artifacts/{path*}`,
+      summary: 'Changes the properties of the version that the file belongs to',
+      access: { repository: 'write' },
+      body: z.strictObject({ properties: propertyChanges }),
+      reply: z.object({ properties: propertiesShape }),
+      handle: async ({ repository, params, body, principal }) => {
+        const opened = open(repository, principal)
+        const { package: name, version } = await requireFile(opened, params.path)
+        return { properties: await amend(opened, name, version, principal, body.properties) }
+      },
+    }),
+    endpoint({
+      name: 'statistics.get',
+      method: 'GET',
+      path: `${API}/repositories/{key}/statistics`,
+      summary: 'Returns download counts of a repository, or of one file in it, as far as you may see the files',
+      access: { repository: 'look' },
+      query: z.strictObject({
+        path: z.string().max(4096).optional(),
+        days: z.coerce.number().int().min(1).max(366).default(30),
+      }),
+      reply: statisticsShape,
+      handle: async ({ repository, principal, query }) => {
+        const members = countedMembers(options, repository, principal)
+        const { total, lastAt, days, top } = await downloads.statistics(repository.scope, { ...query, members })
+        return { total, last_download_at: lastAt ?? null, days, top }
+      },
+    }),
+  ]
+}
+
+/**
+ * Downloads through a virtual repository are counted by path alone, and stay when a member is taken out. So only auditors get all of them,
+ * and others those of files in the members that they may see. The files of a snapshot are found in its source, whose rights it has.
+ */
+function countedMembers(
+  { gate, registry }: ArtifactsOptions,
+  repository: RepositoryRecord,
+  principal: Principal,
+): StatisticsQuery['members'] {
+  if (repository.type !== 'virtual') return undefined
+  const all = registry.members(repository).map(({ record }) => record)
+  const hidden = all.filter((record) => !gate.mayLook(principal, record))
+  if (hidden.length === 0 && gate.mayAudit(principal)) return undefined
+  // The indexes of the virtual repository itself are about all members.
+  const seen = hidden.length === 0 ? [repository, ...all] : all.filter((record) => !hidden.includes(record))
+  const scopesOf = (records: RepositoryRecord[]) => records.flatMap((record) => [record.scope, sourceScope(record)])
+  return { seen: scopesOf(seen), hidden: scopesOf(hidden) }
+}
+
+async function refuseIfImmutable(
+  { scope, immutableTags = [] }: RepositoryRecord,
+  metadata: Metadata,
+  file: FileRecord,
+): Promise<void> {
+  if (immutableTags.length === 0) return
+  for (const [tag, version] of Object.entries(await metadata.tags(scope, file.package)))
+    if (version === file.version && matchesAny(immutableTags, tag)) throw immutableTag(file.package, tag)
+}
+
+async function amend(
+  repository: Repository,
+  name: string,
+  version: string,
+  by: Principal,
+  changes: Record<string, string | null>,
+): Promise<Record<string, string>> {
+  const target = targetOf(repository)
+  let meta = ''
+  await changePackage({ repository, principal: by, target: () => target }, name, async () => {
+    const found = await repository.version(name, version)
+    if (!found) throw new RegistryError('missing', 'It was removed meanwhile')
+    meta = writeProperties(found.meta, changes)
+    return { steps: [{ kind: 'amend', package: name, version, meta }] }
+  })
+  return readProperties(meta)
+}
+
+/** Finds a file in a writable repository, regardless of the repository's rules for reading. Throws `missing`. */
+async function recorded(metadata: Metadata, { key, scope }: RepositoryRecord, path: string): Promise<FileRecord> {
+  const file = await metadata.file(scope, path)
+  if (!file) throw noFile(key, path)
+  return file
+}
+
+/** Copies a request for another path. */
+function redirected(request: HttpRequest, base: string, path: string): HttpRequest {
+  return withRequestView(request, { path: `${base}/${encodePath(path)}` })
+}
+
+function targetOf(repository: Repository): PublishTarget {
+  if (!repository.target)
+    throw new RegistryError('unsupported', `${repository.key} is not a repository that can be written to`, {
+      code: 'not_writable',
+    })
+  return repository.target
+}

@@ -1,0 +1,74 @@
+/** Takes and lists the snapshots of a repository. A snapshot is a repository, so only system administrators create one. */
+import { z } from 'zod'
+import type { Gate } from '../../../protocol/access/gate.js'
+import { noRepository } from '../../../protocol/access/refusal.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import { snapshotList, snapshotShape } from '../../../protocol/api/shapes/snapshots.js'
+import { repositoryUrl } from '../../../protocol/api/shapes.js'
+import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import { hasHadScope } from '../../../protocol/restored-repository.js'
+import { snapshotTime } from '../../../protocol/snapshots/snapshot.js'
+import type { TakeSnapshot } from './take.js'
+
+export function snapshotEndpoints(parts: {
+  takeSnapshot: TakeSnapshot
+  members: (record: RepositoryRecord) => readonly { record: RepositoryRecord }[]
+  metadata: Metadata
+  gate: Gate
+}): ApiEndpoint[] {
+  const { metadata, gate } = parts
+  const json = (record: RepositoryRecord, request: HttpRequest): z.input<typeof snapshotShape> => ({
+    key: record.key,
+    description: record.description,
+    created_at: record.createdAt,
+    url: repositoryUrl(siteUrl(request), record.key),
+    time: snapshotTime(record.createdAt),
+    has_upstream: parts.members(record).some((member) => member.record.type === 'remote'),
+  })
+  return [
+    endpoint({
+      name: 'snapshots.create',
+      method: 'POST',
+      path: `${API}/repositories/{key}/snapshots`,
+      summary: 'Keeps what the repository offers at this moment, as a read-only repository with the given name',
+      access: 'administrator',
+      body: z.strictObject({ name: z.string().min(1).max(200), description: z.string().max(4000).optional() }),
+      reply: snapshotShape,
+      status: 201,
+      handle: async ({ params, body: { name, description }, principal, request, response, note }) => {
+        const source = metadata.repository(params.key)
+        if (!source) throw noRepository(params.key)
+        note.created = name
+        const record = await parts.takeSnapshot(source, { key: name, description }, principal.name)
+        response.headers.location = `${API}/repositories/${record.key}`
+        return json(record, request)
+      },
+    }),
+    endpoint({
+      name: 'snapshots.list',
+      method: 'GET',
+      path: `${API}/repositories/{key}/snapshots`,
+      summary: 'The snapshots of a repository, the oldest first',
+      access: { repository: 'see' },
+      query: pageQuery,
+      reply: snapshotList,
+      handle: async ({ repository, principal, query, request }) => {
+        const placeOf = ({ createdAt, key }: RepositoryRecord) => `${createdAt} ${key}`
+        const own = metadata
+          .repositories()
+          .filter(
+            ({ snapshot }) =>
+              snapshot && hasHadScope(repository, snapshot.source.scope) && snapshot.partOf === undefined,
+          )
+          .filter((record) => gate.sees(principal, record))
+          .sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
+        const { items, next } = pageFrom(own, placeOf, query)
+        return { items: items.map((record) => json(record, request)), next }
+      },
+    }),
+  ]
+}

@@ -1,0 +1,121 @@
+/** REST endpoints for the upstreams of remote repositories: their health, the limits for requests, and a check on demand. */
+
+import { z } from 'zod'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import {
+  type hostShape,
+  type states,
+  upstreamCheckShape,
+  upstreamList,
+} from '../../../protocol/api/shapes/upstreams.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import { ownBlocks } from '../../../protocol/rules/review.js'
+import type { UpstreamClient } from './client.js'
+import type { PostgresCredentials } from './credentials.js'
+import type { HostStatus } from './health.js'
+import type { UpstreamOrigin } from './origin.js'
+
+export interface UpstreamEndpointsParts {
+  metadata: Pick<Metadata, 'repositories'>
+  upstreams: {
+    client: Pick<UpstreamClient, 'status'>
+    credentials: Pick<PostgresCredentials, 'among'>
+    origin: Pick<UpstreamOrigin, 'probe'>
+  }
+}
+
+export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsParts): ApiEndpoint[] {
+  const { client, credentials, origin } = upstreams
+  return [
+    endpoint({
+      name: 'upstreams.list',
+      method: 'GET',
+      path: `${API}/upstreams`,
+      summary: 'Lists the upstreams of remote repositories with their health',
+      access: 'auditor',
+      query: pageQuery.extend({
+        repository: z.string().max(63).optional(),
+        troubled: z.enum(['true', 'false']).default('false').meta({ description: 'Only those that do not answer' }),
+      }),
+      reply: upstreamList,
+      handle: async ({ query }) => {
+        const remote = metadata.repositories().filter(({ type, key, snapshot }) => {
+          return type === 'remote' && !snapshot && (query.repository === undefined || query.repository === key)
+        })
+        const known = remote.map((record) => ({ record, hosts: hostsOf(record, client) }))
+        const chosen = query.troubled === 'true' ? known.filter(({ hosts }) => isTroubled(hosts)) : known
+        const { items, next } = pageFrom(chosen, ({ record }) => record.key, query)
+        const owners = await credentials.among(items.map(({ record }) => record.scope))
+        return {
+          items: items.map(({ record, hosts }) => ({
+            repository: record.key,
+            format: record.format,
+            has_credentials: owners.has(record.scope),
+            cooldown_days: record.rules?.cooldownDays ?? 0,
+            blocked: ownBlocks(record.rules).length,
+            hosts,
+          })),
+          next,
+        }
+      },
+    }),
+    endpoint({
+      name: 'upstreams.check',
+      method: 'POST',
+      path: `${API}/upstreams/{key}/check`,
+      summary: 'Sends a request to the address of an upstream, with the credentials of the repository',
+      access: 'administrator',
+      reply: upstreamCheckShape,
+      handle: async ({ params }) => {
+        const record = metadata.repositories().find(({ key }) => key === params.key)
+        if (record?.type !== 'remote') throw new RegistryError('missing', `There is no remote repository ${params.key}`)
+        try {
+          return { status: await origin.probe(record), reason: null }
+        } catch (error) {
+          if (!(error instanceof RegistryError)) throw error
+          return { status: null, reason: error.message }
+        }
+      },
+    }),
+  ]
+}
+
+type Host = z.input<typeof hostShape>
+
+function hostsOf({ upstream, mirrors = [] }: RepositoryRecord, client: Pick<UpstreamClient, 'status'>): Host[] {
+  const urls = upstream === undefined ? mirrors : [upstream, ...mirrors]
+  return urls.map((url) => hostJson(url, URL.canParse(url) ? client.status(new URL(url)) : undefined))
+}
+
+function hostJson(url: string, status: HostStatus | undefined): Host {
+  const iso = (ms: number | undefined) => (ms === undefined ? null : new Date(ms).toISOString())
+  return {
+    url,
+    state: stateOf(status),
+    answered_at: status?.answeredAt ?? null,
+    problem: status?.problem ?? null,
+    failures: status?.failed ?? 0,
+    paused_until: iso(status?.pausedUntilMs),
+    quota_used_until: iso(status?.quotaUntilMs),
+    requests_running: status?.running ?? 0,
+    requests_waiting: status?.waiting ?? 0,
+    requests_per_second: status?.perSecond ?? null,
+  }
+}
+
+function stateOf(status: HostStatus | undefined): z.output<typeof states> {
+  if (!status) return 'not_asked'
+  if (status.pausedUntilMs !== undefined) return 'paused'
+  if (status.failed > 0) return 'fails'
+  if (status.quotaUntilMs !== undefined) return 'throttled'
+  return status.answeredAt === undefined ? 'not_asked' : 'answers'
+}
+
+/** A failing upstream counts even if a mirror answers in its place, because somebody should know. */
+function isTroubled(hosts: readonly Host[]): boolean {
+  return hosts.some(({ state }) => state === 'paused' || state === 'fails' || state === 'throttled')
+}

@@ -1,0 +1,26 @@
+/** Credentials that automated systems depend on, with their expiry dates. */
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { API } from '../../../protocol/api/reads.js'
+import { expiringList } from '../../../protocol/api/shapes/expiring.js'
+import type { ExpiringCredentials } from './expiring.js'
+
+export function expiringEndpoints({ expiring }: { expiring: Pick<ExpiringCredentials, 'list'> }): ApiEndpoint[] {
+  return [
+    endpoint({
+      name: 'expiring_credentials.list',
+      method: 'GET',
+      path: `${API}/expiring-credentials`,
+      summary: 'Lists tokens, secrets, certificates and keys that automated systems depend on, sorted by expiry date',
+      access: 'auditor',
+      reply: expiringList,
+      handle: async () => ({
+        items: (await expiring.list()).map(({ credential, of, until, state }) => ({
+          credential,
+          of,
+          expires_at: until,
+          state,
+        })),
+      }),
+    }),
+  ]
+}

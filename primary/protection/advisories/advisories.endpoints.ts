@@ -1,0 +1,119 @@
+/** The advisories that affect versions held here, and these versions. Everything is counted from the versions that the principal may see. */
+import { z } from 'zod'
+import type { Gate } from '../../../protocol/access/gate.js'
+import { noRepository } from '../../../protocol/access/refusal.js'
+import { type Advisory, isAtLeast, SEVERITIES } from '../../../protocol/advisories/advisory.js'
+import { advisoryJson, findingJson } from '../../../protocol/advisories/json.js'
+import { seesPackage, visibleAdvisories } from '../../../protocol/api/advisories.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import {
+  affectedVersionList,
+  type affectedVersionShape,
+  heldAdvisoryList,
+  type heldAdvisoryShape,
+  severityShape,
+} from '../../../protocol/api/shapes/advisories.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryMember } from '../../../protocol/serving/views.js'
+import type { Advisories, AffectedVersion } from './advisories.js'
+
+export interface AdvisoryParts {
+  advisories: Advisories
+  metadata: Pick<Metadata, 'repository' | 'repositories'>
+  gate: Gate
+  formats: readonly Format[]
+  members: (record: RepositoryRecord) => RepositoryMember[]
+}
+
+const PATH = `${API}/advisories` as const
+const PACKAGES_TOLD = 5
+
+export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
+  return [
+    endpoint({
+      name: 'advisories.list',
+      method: 'GET',
+      path: PATH,
+      summary: 'Lists the advisories that affect versions held here, the most severe ones first',
+      access: 'anyone',
+      query: pageQuery.extend({
+        repository: z.string().max(128).optional(),
+        severity: severityShape.default('unknown').meta({ description: 'The lowest one' }),
+      }),
+      reply: heldAdvisoryList,
+      handle: async ({ principal, query }) => {
+        const held = await tally(visibleVersions(parts, principal, { key: query.repository }))
+        const place = ({ severity, id }: (typeof held)[number]) =>
+          `${SEVERITIES.length - SEVERITIES.indexOf(severity)} ${id}`
+        const all = held.filter(({ severity }) => isAtLeast(severity, query.severity))
+        all.sort((a, b) => (place(a) < place(b) ? -1 : 1))
+        const covered = parts.formats.filter(({ name }) => parts.advisories.known.lists.coverage(name) !== 'none')
+        return { ...pageFrom(all, place, query), total: all.length, formats: covered.map(({ name }) => name) }
+      },
+    }),
+    endpoint({
+      name: 'advisories.versions',
+      method: 'GET',
+      path: `${PATH}/{id}/versions`,
+      summary: 'Lists the versions held here that an advisory affects, or may affect',
+      access: 'anyone',
+      query: pageQuery,
+      reply: affectedVersionList,
+      handle: async ({ principal, params, query }) => {
+        const of = visibleAdvisories({ ...parts, knownAdvisories: parts.advisories.known }, principal, params.id)
+        const all: z.input<typeof affectedVersionShape>[] = []
+        for await (const one of visibleVersions(parts, principal, { of })) all.push(...versionJson(one))
+        const place = (one: (typeof all)[number]) => `${one.repository} ${one.package} ${one.version}`
+        all.sort((a, b) => (place(a) < place(b) ? -1 : 1))
+        return pageFrom(all, place, query)
+      },
+    }),
+  ]
+}
+
+/** The affected versions that a principal may see. `key`: only in this repository, or in its members. Throws `missing`. */
+async function* visibleVersions(
+  parts: AdvisoryParts,
+  principal: Principal,
+  { key, of }: { key?: string | undefined; of?: readonly Advisory[] },
+): AsyncIterable<AffectedVersion> {
+  const { advisories, metadata, gate, members } = parts
+  const named = key === undefined ? undefined : metadata.repository(key)
+  if (key !== undefined && !(named && gate.sees(principal, named))) throw noRepository(key)
+  const all = named ? members(named).map(({ record }) => record) : metadata.repositories()
+  const seen = all.filter((record) => record.type !== 'virtual' && gate.sees(principal, record))
+  for await (const one of advisories.affected(seen, of))
+    if (seesPackage(parts, principal, one.repository, one.package) ?? gate.mayLook(principal, one.repository, one.path))
+      yield one
+}
+
+async function tally(versions: AsyncIterable<AffectedVersion>): Promise<z.input<typeof heldAdvisoryShape>[]> {
+  const byId = new Map<string, z.input<typeof heldAdvisoryShape>>()
+  for await (const { package: name, findings } of versions)
+    for (const { advisory, isCertain, blocks } of findings) {
+      const held = byId.get(advisory.id) ?? {
+        ...advisoryJson(advisory),
+        packages: [],
+        versions: 0,
+        blocked: 0,
+        undecided: 0,
+      }
+      byId.set(advisory.id, held)
+      held[isCertain ? 'versions' : 'undecided']++
+      if (blocks) held.blocked++
+      if (held.packages.length < PACKAGES_TOLD && !held.packages.includes(name)) held.packages.push(name)
+    }
+  return [...byId.values()]
+}
+
+/** Where several advisories have the alias, the one that blocks counts, or else the most severe one. */
+function versionJson({ repository, package: name, version, findings, fixes }: AffectedVersion) {
+  const finding = findings.find(({ blocks }) => blocks) ?? findings.find(({ isCertain }) => isCertain) ?? findings[0]
+  if (!finding) return []
+  const place = { repository: repository.key, format: repository.format, package: name, version }
+  return [{ ...place, ...findingJson(finding, fixes(finding.advisory)) }]
+}

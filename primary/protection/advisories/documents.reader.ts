@@ -1,0 +1,66 @@
+/** Reads one file of advisories, which holds an OSV document or an array of them, into rows for a table. */
+
+import { formats, isBuiltIn } from '../../../formats/index.js'
+import { rowOf } from '../../../protocol/advisories/table.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { Budget, isOverBudget } from '../../../protocol/reading/budget.js'
+import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
+import { reader } from '../../../protocol/reading/reader.js'
+import { printable } from '../../../protocol/runtime/printable.js'
+import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
+import { readOsv } from './osv.js'
+
+export interface AdvisoryFile {
+  /** The file's name in its archive, quoted; undefined: the file came alone. */
+  name: string | undefined
+  /** Names of the formats whose advisories are kept. */
+  formats: readonly string[]
+}
+
+export interface AdvisoryRows {
+  rows: string[]
+  /** Advisories that name only packages of other ecosystems. */
+  foreign: number
+  /** A sentence for each document that cannot be read. */
+  problems: string[]
+}
+
+export const MOST_FILE_BYTES = 32 * 1024 * 1024
+
+/** Throws `too_large`. */
+export const readAdvisoryFile = reader({
+  module: new URL('./documents.reader.js', import.meta.url),
+  what: 'The file of advisories',
+  mostBytes: MOST_FILE_BYTES,
+  needsModule: (file: AdvisoryFile) => !file.formats.every(isBuiltIn),
+  read: rowsOf,
+})
+
+/** Reads in place, so it suits only small files. Throws `too_large`. */
+export function rowsOf(bytes: Buffer, file: AdvisoryFile): AdvisoryRows {
+  const { name = 'The file' } = file
+  let parsed: unknown
+  try {
+    const text = decodeSavedText(bytes, name)
+    checkJsonBudget(text, name)
+    parsed = printable(JSON.parse(text), text)
+  } catch (error) {
+    if (isOverBudget(error)) throw error
+    return { rows: [], foreign: 0, problems: [`${name} is ${file.name ? 'not' : 'neither a zip archive nor'} JSON`] }
+  }
+  const wanted = formats.filter((format) => file.formats.includes(format.name))
+  const budget = new Budget(name, { 'entries that cannot be read': 1000 })
+  const read: AdvisoryRows = { rows: [], foreign: 0, problems: [] }
+  for (const document of Array.isArray(parsed) ? parsed : [parsed]) {
+    try {
+      const advisory = readOsv(document, wanted)
+      if (advisory) read.rows.push(rowOf(advisory))
+      else read.foreign++
+    } catch (error) {
+      if (!(error instanceof RegistryError) || error.kind !== 'invalid') throw error
+      budget.spend('entries that cannot be read')
+      read.problems.push(file.name ? `${name}: ${error.message}` : error.message)
+    }
+  }
+  return read
+}

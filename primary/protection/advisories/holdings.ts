@@ -1,0 +1,127 @@
+/** Finds the versions that a repository holds: all that were published to a local one, and those of which a remote one has recorded a file. */
+
+import type pg from 'pg'
+import { subjectOf } from '../../../protocol/advisories/affects.js'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { isIndexSet } from '../../../protocol/format/index-set.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import type { Change, FileRecord, Manifest, RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { SingleRepository } from '../../../protocol/repository.js'
+import { changesIn, readLogPage } from '../../database/log/entries.js'
+import { type HeldSubject, keyText, type SubjectKey } from './subject-table.js'
+
+export interface HoldingsParts {
+  pool: Pick<pg.Pool, 'query'>
+  metadata: Pick<Metadata, 'allVersions' | 'version' | 'files' | 'file'>
+  /** Opens a repository without its rules. */
+  recorded: (record: RepositoryRecord) => SingleRepository
+}
+
+export interface HoldingsPage {
+  held: HeldSubject[]
+  gone: SubjectKey[]
+}
+
+const PAGE = 2000
+const CHANGES = 200
+
+export class Holdings {
+  readonly #record: RepositoryRecord
+  readonly #format: Format
+  readonly #parts: HoldingsParts
+
+  constructor(record: RepositoryRecord, format: Format, parts: HoldingsParts) {
+    this.#record = record
+    this.#format = format
+    this.#parts = parts
+  }
+
+  /** A version with several files may be in several pages. */
+  async *all(): AsyncIterable<HeldSubject[]> {
+    const page = new Map<string, HeldSubject>()
+    for await (const held of this.#record.type === 'local' ? this.#published() : this.#cached()) {
+      if (held) page.set(keyText(held), held)
+      if (page.size < PAGE) continue
+      yield [...page.values()]
+      page.clear()
+    }
+    yield [...page.values()]
+  }
+
+  /** The versions that the changes with numbers after `from` and up to `to` have touched, as they are now. */
+  async *changed(from: number, to: number): AsyncIterable<HoldingsPage> {
+    const { scope } = this.#record
+    for (let after = from, isMore = true; isMore; ) {
+      const { items, isFull } = await readLogPage(this.#parts.pool, after, CHANGES, { scope, last: to })
+      const touched = new Map<string, { key: VersionKey; change: Change }>()
+      for (const { change } of await changesIn(items)) {
+        const key = versionIn(change)
+        if (key) touched.set(keyText(key), { key, change })
+      }
+      const page: HoldingsPage = { held: [], gone: [] }
+      const reading = [...touched.values()].map(async ({ key, change }) => {
+        const held = await this.#now(key, change)
+        if (held) page.held.push(held)
+        else if (change.kind === 'remove') page.gone.push({ scope, package: key.package, version: key.version })
+      })
+      await Promise.all(reading)
+      if (touched.size > 0) yield page
+      after = items.at(-1)?.item.number ?? to
+      isMore = isFull
+    }
+  }
+
+  async #now({ package: name, version }: VersionKey, change: Change): Promise<HeldSubject | undefined> {
+    const { metadata } = this.#parts
+    const { scope } = this.#record
+    if (change.kind === 'hold') return this.#ofFile(await metadata.file(scope, change.file.path))
+    const found = await metadata.version(scope, name, version)
+    return found && this.#subject(found, found.files[0]?.path ?? '')
+  }
+
+  async *#published(): AsyncIterable<HeldSubject | undefined> {
+    for await (const version of this.#parts.metadata.allVersions(this.#record.scope))
+      yield await this.#subject(version, version.files[0]?.path ?? '')
+  }
+
+  async *#cached(): AsyncIterable<HeldSubject | undefined> {
+    for (let after: string | undefined = ''; after !== undefined; ) {
+      const files: FileRecord[] = await this.#parts.metadata.files(this.#record.scope, { after, limit: PAGE })
+      for (const file of files) yield await this.#ofFile(file)
+      after = files[PAGE - 1]?.path
+    }
+  }
+
+  /** The packages of distributions name their source packages themselves. */
+  async #ofFile(file: FileRecord | undefined): Promise<HeldSubject | undefined> {
+    if (!file || !this.#isVersion(file)) return undefined
+    const repository = this.#format.advisories?.distribution && this.#parts.recorded(this.#record).held()
+    const { meta = '' } = (await repository?.identify?.(file).catch(ignoreRefusal)) ?? {}
+    return this.#subject({ package: file.package, version: file.version, meta }, file.path)
+  }
+
+  async #subject(
+    recorded: Pick<Manifest, 'package' | 'version' | 'meta'>,
+    path: string,
+  ): Promise<HeldSubject | undefined> {
+    if (!this.#isVersion(recorded)) return undefined
+    if (pace.isDue) await pace.rest()
+    const { package: name, version, meta } = recorded
+    const { grammar } = this.#format
+    const shown = grammar?.release?.(name) ?? { package: name, version: grammar?.version?.(meta) ?? version }
+    const subject = { ...subjectOf(this.#format, { ...shown, meta }), shown, path }
+    return { scope: this.#record.scope, package: name, version, subject, findings: {} }
+  }
+
+  #isVersion(key: VersionKey): boolean {
+    return key.version !== '' && !isIndexSet(key.package) && this.#format.isVersion?.(key) !== false
+  }
+}
+
+function versionIn(change: Change): VersionKey | undefined {
+  if (change.kind === 'publish') return change.manifest
+  if (change.kind === 'tag' || !('version' in change) || change.version === null) return undefined
+  return { package: change.package, version: change.version }
+}

@@ -1,0 +1,195 @@
+/**
+ * Keeps track of which versions here are affected. A repository is read whole once; after that the matcher follows its log, and after an
+ * import it looks at the packages that the import names. Versions that become affected are written to the log before they are noted here,
+ * so a crash may repeat an event and never loses one. Blocks do not wait for any of this (protocol/advisories/advisor.ts).
+ */
+import { setImmediate } from 'node:timers/promises'
+import type { Advisor, AdvisoryFinding } from '../../../protocol/advisories/advisor.js'
+import { isAtLeast } from '../../../protocol/advisories/advisory.js'
+import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import { Holdings, type HoldingsParts } from './holdings.js'
+import { type HeldSubject, keyText, type MatchProgress, SubjectTable } from './subject-table.js'
+
+export interface MatcherParts extends HoldingsParts {
+  metadata: Metadata
+  ledger: Pick<Ledger, 'commit'>
+  known: KnownAdvisories
+  formats: readonly Format[]
+  ending: AbortSignal
+}
+
+/** Called with versions of one repository that have become affected, or more severely so. */
+export type AffectedListener = (repository: RepositoryRecord, affected: readonly AffectedNote[]) => void
+
+/** What an import has changed since the findings had the basis `since`. */
+export interface ListNews {
+  since: string
+  packages: ReadonlySet<string>
+}
+
+interface Watched {
+  record: RepositoryRecord
+  advisor: Advisor
+  holdings: Holdings
+}
+
+const BY = 'advisories'
+const NOTES_PER_CHANGE = 100
+/** Limit for the advisories that one event names. */
+const MOST_TOLD = 20
+/** With more changed packages, it is faster to look at all versions. */
+const MOST_PACKAGES = 20_000
+const VERSIONS_AT_ONCE = 200
+
+export class AdvisoryMatcher {
+  readonly table: SubjectTable
+  readonly #parts: MatcherParts
+  readonly #turn = new SerialQueue()
+  readonly #listeners = new Set<AffectedListener>()
+  /** undefined: it was not read yet. */
+  #progress: MatchProgress | undefined
+  /** The number of the last change, by the scopes that have changed since the start. */
+  readonly #touched = new Map<string, number>()
+  #startedAt: number | undefined
+
+  constructor(parts: MatcherParts) {
+    this.#parts = parts
+    this.table = new SubjectTable(parts.pool)
+  }
+
+  /** Returns a function that removes the listener. */
+  onAffected(listener: AffectedListener): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** To be called after each change. */
+  note(scope: string, number: number): void {
+    this.#startedAt ??= number - 1
+    this.#touched.set(scope, number)
+  }
+
+  /** Identifies everything that findings follow from, besides the versions. */
+  get basis(): string {
+    const { ownNames, releases } = this.#parts.metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+    return sha256(JSON.stringify([this.#parts.known.lists.digests(), ownNames, releases]))
+  }
+
+  /** Resolves when the findings are those of the present versions and advisories. `change` runs first, while nothing else is matched. */
+  catchUp(change?: () => Promise<ListNews | undefined>): Promise<void> {
+    return this.#turn.run(async () => this.#catchUp(await change?.()))
+  }
+
+  async #catchUp(news: ListNews | undefined): Promise<void> {
+    const { metadata, known } = this.#parts
+    const watched = this.#watched()
+    if (known.lists.behind > 0 || (watched.length === 0 && !this.#progress?.scopes.length)) return
+    const { epoch, number } = metadata.head
+    const now = { epoch, number, scopes: watched.map(({ record }) => record.scope), basis: this.basis }
+    this.#progress ??= await this.table.progress()
+    const before = this.#progress?.epoch === epoch ? this.#progress : { ...now, scopes: [], basis: '' }
+    const hasOtherScopes = before.scopes.join() !== now.scopes.join()
+    const isTouched = (scope: string) => (this.#touched.get(scope) ?? this.#startedAt ?? number) > before.number
+    if (!hasOtherScopes && before.basis === now.basis && !now.scopes.some(isTouched)) return
+    if (hasOtherScopes) await this.table.deleteOthersThan(now.scopes)
+    const isSmall = news?.since === before.basis && news.packages.size <= MOST_PACKAGES
+    for (const one of watched) {
+      const { scope } = one.record
+      if (!before.scopes.includes(scope)) {
+        await this.#readWhole(one)
+        continue
+      }
+      if (isTouched(scope)) await this.#follow(one, before.number, number)
+      if (before.basis !== now.basis) await this.#matchAgain(one, isSmall ? [...news.packages] : undefined)
+    }
+    await this.table.advance(now)
+    this.#progress = now
+  }
+
+  #watched(): Watched[] {
+    const { metadata, known, formats } = this.#parts
+    if (metadata.accessAll('advisorySource').length === 0) return []
+    return metadata.repositories().flatMap((record) => {
+      const advisor = record.type === 'virtual' || record.snapshot ? undefined : known.advisor(record)
+      const format = formats.find(({ name }) => name === record.format)
+      return advisor && format ? { record, advisor, holdings: new Holdings(record, format, this.#parts) } : []
+    })
+  }
+
+  /** After a restore, the table may have versions that the repository lacks. */
+  async #readWhole(watched: Watched): Promise<void> {
+    const seen = new Set<string>()
+    for await (const page of watched.holdings.all()) {
+      for (const held of page) seen.add(keyText(held))
+      await this.#add(watched, page)
+    }
+    for await (const page of this.table.pages({ scopes: [watched.record.scope] }))
+      await this.table.delete(page.filter((held) => !seen.has(keyText(held))))
+    if (seen.size > MOST_PACKAGES) await this.table.analyze()
+  }
+
+  async #follow(watched: Watched, from: number, to: number): Promise<void> {
+    for await (const { held, gone } of watched.holdings.changed(from, to)) {
+      await this.table.delete(gone)
+      await this.#add(watched, held)
+    }
+  }
+
+  async #matchAgain(watched: Watched, packages: string[] | undefined): Promise<void> {
+    for await (const page of this.table.pages({ scopes: [watched.record.scope], packages })) {
+      const matched = await this.#match(watched, page)
+      const differs = (held: HeldSubject, i: number) =>
+        JSON.stringify(held.findings) !== JSON.stringify(page[i]?.findings)
+      await this.table.put(watched.record.format, matched.filter(differs))
+    }
+  }
+
+  async #add(watched: Watched, page: readonly HeldSubject[]): Promise<void> {
+    const known = new Map((await this.table.affectedAmong(page)).map((held) => [keyText(held), held.findings]))
+    const withKnown = page.map((held) => ({ ...held, findings: known.get(keyText(held)) ?? {} }))
+    await this.table.put(watched.record.format, await this.#match(watched, withKnown))
+  }
+
+  /** Returns the versions with their present findings, after it has announced the new ones. */
+  async #match({ record, advisor }: Watched, page: readonly HeldSubject[]): Promise<HeldSubject[]> {
+    const matched: HeldSubject[] = []
+    const notes = new Map<string, AffectedNote>()
+    for (const held of page) {
+      if (matched.length % VERSIONS_AT_ONCE === 0) await setImmediate(undefined, { signal: this.#parts.ending })
+      const { shown } = held.subject
+      const found = advisor.findingsOn(shown.package, held.subject)
+      const told = found.filter((finding) => isNews(finding, held)).slice(0, MOST_TOLD)
+      const advisories = told.map(({ advisory: { id, severity, summary } }) => ({ id, severity, summary }))
+      if (told.length > 0)
+        notes.set(keyText(shown), { ...shown, advisories, isBlocked: found.some(({ blocks }) => blocks) })
+      const findings = found.map(({ advisory, isCertain }) => [
+        advisory.id,
+        isCertain ? advisory.severity : 'undecided',
+      ])
+      matched.push({ ...held, findings: Object.fromEntries(findings) })
+    }
+    if (notes.size > 0) await this.#announce(record, [...notes.values()])
+    return matched
+  }
+
+  async #announce(record: RepositoryRecord, notes: readonly AffectedNote[]): Promise<void> {
+    for (let at = 0; at < notes.length; at += NOTES_PER_CHANGE) {
+      const findings = notes.slice(at, at + NOTES_PER_CHANGE)
+      const step = { kind: 'access', subject: 'finding', id: '', record: null, findings } as const
+      await this.#parts.ledger.commit({ scope: record.scope, steps: [step], by: BY })
+    }
+    for (const listener of this.#listeners) listener(record, notes)
+  }
+}
+
+function isNews({ advisory: { id, severity }, isCertain }: AdvisoryFinding, { findings }: HeldSubject): boolean {
+  const before = Object.hasOwn(findings, id) ? findings[id] : undefined
+  return isCertain && (before === undefined || before === 'undecided' || !isAtLeast(before, severity))
+}

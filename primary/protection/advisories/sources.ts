@@ -1,0 +1,181 @@
+/**
+ * The sources of advisories, and imports into them. Uploads add to a source. An archive at a URL replaces the source's list, unless parts of
+ * it cannot be read or it has lost more than half of it: then the missing advisories stay. Nothing that fails changes a list.
+ */
+import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
+import type { AdvisorySourceRecord, ImportedList } from '../../../protocol/advisories/records.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import { FLEET, type Step, type StoredBlob } from '../../../protocol/records.js'
+import { singleChunk } from '../../../protocol/runtime/chunks.js'
+import type { AdvisoryDelivery } from './delivery.js'
+import type { AdvisoryMatcher } from './matcher.js'
+import type { MergedList } from './merge.js'
+
+export interface AdvisorySourcesParts {
+  metadata: Pick<Metadata, 'access' | 'accessAll'>
+  ledger: Pick<Ledger, 'commit'>
+  blobs: Pick<Blobs, 'write'>
+  lists: AdvisoryLists
+  matcher: AdvisoryMatcher
+  formats: readonly Format[]
+  /** Where deliveries wait while they are read. */
+  folder: string
+  now: () => string
+}
+
+export interface ImportReport extends Pick<MergedList, 'added' | 'changed' | 'removed'> {
+  /** Advisories in the delivery, for the formats here and for other ecosystems. */
+  read: number
+  foreign: number
+  unreadable: number
+  /** Sentences about what was left out, or kept. */
+  problems: string[]
+  /** Versions here that have become affected, and how many of them are blocked. */
+  affected: number
+  blocked: number
+  /** The first blocked packages of local repositories, since these may be one's own. */
+  blockedLocal: { repository: string; package: string }[]
+  /** The time that it took to find the affected versions. */
+  matchMs: number
+}
+
+const MOST_SOURCES = 100
+const LOCAL_TOLD = 20
+
+export class AdvisorySources {
+  readonly #parts: AdvisorySourcesParts
+
+  constructor(parts: AdvisorySourcesParts) {
+    this.#parts = parts
+  }
+
+  all(): AdvisorySourceRecord[] {
+    return this.#parts.metadata.accessAll('advisorySource').sort((a, b) => (a.id < b.id ? -1 : 1))
+  }
+
+  /** Throws `missing`. */
+  get(name: string): AdvisorySourceRecord {
+    const source = this.#parts.metadata.access('advisorySource', name)
+    if (source) return source
+    throw new RegistryError('missing', `There is no source of advisories named ${name}`)
+  }
+
+  /** Creates a source, or gives it another URL. Its advisories stay until the next update. */
+  save(name: string, url: string, by: string): Promise<void> {
+    return this.#change(() => this.#commit(name, { ...this.#orNew(name), url }, by))
+  }
+
+  /** Its advisories no longer count. Throws `missing`. */
+  remove(name: string, by: string): Promise<void> {
+    return this.#change(async () => {
+      this.get(name)
+      // A listing cannot be removed, so an empty one releases the list's bytes.
+      await this.#commit(name, null, by, await this.#store(Buffer.from('\n')))
+      await this.#parts.lists.refresh()
+    })
+  }
+
+  /** Adds a file to a source without a URL, which is created if need be. Throws `invalid`, `too_large`, `conflict`. */
+  async upload(name: string, body: AsyncIterable<Uint8Array>, by: string, signal: AbortSignal): Promise<ImportReport> {
+    return this.import(body, by, signal, () => {
+      const source = this.#orNew(name)
+      if (source.url === undefined) return source
+      throw new RegistryError('conflict', `The source ${name} follows a URL; upload files to another one`)
+    })
+  }
+
+  /** `current` gives the source's record, or throws if it no longer takes the delivery. */
+  async import(
+    body: AsyncIterable<Uint8Array>,
+    by: string,
+    signal: AbortSignal,
+    current: () => AdvisorySourceRecord,
+  ): Promise<ImportReport> {
+    const { matcher, folder, formats } = this.#parts
+    current()
+    const { AdvisoryDelivery } = await import('./delivery.js')
+    const delivery = await AdvisoryDelivery.read(body, { folder, formats, signal })
+    const { advisories: read, foreign, unreadable, problems } = delivery
+    const report: ImportReport = {
+      ...{ read, foreign, unreadable, problems, added: 0, changed: 0, removed: 0 },
+      ...{ affected: 0, blocked: 0, blockedLocal: [], matchMs: 0 },
+    }
+    let stopCounting = () => {}
+    let matchingSinceMs = 0
+    const change = async () => {
+      const since = matcher.basis
+      const { added, changed, removed, packages } = await this.#merge(current(), delivery, by)
+      Object.assign(report, { added, changed, removed })
+      stopCounting = countInto(report, matcher)
+      matchingSinceMs = performance.now()
+      return { since, packages }
+    }
+    await matcher.catchUp(change).finally(() => stopCounting())
+    return { ...report, matchMs: Math.round(performance.now() - matchingSinceMs) }
+  }
+
+  async #merge(source: AdvisorySourceRecord, delivery: AdvisoryDelivery, by: string): Promise<MergedList> {
+    const { lists, now } = this.#parts
+    const { mergeRows } = await import('./merge.js')
+    const { id, url, list } = source
+    await lists.refresh()
+    const table = list && lists.table(id, list.blob.digest)
+    if (list && !table && url === undefined)
+      throw new RegistryError(
+        'unavailable',
+        `The list of ${id} cannot be read; remove the source, and upload its files again`,
+      )
+    const before = table && { table, counts: list.counts }
+    const known = before ? before.counts.advisories + before.counts.withdrawn : 0
+    const isSuspect = delivery.unreadable > 0 || delivery.advisories * 2 < known
+    if (url !== undefined && before && isSuspect)
+      delivery.problems.push('The delivery seems incomplete, so advisories that it lacks were kept')
+    const merged = await mergeRows(before, delivery.buckets, url !== undefined && !isSuspect)
+    const hasArchive = delivery.isArchive || list?.hasArchive === true
+    if (before && merged.added + merged.changed + merged.removed === 0 && hasArchive === list?.hasArchive) return merged
+    const blob = await this.#store(merged.bytes)
+    const imported: ImportedList = { blob, at: now(), counts: merged.counts, hasArchive }
+    await this.#commit(id, { ...source, list: imported }, by, blob)
+    await lists.refresh()
+    return merged
+  }
+
+  #change(work: () => Promise<void>): Promise<void> {
+    return this.#parts.matcher.catchUp(() => work().then(() => undefined))
+  }
+
+  #orNew(name: string): AdvisorySourceRecord {
+    const known = this.#parts.metadata.access('advisorySource', name)
+    if (!known && this.all().length >= MOST_SOURCES)
+      throw new RegistryError('conflict', `There can be at most ${MOST_SOURCES} sources of advisories`)
+    return known ?? { id: name }
+  }
+
+  #store(bytes: Buffer): Promise<StoredBlob> {
+    return this.#parts.blobs.write(singleChunk(bytes), { limit: bytes.length })
+  }
+
+  async #commit(id: string, record: AdvisorySourceRecord | null, by: string, blob?: StoredBlob): Promise<void> {
+    const listing: Step[] = blob ? [{ kind: 'listing', package: `advisories/${id}`, blob }] : []
+    const steps: Step[] = [...listing, { kind: 'access', subject: 'advisorySource', id, record }]
+    await this.#parts.ledger.commit({ scope: FLEET, steps, by })
+  }
+}
+
+/** Returns a function that stops the counting. */
+function countInto(report: ImportReport, matcher: AdvisoryMatcher): () => void {
+  const { blockedLocal } = report
+  return matcher.onAffected(({ key, type }, notes) => {
+    const blocked = notes.filter(({ isBlocked }) => isBlocked)
+    report.affected += notes.length
+    report.blocked += blocked.length
+    // The versions of one package may be announced in several calls.
+    for (const { package: name } of type === 'local' ? blocked : []) {
+      const isListed = blockedLocal.some((one) => one.repository === key && one.package === name)
+      if (!isListed && blockedLocal.length < LOCAL_TOLD) blockedLocal.push({ repository: key, package: name })
+    }
+  })
+}

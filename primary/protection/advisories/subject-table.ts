@@ -1,0 +1,141 @@
+/** The versions that are held here as advisories name them, with what affects them. Everything in it follows from the log and the lists. */
+import type pg from 'pg'
+import { packageKey, type Severity } from '../../../protocol/advisories/advisory.js'
+import type { AdvisorySubject } from '../../../protocol/advisories/affects.js'
+import type { Position, VersionKey } from '../../../protocol/records.js'
+
+/** A version as it is recorded in a repository. */
+export interface SubjectKey extends VersionKey {
+  scope: string
+}
+
+export interface HeldSubject extends SubjectKey {
+  subject: AdvisorySubject & {
+    /** The version as people know it. */
+    shown: VersionKey
+    /** One of its files, for the gate. */
+    path: string
+  }
+  /** The severity of each advisory that affects the version, or may, by its id. */
+  findings: Record<string, Severity | 'undecided'>
+}
+
+export interface MatchProgress extends Position {
+  scopes: string[]
+  /** Identifies the lists and the settings that the findings follow from. */
+  basis: string
+}
+
+export interface SubjectFilter {
+  scopes: readonly string[]
+  /** Only versions of these packages (`packageKey`). */
+  packages?: readonly string[] | undefined
+  isAffected?: boolean
+}
+
+type Row = SubjectKey & { subject: string; findings: string | null }
+
+const PAGE = 5000
+const KEYS = 'unnest($1::text[], $2::text[], $3::text[])'
+
+export class SubjectTable {
+  readonly #pool: Pick<pg.Pool, 'query'>
+
+  constructor(pool: Pick<pg.Pool, 'query'>) {
+    this.#pool = pool
+  }
+
+  async progress(): Promise<MatchProgress | undefined> {
+    const { rows } = await this.#pool.query<{ progress: string }>('select progress from advisory_progress')
+    return rows[0] && (JSON.parse(rows[0].progress) as MatchProgress)
+  }
+
+  async advance(progress: MatchProgress): Promise<void> {
+    await this.#pool.query(
+      'insert into advisory_progress (progress) values ($1) on conflict (one) do update set progress = $1',
+      [JSON.stringify(progress)],
+    )
+  }
+
+  async *pages({ scopes, packages, isAffected }: SubjectFilter): AsyncIterable<HeldSubject[]> {
+    for (let after = ['', '', '']; ; ) {
+      const { rows } = await this.#pool.query<Row>(
+        `select scope, package, version, subject, findings from advisory_subject
+         where (scope, package, version) > ($1, $2, $3) and scope = any($4) ${isAffected ? 'and findings is not null' : ''}
+           ${packages ? 'and (key = any($5) or other_key = any($5))' : ''}
+         order by scope, package, version limit ${PAGE}`,
+        [...after, scopes, ...(packages ? [packages] : [])],
+      )
+      const last = rows.at(-1)
+      if (last) yield rows.map(subjectIn)
+      if (!last || rows.length < PAGE) return
+      after = [last.scope, last.package, last.version]
+    }
+  }
+
+  /** Returns the given versions that have findings. */
+  async affectedAmong(keys: readonly SubjectKey[]): Promise<HeldSubject[]> {
+    const { rows } = await this.#pool.query<Row>(
+      // The limit never cuts anything off. It makes the planner look each key up in the index.
+      `select found.* from ${KEYS} as t(s, p, v) cross join lateral (
+         select scope, package, version, subject, findings from advisory_subject
+         where scope = s and package = p and version = v and findings is not null limit 1) as found`,
+      columnsOf(keys),
+    )
+    return rows.map(subjectIn)
+  }
+
+  async countMalicious(): Promise<number> {
+    const { rows } = await this.#pool.query<{ count: string }>(
+      `select count(*) from advisory_subject where findings is not null and findings like '%:"malware"%'`,
+    )
+    return Number(rows[0]?.count ?? 0)
+  }
+
+  /** No version may be there twice. */
+  async put(format: string, subjects: readonly HeldSubject[]): Promise<void> {
+    if (subjects.length === 0) return
+    const keyAt = (at: number) =>
+      subjects.map(({ subject: { knownAs } }) => (knownAs[at] ? packageKey(format, knownAs[at].package) : null))
+    await this.#pool.query(
+      `insert into advisory_subject (scope, package, version, key, other_key, subject, findings)
+       select * from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[])
+       on conflict (scope, package, version) do update
+         set key = excluded.key, other_key = excluded.other_key, subject = excluded.subject, findings = excluded.findings`,
+      [
+        ...columnsOf(subjects),
+        keyAt(0),
+        keyAt(1),
+        subjects.map(({ subject }) => JSON.stringify(subject)),
+        subjects.map(({ findings }) => (Object.keys(findings).length === 0 ? null : JSON.stringify(findings))),
+      ],
+    )
+  }
+
+  async delete(keys: readonly SubjectKey[]): Promise<void> {
+    if (keys.length === 0) return
+    const text = `delete from advisory_subject where (scope, package, version) in (select * from ${KEYS})`
+    await this.#pool.query(text, columnsOf(keys))
+  }
+
+  async deleteOthersThan(scopes: readonly string[]): Promise<void> {
+    await this.#pool.query('delete from advisory_subject where scope <> all($1)', [scopes])
+  }
+
+  /** Tells the planner of many new rows at once, which it would otherwise read whole for a while. */
+  async analyze(): Promise<void> {
+    await this.#pool.query('analyze advisory_subject')
+  }
+}
+
+export function keyText({ package: name, version }: VersionKey): string {
+  return `${name}\0${version}`
+}
+
+export function columnsOf(keys: readonly SubjectKey[]): string[][] {
+  return [keys.map((key) => key.scope), keys.map((key) => key.package), keys.map((key) => key.version)]
+}
+
+function subjectIn({ subject, findings, ...key }: Row): HeldSubject {
+  return { ...key, subject: JSON.parse(subject), findings: JSON.parse(findings ?? '{}') }
+}

@@ -1,0 +1,79 @@
+/** REST endpoints for the rules of the whole registry. */
+import { z } from 'zod'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { API } from '../../../protocol/api/reads.js'
+import { safeguardsShape } from '../../../protocol/api/shapes/safeguards.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import { readMoment } from '../../../protocol/moment.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import { FLEET, type SafeguardsRecord } from '../../../protocol/records.js'
+import { exceptionsIn } from '../../../protocol/rules/cooldown.js'
+import { NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
+
+export interface SafeguardParts {
+  metadata: Pick<Metadata, 'access'>
+  ledger: Pick<Ledger, 'commit'>
+}
+
+export function safeguardEndpoints({ metadata, ledger }: SafeguardParts): ApiEndpoint[] {
+  const current = () => metadata.access('safeguards', 'registry') ?? NO_SAFEGUARDS
+  const turn = new SerialQueue()
+  return [
+    endpoint({
+      name: 'safeguards.get',
+      method: 'GET',
+      path: `${API}/safeguards`,
+      summary: 'Returns the rules of the whole registry. They concern every user, so every user may read them',
+      access: 'authenticated',
+      reply: safeguardsShape,
+      handle: async () => safeguardsJson(current()),
+    }),
+    endpoint({
+      name: 'safeguards.update',
+      method: 'PATCH',
+      path: `${API}/safeguards`,
+      summary: 'Changes the rules of the whole registry. They hold at every node',
+      access: 'administrator',
+      body: z.strictObject(safeguardsShape.partial().shape),
+      reply: safeguardsShape,
+      handle: ({ body, principal, note }) =>
+        turn.run(async () => {
+          const before = current()
+          const frozenAt = body.nothing_newer_than === undefined ? before.frozenAt : body.nothing_newer_than
+          const record: SafeguardsRecord = {
+            id: 'registry',
+            minimumAgeDays: body.minimum_age_days ?? before.minimumAgeDays,
+            exceptions: checkedExceptions(body.exceptions ?? before.exceptions),
+            ...(typeof frozenAt === 'string' && { frozenAt: readMoment(frozenAt, 'nothing_newer_than') }),
+            downloaderDays: body.downloader_days ?? before.downloaderDays,
+          }
+          const steps = [{ kind: 'access', subject: 'safeguards', id: record.id, record } as const]
+          await ledger.commit({ scope: FLEET, steps, by: principal.name })
+          Object.assign(note, safeguardsJson(record), { exceptions: record.exceptions.join(' ').slice(0, 1000) })
+          return safeguardsJson(record)
+        }),
+    }),
+  ]
+}
+
+/** The exceptions hold for all formats, whose orders of versions differ. */
+function checkedExceptions(exceptions: string[]): string[] {
+  const compared = exceptions.find((one) => /[<>]/.test(one))
+  if (compared !== undefined)
+    throw new RegistryError('invalid', `${compared} compares versions; name them one by one, or with "*"`, {
+      code: 'rule_invalid',
+    })
+  exceptionsIn(exceptions, {})
+  return exceptions
+}
+
+function safeguardsJson({ minimumAgeDays, exceptions, frozenAt, downloaderDays }: SafeguardsRecord) {
+  return {
+    minimum_age_days: minimumAgeDays,
+    exceptions,
+    nothing_newer_than: frozenAt ?? null,
+    downloader_days: downloaderDays,
+  }
+}

@@ -1,0 +1,88 @@
+/** Lists the versions that may not be used at the moment, such as blocked ones and those of upstreams that are still in their cooldown. */
+import { z } from 'zod'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { after, limit } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import { refusalJson } from '../../../protocol/api/refusal.js'
+import { withheldList, type withheldShape } from '../../../protocol/api/shapes/withheld.js'
+import type { RefusedParts } from '../../../protocol/catalogue/refused.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryMember } from '../../../protocol/serving/views.js'
+
+/** Packages that are read at a time. */
+const PAGE = 200
+/** The search goes on with the next page after this time. */
+const SEARCH_MS = 1_500
+
+export interface WithheldParts {
+  metadata: Pick<Metadata, 'listing'>
+  formats: readonly Format[]
+  catalogue: Pick<RefusedParts, 'recorded'>
+  members: (record: RepositoryRecord) => RepositoryMember[]
+  nowMs: () => number
+}
+
+type Withheld = z.input<typeof withheldShape>
+
+export function withheldEndpoint(parts: WithheldParts): ApiEndpoint {
+  return endpoint({
+    name: 'withheld.list',
+    method: 'GET',
+    path: `${API}/repositories/{key}/withheld`,
+    summary:
+      'Lists the versions in a local or remote repository that its package rules refuse at the moment, by package. A page can be short, and even empty, before the last one',
+    access: { repository: 'audit' },
+    query: z.strictObject({ limit, after }),
+    reply: withheldList,
+    handle: async ({ repository, query }) => search(parts, repository, query),
+  })
+}
+
+async function search(
+  { metadata, formats, catalogue, members, nowMs }: WithheldParts,
+  record: RepositoryRecord,
+  query: { after?: string | undefined; limit: number },
+): Promise<{ items: Withheld[]; next: string | null }> {
+  const { repository } = (record.type !== 'virtual' && members(record)[0]) || {}
+  if (!repository?.judge) return { items: [], next: null }
+  const grammar = formats.find(({ name }) => name === record.format)?.grammar
+  const endMs = performance.now() + SEARCH_MS
+  const items: Withheld[] = []
+  // An upstream is not asked for this.
+  const all = catalogue.recorded(record)
+  for (let from = query.after; ; ) {
+    const packages = await all.packages({
+      limit: PAGE,
+      withListed: true,
+      ...(from === undefined ? {} : { after: from }),
+    })
+    for (const { name } of packages) {
+      from = name
+      if (await isConcerned(name)) items.push(...(await refusedIn(name)))
+      // The versions of a package stay together, since the next page begins after its name.
+      if (items.length >= query.limit || performance.now() > endMs) return { items, next: name }
+    }
+    if (packages.length < PAGE) return { items, next: null }
+  }
+
+  /** No version is younger than the listing that an upstream gave. */
+  async function isConcerned(name: string): Promise<boolean> {
+    if (!repository?.concerns?.(name)) return false
+    const listing = await metadata.listing(record.scope, name)
+    return listing === undefined || repository.concerns(name, nowMs() - Date.parse(listing.at))
+  }
+
+  async function refusedIn(name: string): Promise<Withheld[]> {
+    const refused: Withheld[] = []
+    for await (const version of all.versions(name)) {
+      const refusal = repository?.judge?.(version)
+      if (!refusal) continue
+      const label = grammar?.version?.(version.meta) ?? version.version
+      const published_at = version.publishedAt || null
+      refused.push({ package: name, version: label, ...refusalJson(refusal), published_at })
+    }
+    return refused.reverse()
+  }
+}

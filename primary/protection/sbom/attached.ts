@@ -1,0 +1,140 @@
+/** Keeps uploaded bills with their versions: as referrers of an image, and as files of any other version (protocol/format/attachment.ts). */
+
+import type { Gate } from '../../../protocol/access/gate.js'
+import { requireAccess } from '../../../protocol/access/refusal.js'
+import { encodePath } from '../../../protocol/api/shapes.js'
+import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
+import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { attachedKind, attachmentPath, type BillKind, isAttachment } from '../../../protocol/format/attachment.js'
+import { parsePath } from '../../../protocol/http/path.js'
+import type { HttpRequest } from '../../../protocol/http/request.js'
+import { changePackage } from '../../../protocol/kinds/change-package.js'
+import type { Principal } from '../../../protocol/ports.js'
+import { clientOf } from '../../../protocol/reading/reader.js'
+import type { HeldFile, StoredBlob, VersionRecord } from '../../../protocol/records.js'
+import type { PublishTarget } from '../../../protocol/repository.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
+import { asRequest, type BareFilesOptions, refuseFailure } from '../../packages/repositories/bare-files.js'
+import { BILL_BYTES, readBill } from './uploaded.reader.js'
+
+export interface AttachedBill {
+  kind: BillKind
+  file: HeldFile
+  /** The version that it is about. */
+  subject: string
+  /** The manifest that holds it; undefined: it is a file of the version. */
+  referrer?: string
+  isAttestation: boolean
+}
+
+/** A change to the bills of a version. `view` has the versions that are held for review, too. */
+export interface BillChange extends Pick<BareFilesOptions, 'handleFor'> {
+  gate: Gate
+  view: CatalogueView
+  version: ShownVersion
+  principal: Principal
+  request: HttpRequest
+}
+
+const MOST_PER_VERSION = 20
+
+export function idOfBill({ digest }: { digest: string }): string {
+  return digest.slice(0, 32)
+}
+
+/** The bills that the reader may see, the oldest first. */
+export async function attachedBills(view: CatalogueView, version: ShownVersion): Promise<AttachedBill[]> {
+  const images = await view.format?.images?.()
+  const found = images
+    ? ((await images.billsOf(view.repository.held(), version.record).catch(ignoreRefusal)) ?? [])
+    : (await holdersOf(view, version)).flatMap(({ files }) =>
+        files.flatMap((file) => {
+          const kind = attachedKind(file)
+          return kind && !('offered' in file)
+            ? { kind, file, subject: version.record.version, isAttestation: false }
+            : []
+        }),
+      )
+  return found.filter(({ file }) => view.mayLook(file.path))
+}
+
+/** The records that have the files of a version: itself, or its revisions with the newest last. */
+async function holdersOf(
+  { format, repository }: CatalogueView,
+  { record, label }: ShownVersion,
+): Promise<VersionRecord[]> {
+  const revisions = format?.grammar?.revisions?.({ package: record.package, version: label })
+  if (revisions === undefined) return [record]
+  return (
+    (await format?.retainable?.(repository.held(), revisions).catch(ignoreRefusal))?.versions.map(
+      (one) => one.record,
+    ) ?? []
+  )
+}
+
+/** Keeps the body of the request. The same document again changes nothing. */
+export async function attachBill(change: BillChange): Promise<{ id: string; kind: BillKind }> {
+  const { gate, view, version, principal, request } = change
+  const { record: repository } = view.repository
+  const target = targetOf(view)
+  const holder = (await holdersOf(view, version)).at(-1)
+  const artifact = holder?.files.find((file) => !isAttachment(file))
+  if (!holder || !artifact)
+    throw new RegistryError('conflict', 'The version has no file that a bill could be kept with')
+  requireAccess(gate, principal, 'write', repository, artifact.path)
+  const { signal } = request
+  // A document that turns out to be no bill gets no name, and the garbage collector removes it.
+  const stored = await target.receive(request.body, { limit: BILL_BYTES, signal })
+  const bytes = await view.repository.open({ ...stored, path: artifact.path })
+  const kind = await readBill(bytes.read(undefined, signal), undefined, clientOf(request, principal))
+  const { digest } = stored
+  const images = await view.format?.images?.()
+  if (images)
+    for (const sent of images.attach(holder, await collect(bytes.read(undefined, signal)), kind))
+      refuseFailure(
+        await change.handleFor(principal, asRequest(request, `/repository/${repository.key}`, sent, undefined)),
+      )
+  else await addFile(change, target, holder, attachmentPath(artifact.path, digest, kind), stored)
+  return { id: idOfBill({ digest }), kind }
+}
+
+async function addFile(
+  { gate, view: { repository }, principal }: BillChange,
+  target: PublishTarget,
+  { package: name, version }: VersionRecord,
+  path: string,
+  { digest, size, root, hashes }: StoredBlob,
+): Promise<void> {
+  // Throws if no request could name the file.
+  parsePath(`/${encodePath(path)}`)
+  requireAccess(gate, principal, 'write', repository.record, path)
+  await changePackage({ repository, principal, target: () => target }, name, async () => {
+    const attached = (await repository.version(name, version))?.files.filter(isAttachment) ?? []
+    if (attached.some((file) => file.path === path)) return undefined
+    if (attached.length >= MOST_PER_VERSION)
+      throw new RegistryError('conflict', `A version has at most ${MOST_PER_VERSION} bills; detach one first`)
+    return { steps: [{ kind: 'add', package: name, version, files: [{ path, digest, size, root, hashes }] }] }
+  })
+}
+
+export async function detachBill({ gate, view, version, principal }: BillChange, bill: AttachedBill): Promise<void> {
+  const target = targetOf(view)
+  const { path } = bill.file
+  requireAccess(gate, principal, 'delete', view.repository.record, path)
+  const holder = (await holdersOf(view, version)).find(({ files }) => files.some((file) => file.path === path))
+  if (!holder)
+    throw new RegistryError(
+      'conflict',
+      `This bill is in the manifest ${bill.referrer}; delete that with a client for images`,
+    )
+  await target.commit([{ kind: 'withdraw', package: holder.package, version: holder.version, path }], principal)
+}
+
+/** Throws `unsupported`. */
+export function targetOf({ repository: { target, key, record } }: CatalogueView): PublishTarget {
+  if (target) return target
+  throw new RegistryError('unsupported', `${key} is a ${record.type} repository that cannot be written to`, {
+    code: 'not_writable',
+  })
+}

@@ -1,0 +1,140 @@
+/** What an image contains: its operating system and the packages in its layers, or the images of an index. Nothing is fetched for it. */
+
+import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { ImageParts, ImageSupport } from '../../../protocol/format/images.js'
+import { packageUrl } from '../../../protocol/format/purl.js'
+import type { Format } from '../../../protocol/format.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import type { VersionRecord } from '../../../protocol/records.js'
+import type { Repository } from '../../../protocol/repository.js'
+import { imageBudget, TEXT } from '../who-uses/image-budget.js'
+import { inventoryOf } from '../who-uses/image-inventory.js'
+import type { LayerStore } from '../who-uses/layer-store.js'
+import type { LayerContents } from '../who-uses/layers.js'
+import { identityOf } from './identity.js'
+import type { LargeBillTurn } from './large-sboms.js'
+import type { BillComponent } from './sbom.js'
+
+export interface ImageContentsParts {
+  view: CatalogueView
+  format: Format
+  images: ImageSupport
+  layers: Pick<LayerStore, 'contentsOf'>
+  ecosystems: readonly Format[]
+  /** Gets a sentence for everything that could not be read. */
+  gaps: string[]
+  turn: LargeBillTurn
+  signal: AbortSignal
+}
+
+/** Indexes may list each other many times over. */
+const MOST_IMAGES = 100
+/** Layers with more characters of names and paths than this make a large bill. That is about 5,000 packages. */
+const LARGE = 1_500_000
+
+export class ImageContents {
+  readonly #parts: ImageContentsParts
+  readonly #held: Repository
+  /** The images of an index share it. */
+  readonly #budget = imageBudget()
+  #images = 0
+  #characters = 0
+
+  constructor(parts: ImageContentsParts) {
+    this.#parts = parts
+    this.#held = parts.view.repository.held()
+  }
+
+  async of(image: VersionRecord): Promise<BillComponent[]> {
+    const parts = await this.#orGap(`The manifest ${image.version}`, this.#parts.images.partsOf(this.#held, image))
+    if (!parts) return []
+    const components = await this.#installed(parts.layers)
+    for (const part of parts.images) {
+      if (++this.#images > MOST_IMAGES) {
+        this.#parts.gaps.push(`Only ${MOST_IMAGES} images of an index are read`)
+        break
+      }
+      components.push(await this.#part(image.package, part))
+    }
+    return components
+  }
+
+  async #part(name: string, { version, platform }: ImageParts['images'][number]): Promise<BillComponent> {
+    const { view, format, gaps } = this.#parts
+    const component = { ...containerOf(format, name, version, platform), description: platform }
+    const record = await this.#held.version(name, version).catch(ignoreRefusal)
+    if (record?.files.every(({ path }) => view.mayLook(path))) return { ...component, parts: await this.of(record) }
+    gaps.push(`The image ${version}${platform === undefined ? '' : ` for ${platform}`} is not here`)
+    return component
+  }
+
+  async #installed(named: ImageParts['layers']): Promise<BillComponent[]> {
+    const { gaps, ecosystems } = this.#parts
+    const paths = new Map(named.map(({ digest, path }) => [digest, path]))
+    const layerOf = (digest: string) => this.#orGap(`The layer ${digest}`, this.#layerInTurn(paths.get(digest) ?? ''))
+    const { system, ...found } = await inventoryOf(
+      named.map(({ digest }) => digest),
+      layerOf,
+      this.#budget,
+    )
+    for (const gap of found.gaps) gaps.push(gap)
+    const components = new Map<string, BillComponent>()
+    for (const one of found.packages) {
+      if (pace.isDue) await pace.rest()
+      const identity = identityOf(
+        ecosystems.find(({ name }) => name === one.format) ?? { name: one.format },
+        one,
+        system,
+      )
+      const key = identity.purl ?? `${one.format} ${one.package} ${one.version}`
+      const { licences, supplier } = one
+      if (!components.has(key)) components.set(key, { kind: 'library', ...identity, licences, supplier, places: [] })
+      components.get(key)?.places?.push(`/${one.place}`)
+    }
+    const packages = [...components.keys()].sort().flatMap((key) => components.get(key) ?? [])
+    if (!system) return packages
+    return [
+      { kind: 'operating-system', name: system.id, version: system.version, description: system.title },
+      ...packages,
+    ]
+  }
+
+  /** The layer that makes the bill large is loaded twice, so that a request holds little memory while it waits. */
+  async #layerInTurn(path: string): Promise<LayerContents> {
+    if (this.#characters > LARGE) return this.#layer(path)
+    const small = await this.#layer(path).then((layer) => {
+      this.#characters += layer.costs?.[TEXT] ?? 0
+      return this.#characters > LARGE ? undefined : layer
+    })
+    if (small) return small
+    await this.#parts.turn.wait()
+    return this.#layer(path)
+  }
+
+  /** A manifest can name any digest, so the store is asked only about a layer that this repository has and shows. */
+  async #layer(path: string): Promise<LayerContents> {
+    const { view, layers, signal } = this.#parts
+    signal.throwIfAborted()
+    const file = view.mayLook(path) ? await this.#held.file(path).catch(ignoreRefusal) : undefined
+    if (!file) throw new RegistryError('missing', 'It is not here')
+    return layers.contentsOf(file.digest, () => this.#held.open(file))
+  }
+
+  async #orGap<T>(what: string, reading: Promise<T>): Promise<T | undefined> {
+    try {
+      return await reading
+    } catch (error) {
+      if (!(error instanceof RegistryError) || error.kind === 'throttled') throw error
+      this.#parts.gaps.push(`${what} was not read: ${error.message}`)
+      return undefined
+    }
+  }
+}
+
+/** `digest`: with its algorithm. `platform`: `os/architecture`, perhaps with a variant. */
+export function containerOf(format: Format, name: string, digest: string, platform: string | undefined): BillComponent {
+  const [algorithm = '', value = ''] = digest.split(':')
+  const purl = packageUrl(format, { package: name, version: digest }, { qualifiers: { arch: platform?.split('/')[1] } })
+  return { kind: 'container', name, version: digest, purl, hashes: { [algorithm]: value } }
+}

@@ -1,0 +1,117 @@
+/**
+ * The bill of a repository: each version of which it holds a file that the reader may see and use. It follows the files a page at a time,
+ * because only they tell what a remote repository holds. No upstream is asked. Declared dependencies are left out, since the repository
+ * need not have them.
+ */
+import { readVisible } from '../../../protocol/api/artifacts.js'
+import { inFull, type ShownVersion, shownVersion } from '../../../protocol/catalogue/reader.js'
+import { answeringFor } from '../../../protocol/catalogue/refused.js'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { isAttachment } from '../../../protocol/format/attachment.js'
+import type { FileRecord } from '../../../protocol/records.js'
+import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import type { Bill, BillComponent, BillRemarks } from './sbom.js'
+import { type BillSource, componentOf, contentsOf, ownFiles, unlistedFiles } from './version.js'
+
+/** Packages that are read at the same time, so that other requests still get connections to the database. */
+const AT_ONCE = 4
+
+/** Files by version, by package. */
+type FilePage = Map<string, Map<string, FileRecord[]>>
+
+interface HeldVersion {
+  version: ShownVersion
+  component: BillComponent
+}
+
+/** `source.view` is limited to what is held. `withContents`: images have their packages as parts. */
+export function repositoryBill(source: BillSource, withContents: boolean): Bill {
+  const { key, description, createdAt } = source.view.repository.record
+  const remarks = { at: createdAt, gaps: [] }
+  const subject: BillComponent = { kind: 'collection', name: key, description: description || undefined }
+  return { subject, components: componentsOf(source, withContents, remarks), remarks }
+}
+
+async function* componentsOf(
+  source: BillSource,
+  withContents: boolean,
+  remarks: BillRemarks,
+): AsyncIterable<BillComponent> {
+  const queue = new ParallelQueue(AT_ONCE)
+  for await (const page of pagesOf(source)) {
+    const found = await Promise.all(
+      [...page].map(([name, files]) => queue.run(() => heldVersions(source, name, files))),
+    )
+    for (const { version, component } of found.flat()) {
+      const { publishedAt } = version.record
+      if (Date.parse(publishedAt) > Date.parse(remarks.at)) remarks.at = publishedAt
+      const contents = withContents ? await contentsOf(source, version, remarks.gaps) : []
+      yield contents.length > 0 ? { ...component, parts: contents } : component
+    }
+  }
+}
+
+/** Each version is in one page, with the files that follow its first one. Only the names of earlier versions stay in memory. */
+async function* pagesOf({ view, format, signal }: BillSource): AsyncIterable<FilePage> {
+  const seen = new Set<string>()
+  let page: FilePage = new Map()
+  const request = { allowedPrefixes: view.allowedPrefixes, signal }
+  for await (const files of readVisible(view.repository, request, (path) => view.mayLook(path))) {
+    let isNewPage = true
+    for (const file of files) {
+      const isOfVersion = format.isPlain || (file.version !== '' && format.isVersion?.(file) !== false)
+      const key = format.grammar?.release?.(file.package) ?? (isOfVersion ? file : undefined)
+      if (!key || isAttachment(file)) continue
+      const name = JSON.stringify([key.package, key.version])
+      if (seen.has(name)) {
+        page.get(key.package)?.get(key.version)?.push(file)
+        continue
+      }
+      if (isNewPage) {
+        yield page
+        page = new Map()
+        isNewPage = false
+      }
+      seen.add(name)
+      page.set(key.package, (page.get(key.package) ?? new Map()).set(key.version, [file]))
+    }
+  }
+  yield page
+}
+
+async function heldVersions(
+  source: BillSource,
+  name: string,
+  files: Map<string, FileRecord[]>,
+): Promise<HeldVersion[]> {
+  const { view, format } = source
+  const found = await view.package(name).catch(ignoreRefusal)
+  const listed = new Map(found?.versions.map((one) => [one.record.version, one]))
+  const held: HeldVersion[] = []
+  for (const [key, passed] of files) {
+    const known = listed.get(key)
+    const version = known ? await inFull(view.repository, known) : await unlistedVersion(source, name, key, passed)
+    if (!version) continue
+    const named = (await ownFiles(view, version)).filter((file) => !('offered' in file))
+    const own = named.length > 0 ? named : unlistedFiles(format, passed)
+    if (own.length > 0) held.push({ version, component: componentOf(format, version, own, found?.entry) })
+  }
+  return held
+}
+
+/** Clients may fetch a file from an upstream without its list. Other files without a version are parts of images, or hidden by a member. */
+async function unlistedVersion(
+  { view, format }: BillSource,
+  name: string,
+  version: string,
+  [file]: FileRecord[],
+): Promise<ShownVersion | undefined> {
+  if (!file || format.images || view.repository.record.type === 'local') return undefined
+  const answering = await answeringFor(view.repository, name).catch(ignoreRefusal)
+  if (answering?.some(({ record }) => record.type === 'local')) return undefined
+  return shownVersion(
+    format,
+    { package: name, version, files: [], meta: '', publishedAt: file.publishedAt, first: 0 },
+    [],
+  )
+}

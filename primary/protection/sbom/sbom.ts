@@ -1,0 +1,51 @@
+/**
+ * A bill of materials before it is written in one of the standards. Nothing in it depends on the time of the request, on the address of the
+ * registry or on tags, so the same input gives the same bytes.
+ */
+import type { VersionDependency } from '../../../protocol/format/facts.js'
+import type { PromisedHashes } from '../../../protocol/records.js'
+
+/** Texts are those of publishers, and may contain anything. */
+export interface BillComponent {
+  kind: 'library' | 'container' | 'operating-system' | 'file' | 'collection'
+  name: string
+  version?: string | undefined
+  purl?: string | undefined
+  description?: string | undefined
+  /** All of them apply. */
+  licences?: readonly string[] | undefined
+  /** `Name <address>`, or either alone. */
+  supplier?: string | undefined
+  homepage?: string | undefined
+  /** The file that `hashes` are of. */
+  path?: string | undefined
+  hashes?: PromisedHashes | undefined
+  /** The files of an image that name it. */
+  places?: string[]
+  /** The subject only asks for it, so it has no version. Absent: it is contained. */
+  requirement?: Omit<VersionDependency, 'name'>
+  parts?: readonly BillComponent[]
+}
+
+export interface Bill {
+  subject: BillComponent
+  /** Can be read once. */
+  components: AsyncIterable<BillComponent> | Iterable<BillComponent>
+  /** Final when all components are read. */
+  remarks: BillRemarks
+}
+
+export interface BillRemarks {
+  /** ISO 8601: when the newest thing in the bill was published. */
+  at: string
+  /** Why something may be missing, a sentence each. */
+  gaps: string[]
+}
+
+/** The sentences that a document has about its gaps. */
+export function gapSentences({ gaps }: BillRemarks): string[] {
+  const all = [...new Set(gaps)].sort()
+  return all.length <= MOST_GAPS ? all : [...all.slice(0, MOST_GAPS), `There are ${all.length - MOST_GAPS} more gaps`]
+}
+
+const MOST_GAPS = 100

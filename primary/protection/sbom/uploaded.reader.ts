@@ -1,0 +1,66 @@
+/** Reads bills that others have made. They are kept byte for byte; Cairn only makes sure that they are bills. */
+import { z } from 'zod'
+import { isObject } from '../../../formats/text/json.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { BillKind } from '../../../protocol/format/attachment.js'
+import { checked } from '../../../protocol/reading/checked.js'
+import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
+import { reader } from '../../../protocol/reading/reader.js'
+import { jsonIn } from '../../../protocol/runtime/json-in.js'
+
+const module = new URL('./uploaded.reader.js', import.meta.url)
+export const BILL_BYTES = 32 * 1024 * 1024
+
+/** A schema for each entry would copy the list. */
+const named = z
+  .custom((list) => Array.isArray(list) && list.every((one) => isObject(one) && typeof one.name === 'string'))
+  .nullish()
+const cyclonedx = z.object({
+  bomFormat: z.literal('CycloneDX'),
+  specVersion: z.string().regex(/^\d\.\d+$/),
+  components: named,
+})
+const spdx = z.union([
+  z.object({ spdxVersion: z.string().startsWith('SPDX-2.'), SPDXID: z.string(), packages: named }),
+  z.object({ '@context': z.string().includes('/rdf/3.'), '@graph': z.custom(Array.isArray) }),
+])
+const envelope = z.object({ payload: z.string() })
+const bundle = z.object({ dsseEnvelope: envelope })
+const statement = z.object({ predicate: z.custom(isObject) })
+
+/** Returns the standard that the bill follows. Throws `invalid`, `too_large`. */
+export const readBill = reader({
+  module,
+  what: 'The bill of materials',
+  mostBytes: BILL_BYTES,
+  read(document: Buffer, _: undefined): BillKind {
+    const value = valueIn(document.toString().replace(/^\uFEFF/, ''), 'The bill of materials')
+    const kind = checked(cyclonedx, value).data ? 'cyclonedx' : checked(spdx, value).data && 'spdx'
+    if (kind) return kind
+    throw new RegistryError('invalid', 'The document is neither CycloneDX nor SPDX in JSON', { code: 'invalid_sbom' })
+  },
+})
+
+/** The bill in an in-toto statement, which may be in a DSSE envelope or a Sigstore bundle. No signature is checked. Throws `invalid`. */
+export const readAttestedBill = reader({
+  module,
+  what: 'The attestation',
+  mostBytes: BILL_BYTES,
+  read(attestation: Buffer, _: undefined): Buffer {
+    const outer = valueIn(attestation, 'The attestation')
+    const signed = checked(bundle, outer).data?.dsseEnvelope ?? checked(envelope, outer).data
+    const { data } = checked(
+      statement,
+      signed ? valueIn(Buffer.from(signed.payload, 'base64'), 'The attestation') : outer,
+    )
+    if (!data) throw new RegistryError('invalid', 'The attestation has no bill in JSON', { code: 'invalid_sbom' })
+    return Buffer.from(`${JSON.stringify(data.predicate)}\n`)
+  },
+})
+
+/** undefined: the source is not JSON. Throws `too_large`. */
+function valueIn(source: string | Buffer, what: string): unknown {
+  const text = source.toString()
+  checkJsonBudget(text, what)
+  return jsonIn(text)
+}

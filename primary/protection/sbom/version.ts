@@ -1,0 +1,94 @@
+/** The bill of one version: what its entry and its files say, its declared dependencies, and the contents of an image. */
+import { readVisible } from '../../../protocol/api/artifacts.js'
+import { filesOf } from '../../../protocol/api/packages.js'
+import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
+import type { CatalogueView } from '../../../protocol/catalogue/view.js'
+import { isAttachment } from '../../../protocol/format/attachment.js'
+import type { VersionDependency } from '../../../protocol/format/facts.js'
+import type { Format } from '../../../protocol/format.js'
+import type { FileRecord, Package, PackageFile } from '../../../protocol/records.js'
+import { identityOf } from './identity.js'
+import { containerOf, ImageContents, type ImageContentsParts } from './image.js'
+import type { Bill, BillComponent } from './sbom.js'
+
+/** A repository as one reader sees it. */
+export interface BillSource extends Pick<ImageContentsParts, 'layers' | 'ecosystems' | 'turn' | 'signal'> {
+  view: CatalogueView
+  format: Format
+}
+
+export async function versionBill(source: BillSource, version: ShownVersion): Promise<Bill> {
+  const { view, format } = source
+  const entry = await view.repository.package(version.record.package)
+  const named = await ownFiles(view, version)
+  const files = named.length > 0 ? named : await fetchedFiles(source, version)
+  const { parts = [], ...subject } = componentOf(format, version, files, entry)
+  const { dependencies = [] } = format.facts?.(version.record, entry) ?? {}
+  const gaps: string[] = []
+  const needed = dependencies.filter(({ name }) => name !== '').map((one) => dependencyOf(format, one))
+  const components = [...parts, ...needed, ...(await contentsOf(source, version, gaps))]
+  return { subject, components, remarks: { at: version.record.publishedAt, gaps } }
+}
+
+/** Empty unless the version is an image. */
+export async function contentsOf(
+  source: BillSource,
+  { record }: ShownVersion,
+  gaps: string[],
+): Promise<BillComponent[]> {
+  const images = await source.format.images?.()
+  return images ? new ImageContents({ ...source, images, gaps }).of(record) : []
+}
+
+/** The files that the reader may see, without layers and attached bills. */
+export async function ownFiles(view: CatalogueView, version: ShownVersion): Promise<PackageFile[]> {
+  return (await filesOf(view, { ...version, needs: async () => [] })).filter((file) => !isAttachment(file))
+}
+
+/** For upstreams that list versions without their files, as those of Maven do. */
+async function fetchedFiles({ view, format, signal }: BillSource, { record }: ShownVersion): Promise<FileRecord[]> {
+  const prefix = format.grammar?.path?.(record.package)
+  if (prefix === undefined) return []
+  const found: FileRecord[] = []
+  for await (const files of readVisible(view.repository.held(), { prefix, signal }, (path) => view.mayLook(path)))
+    found.push(...files.filter((file) => file.package === record.package && file.version === record.version))
+  return unlistedFiles(format, found)
+}
+
+/** Leaves out documents that change. The artifact has the shortest name. */
+export function unlistedFiles({ upstream }: Format, files: readonly FileRecord[]): FileRecord[] {
+  return files.filter(({ path }) => !upstream?.mutable?.(path)).sort((a, b) => a.path.length - b.path.length)
+}
+
+/** The hashes are those of the artifact. If there are several files, each is a part. */
+export function componentOf(
+  format: Format,
+  { record, label }: ShownVersion,
+  files: readonly PackageFile[],
+  entry: Package | undefined,
+): BillComponent {
+  const facts = format.facts?.(record, entry) ?? {}
+  const licence = (facts.licence ?? format.grammar?.licence?.(record.meta))?.trim().slice(0, 1000)
+  const about = {
+    description: facts.description,
+    licences: licence ? [licence] : [],
+    supplier: facts.authors?.[0],
+    homepage: facts.links?.homepage,
+  }
+  const platform = facts.platforms?.length === 1 ? facts.platforms[0] : undefined
+  if (format.images) return { ...containerOf(format, record.package, record.version, platform), ...about }
+  const named = { package: facts.name ?? record.package, version: label, meta: record.meta, architecture: platform }
+  const parts = files.map((file): BillComponent => {
+    const hashes = 'offered' in file ? file.promised : { sha256: file.digest, ...file.hashes }
+    return { kind: 'file', name: file.path, path: file.path, hashes }
+  })
+  const { path, hashes } = parts[0] ?? {}
+  return { kind: 'library', ...identityOf(format, named), ...about, path, hashes, parts: parts.length > 1 ? parts : [] }
+}
+
+/** Even a requirement that looks like a version may let in others. RPM also requires files and capabilities, which are no packages. */
+function dependencyOf(format: Format, { name, range, kind }: VersionDependency): BillComponent {
+  const isCapability = /^\/|[\s()]/.test(name)
+  const identity = identityOf(format, { package: name, version: '', ...(isCapability && { isUnidentified: true }) })
+  return { kind: 'library', ...identity, requirement: { range, kind } }
+}

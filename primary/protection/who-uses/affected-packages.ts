@@ -1,0 +1,105 @@
+/** What somebody asks about: an advisory, or a package with some or all of its versions. */
+import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
+import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/advisories/affects.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
+import type { Format } from '../../../protocol/format.js'
+import { parseRange } from '../../../protocol/rules/range.js'
+
+/** The versions of one package that are asked about. */
+export interface Suspect {
+  format: Format
+  /** In its canonical spelling. */
+  name: string
+  /** `packageKey`. */
+  key: string
+  /** The range that was asked for, as rules write it; undefined: none. */
+  versions?: string | undefined
+  /** Versions that the question names one by one. */
+  named: string[]
+  /** `all`: every version is meant. `named`: no others than these are. */
+  extent: 'all' | 'named' | 'range'
+  /** The digests of the images that the question names, each with those of its platforms (tagged.ts). undefined: it names no single images. */
+  images?: ReadonlyMap<string, readonly string[]>
+  /** The named digests whose manifests no repository holds, so that their platforms are not known. */
+  unseen?: readonly string[]
+  /** `releases`: as in `AdvisorySubject`. */
+  verdict(version: string, releases?: readonly string[]): AdvisoryVerdict
+}
+
+export interface UseQuestion {
+  suspects: Suspect[]
+  /** Empty: the question is about a package. */
+  advisories: Advisory[]
+}
+
+const ADVISORY_ID = /^(?:CVE|GHSA|MAL|PYSEC|RUSTSEC|GO|OSV|DSA|DLA|USN|RHSA)-\w{4,5}-[\w-]+$/
+const BARE_DIGEST = /^@?(?:sha(?:256|384|512):[0-9a-f]{6,}|[0-9a-f]{64})$/i
+
+/**
+ * `text`: the id of an advisory, `name`, `name@versions`, `name==version`, `name versions`, `image:tag` or `image:tag@digest`.
+ * Throws `invalid`, and `missing` for an
+ * advisory that is not known, since an empty answer would be an all-clear; `unavailable` if it may be in a list that cannot be read.
+ */
+export function parseQuestion(
+  text: string,
+  formats: readonly Format[],
+  withId: (id: string) => Advisory[],
+  isListUnreadable: boolean,
+): UseQuestion {
+  const advisories = withId(text)
+  if (advisories.length > 0) return { suspects: suspectsOf(advisories, formats), advisories }
+  if (ADVISORY_ID.test(text))
+    throw isListUnreadable
+      ? new RegistryError('unavailable', `A list of advisories cannot be read, and no other one has ${text}`)
+      : new RegistryError('missing', `No source of advisories here has ${text}`)
+  if (BARE_DIGEST.test(text))
+    throw new RegistryError('invalid', 'A digest alone cannot be looked up. Name the image too, as NAME@sha256:…', {
+      code: 'usage',
+    })
+  const [, name, versions] = /^(@?[^@\s=<>*\0]+)(?:(?:@|==|\s+(?!\s)|(?=[<>]))([^\0]+))?$/.exec(text) ?? []
+  if (name === undefined)
+    throw new RegistryError('invalid', 'Name an advisory, or one package as NAME or NAME@VERSIONS', { code: 'usage' })
+  const failures: unknown[] = []
+  const suspects = formats.flatMap((format) => {
+    try {
+      const [, image = name, tag] = (hasTagsForVersions(format) && /^([^:]+):([^:/]+)$/.exec(name)) || []
+      return packageSuspect(format, canonicalName(format, image), versions ?? tag)
+    } catch (error) {
+      failures.push(error)
+      return []
+    }
+  })
+  if (suspects.length === 0 && failures.length > 0) throw failures[0]
+  return { suspects, advisories }
+}
+
+function packageSuspect(format: Format, name: string, versions: string | undefined): Suspect {
+  const includes = versions === undefined ? () => true : parseRange(versions, format.grammar ?? {})
+  const isRange = /[<>*]/.test(versions ?? '')
+  return {
+    ...{ format, name, key: packageKey(format.name, name), versions },
+    named: isRange ? [] : (versions?.split(/[\s,=]+/).filter(Boolean) ?? []),
+    extent: versions === undefined ? 'all' : isRange ? 'range' : 'named',
+    verdict: (version) => (includes(version) ? 'affected' : 'clear'),
+  }
+}
+
+export function suspectsOf(advisories: readonly Advisory[], formats: readonly Format[]): Suspect[] {
+  const entries = advisories.flatMap(({ affected, withdrawn }) => (withdrawn === undefined ? affected : []))
+  const names = new Map(entries.map((entry) => [packageKey(entry.format, entry.name), entry]))
+  return [...names].flatMap(([key, { format: formatName, name }]): Suspect[] => {
+    const format = formats.find((one) => one.name === formatName)
+    if (!format) return []
+    const own = entries.filter((entry) => entry.format === formatName && entry.name === name)
+    const spans = own.flatMap((entry) => entry.spans)
+    const isAll = spans.some((span) => Object.keys(span).length === 0)
+    const verdict = (version: string, releases?: readonly string[]) => {
+      const all = advisories.map((one) => verdictOn(one, format, { knownAs: [{ package: name, version }], releases }))
+      return all.includes('affected') ? 'affected' : all.includes('undecided') ? 'undecided' : 'clear'
+    }
+    const named = [...own.flatMap((entry) => entry.versions), ...spans.flatMap(({ from, last }) => from ?? last ?? [])]
+    const isNamed = spans.length === 0 && !own.some(({ isPartial }) => isPartial)
+    return [{ format, name, key, named, extent: isAll ? 'all' : isNamed ? 'named' : 'range', verdict }]
+  })
+}

@@ -1,0 +1,150 @@
+/** The table of what versions consist of. A row is found by the name of the ingredient. */
+import type pg from 'pg'
+import { packageKey } from '../../../protocol/advisories/advisory.js'
+import {
+  type AdvisedFormat,
+  type AdvisedVersion,
+  canonicalName,
+  subjectOf,
+} from '../../../protocol/advisories/affects.js'
+import type { VersionKey } from '../../../protocol/records.js'
+import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
+
+export type IngredientKind = 'is' | 'needs' | 'contains'
+
+/** The version that has ingredients. */
+export interface IngredientOwner {
+  /** The version as people know it. */
+  shown: VersionKey
+  /** One of its files, for the gate. */
+  path: string
+}
+
+export interface IngredientDetails extends IngredientOwner {
+  /** The ingredient under its own name, if `key` is that of its source package. */
+  binary?: VersionKey
+  /** Advisories know the ingredient by another name. */
+  isUnadvised?: true
+  /** Releases of a distribution, as in `AdvisorySubject`. */
+  releases?: readonly string[] | undefined
+  /** The file in an image that names the ingredient, or the kind of a dependency. */
+  place?: string
+}
+
+export interface Ingredient extends SubjectKey {
+  kind: IngredientKind
+  /** `packageKey`. */
+  key: string
+  /** The version, or the requirement of a dependency. */
+  wanted: string
+  details: IngredientDetails
+}
+
+type Queries = Pick<pg.Pool, 'query'>
+
+/** Longer texts are no names, and do not fit into an index. */
+const LONGEST = 400
+
+/** The rows for one version of a package: under its own name, and under those by which advisories know it. */
+export function namesOf(
+  format: AdvisedFormat,
+  version: AdvisedVersion,
+  details: IngredientDetails,
+): Pick<Ingredient, 'key' | 'wanted' | 'details'>[] {
+  const { knownAs, releases } = subjectOf(format, version)
+  const own = { package: canonicalName(format, version.package), version: version.version }
+  const row = (known: VersionKey, more: Partial<IngredientDetails>) => ({
+    key: packageKey(format.name, known.package),
+    wanted: known.version,
+    details: { releases, ...details, ...more },
+  })
+  const isOwn = (known: VersionKey) => known.package === own.package && known.version === own.version
+  return [
+    ...knownAs.map((known) => row(known, isOwn(known) ? {} : { binary: own })),
+    ...(knownAs.some((known) => known.package === own.package) ? [] : [row(own, { isUnadvised: true })]),
+  ]
+}
+
+/** Publishers choose these texts. Postgres stores no NUL. */
+export function isStorable(text: string): boolean {
+  return text.length <= LONGEST && !text.includes('\0')
+}
+
+export async function addIngredients(db: Queries, all: readonly Ingredient[]): Promise<void> {
+  const rows = all.filter(({ key, wanted }) => isStorable(key) && isStorable(wanted))
+  if (rows.length === 0) return
+  await db.query(
+    `insert into ingredient (scope, package, version, kind, key, wanted, details)
+     select * from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[])`,
+    [
+      ...columnsOf(rows),
+      rows.map(({ kind }) => kind),
+      rows.map(({ key }) => key),
+      rows.map(({ wanted }) => wanted),
+      rows.map(({ details }) => JSON.stringify(details)),
+    ],
+  )
+}
+
+/** Removes everything that is known about some versions. */
+export async function forgetVersions(db: Queries, versions: readonly SubjectKey[]): Promise<void> {
+  if (versions.length === 0) return
+  // One look-up for each version: a join's plan would depend on what the planner believes about the table's size.
+  for (const table of ['ingredient', 'unread_image'])
+    await db.query(
+      `delete from ${table} where ctid = any(array(
+         select found.ctid from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v)
+         cross join lateral (select ctid from ${table} where scope = s and package = p and version = v offset 0) as found))`,
+      columnsOf(versions),
+    )
+}
+
+export async function forgetScopes(db: Queries, scopes: readonly string[]): Promise<void> {
+  for (const table of ['ingredient_position', 'ingredient', 'unread_image'])
+    await db.query(`delete from ${table} where scope = any($1)`, [scopes])
+}
+
+/** A version or requirement with which a package occurs in a repository. */
+export type Occurrence = Pick<Ingredient, 'key' | 'kind' | 'wanted' | 'scope'>
+
+const PLACE = 'key, kind, wanted, scope'
+
+/** Reads at most `limit` rows, and stops there. They come in the order of the repositories in `wanted`, then by name. */
+export async function readIngredients(
+  db: Queries,
+  wanted: readonly Occurrence[],
+  limit: number,
+): Promise<Ingredient[]> {
+  if (wanted.length === 0) return []
+  const { rows } = await db.query<Omit<Ingredient, 'details'> & { details: string }>(
+    `select * from (
+       select found.* from unnest($1::text[], $2::text[], $3::text[], $4::text[]) as t(k, i, w, s) cross join lateral (
+         select * from ingredient where key = k and kind = i and wanted = w and scope = s offset 0) as found
+       limit $5) as first
+     order by array_position($6::text[], scope), package, version`,
+    [
+      ...(['key', 'kind', 'wanted', 'scope'] as const).map((column) => wanted.map((one) => one[column])),
+      limit,
+      [...new Set(wanted.map(({ scope }) => scope))],
+    ],
+  )
+  return rows.map((row) => ({ ...row, details: JSON.parse(row.details) as IngredientDetails }))
+}
+
+/** Jumps through the index from one occurrence to the next. `distinct` would read every row of a package that everything needs. */
+export async function occurrencesOf(db: Queries, keys: readonly string[], kind: IngredientKind): Promise<Occurrence[]> {
+  if (keys.length === 0) return []
+  const next = (from: string) =>
+    `select ${PLACE} from ingredient where (${PLACE}) > (${from}) order by ${PLACE} limit 1`
+  const { rows } = await db.query<Occurrence>(
+    `with recursive found as (
+       select next.* from unnest($1::text[]) as k cross join lateral (${next(`k, $2, '', ''`)}) as next
+       where next.key = k and next.kind = $2
+       union all
+       select next.* from found cross join lateral (${next('found.key, found.kind, found.wanted, found.scope')}) as next
+       where next.key = found.key and next.kind = found.kind)
+     table found`,
+    [keys, kind],
+  )
+  return rows
+}

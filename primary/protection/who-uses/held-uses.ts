@@ -1,0 +1,99 @@
+/** What is known about the use of versions that are held here: their downloads, who downloaded them, and the machines that have them. */
+
+import type pg from 'pg'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Digest } from '../../../protocol/records.js'
+import { ONLY_NAMED } from '../../fleet/copies.js'
+import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
+import { columnsOf } from '../advisories/subject-table.js'
+import type { FoundUse } from './users.js'
+
+export interface HeldUse {
+  /** The count of the version's file that was downloaded most. */
+  downloads: number
+  /** The first day, in ISO 8601. */
+  since: string | null
+  lastAt: Date | null
+  digests: Digest[]
+}
+
+export interface VersionDownloader {
+  /** '' without a log-in. */
+  user: string
+  address: string
+  /** Index of the version among those that were asked about. */
+  version: number
+  count: number
+  lastAt: Date
+}
+
+/** The scopes under which a repository's downloads are counted: its own, and those of virtual repositories. */
+export type CountedScopes = (use: FoundUse) => string[]
+
+const FILES = `unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, counted, i)
+  cross join lateral (
+    select name as path, digest from record
+    where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p and value::json ->> 'version' = v offset 0
+  ) as file`
+const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path`
+/** One question to the nodes names so many blobs. */
+const MOST_DIGESTS = 100
+const NODES_MS = 2_000
+
+export async function heldUses(
+  pool: Pick<pg.Pool, 'query'>,
+  held: readonly FoundUse[],
+  scopesOf: CountedScopes,
+): Promise<HeldUse[]> {
+  const { rows } = await pool.query<HeldUse & { i: string }>(
+    `select i, coalesce(max(count), 0)::float as downloads, min(since) as since, max(last_at) as "lastAt", array_agg(digest) as digests
+     from ${FILES} cross join lateral (
+       select sum(count) as count, to_char(min(day) filter (where count > 0), 'YYYY-MM-DD') as since,
+         max(last_at) filter (where count > 0) as last_at
+       from download where ${COUNTED}) as used
+     group by i`,
+    parametersOf(held, scopesOf),
+  )
+  const found = new Map(rows.map(({ i, ...use }) => [Number(i) - 1, use]))
+  return held.map((_, i) => found.get(i) ?? { downloads: 0, since: null, lastAt: null, digests: [] })
+}
+
+/** The newest first. */
+export async function downloadersOf(
+  pool: Pick<pg.Pool, 'query'>,
+  held: readonly FoundUse[],
+  scopesOf: CountedScopes,
+  limit: number,
+): Promise<VersionDownloader[]> {
+  const { rows } = await pool.query<VersionDownloader>(
+    `select user_name as user, address, (i - 1)::int as version, max(count)::float as count, max(last_at) as "lastAt"
+     from ${FILES} cross join lateral (
+       select user_name, address, sum(count) as count, max(last_at) as last_at from downloader where ${COUNTED} group by 1, 2) as used
+     group by 1, 2, 3 order by 5 desc, 1, 2 limit $5`,
+    [...parametersOf(held, scopesOf), limit],
+  )
+  return rows
+}
+
+/** `nodes`: for each version, the names of the nodes that have one of its files; null: they were not asked about it. */
+export async function nodesWith(
+  holdings: Pick<HoldingsSurvey, 'ask'>,
+  uses: readonly HeldUse[],
+): Promise<{ nodes: (string[] | null)[]; silent: number }> {
+  const asked = new Set([...new Set(uses.flatMap(({ digests }) => digests))].slice(0, MOST_DIGESTS))
+  const answer = asked.size === 0 ? undefined : await holdings.ask(ONLY_NAMED, NODES_MS, [...asked]).catch(unlessBusy)
+  const nodes = uses.map(({ digests }) => {
+    if (!answer || !digests.some((digest) => asked.has(digest))) return null
+    const having = answer.told.filter((one) => digests.some((digest) => one.digests.has(digest)))
+    return [...new Set(having.map(({ node }) => node.name))].sort()
+  })
+  return { nodes, silent: answer?.silent ?? 0 }
+}
+
+function unlessBusy(error: unknown): undefined {
+  if (!(error instanceof RegistryError && error.kind === 'throttled')) throw error
+}
+
+function parametersOf(held: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
+  return [...columnsOf(held), held.map((one) => scopesOf(one).join(' '))]
+}

@@ -1,0 +1,129 @@
+/**
+ * Puts the layers of an image together, for who-uses, advisories and bills alike. It begins with the top layer, so that what upper layers
+ * replace or delete is never kept, and holds one layer at a time. The whole image has one budget.
+ */
+
+import type { InstalledPackage } from '../../../protocol/format/installed.js'
+import { isOverBudget } from '../../../protocol/reading/budget.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import { type ImageBudget, refuseSpent, TEXT, textCostOf, WORK } from './image-budget.js'
+import type { LayerFile } from './layer-files.js'
+import type { LayerContents } from './layers.js'
+import type { ImageSystem } from './system.js'
+
+export interface PackageInImage extends InstalledPackage {
+  format: string
+  /** The file that names it. */
+  place: string
+}
+
+export interface ImageInventory {
+  /** The packages of the lowest layer come first. */
+  packages: PackageInImage[]
+  system?: ImageSystem | undefined
+  /** The system as OSV names it. */
+  release?: string | undefined
+  /** A sentence for everything that was not read whole, in the same order. */
+  gaps: string[]
+  /** Why the image counts as unread: a layer is damaged, or something is over a limit. */
+  problem?: string | undefined
+}
+
+/** `digests`: the lowest layer first. `contentsOf`: undefined for a layer that is left out. An image over its budget has a `problem`. */
+export async function inventoryOf(
+  digests: readonly string[],
+  contentsOf: (digest: string) => Promise<LayerContents | undefined>,
+  budget: ImageBudget,
+): Promise<ImageInventory> {
+  const stack = new LayerStack(budget)
+  const withinBudget = (error: unknown) => {
+    if (!isOverBudget(error)) throw error
+    stack.noteProblem(error.message)
+  }
+  const addAll = async () => {
+    budget.spend('layers', digests.length)
+    // A layer replaces all that it has, so only its topmost mention counts.
+    for (const digest of new Set(digests.toReversed())) {
+      refuseSpent(budget)
+      const layer = await contentsOf(digest)
+      if (layer) await stack.addBelow(digest, layer)
+    }
+  }
+  await addAll().catch(withinBudget)
+  return stack.inventory()
+}
+
+class LayerStack {
+  readonly #budget: ImageBudget
+  readonly #found: Omit<ImageInventory, 'packages'> = { gaps: [] }
+  /** What the layers so far delete or replace. */
+  readonly #gone = new Set<string>()
+  /** The files that can be seen, from the top. */
+  readonly #visible: LayerFile[] = []
+  /** The licences in notice files, by format and package. */
+  readonly #noticed = new Map<string, string[] | undefined>()
+
+  constructor(budget: ImageBudget) {
+    this.#budget = budget
+  }
+
+  noteProblem(problem: string, gap = problem): void {
+    this.#found.problem ??= problem
+    this.#found.gaps.push(gap)
+  }
+
+  async addBelow(digest: string, { files, deleted, system, release, problem, costs }: LayerContents): Promise<void> {
+    if (problem !== undefined) this.noteProblem(problem, `The layer ${digest} was not read to its end: ${problem}`)
+    this.#found.system ??= system
+    this.#found.release ??= release
+    for (const file of files.toReversed()) {
+      if (!this.#isGone(file.path)) await this.#show(file)
+      if (pace.isDue) await pace.rest()
+    }
+    for (const path of deleted) {
+      if (!this.#gone.has(path)) this.#budget.spend(TEXT, textCostOf(path))
+      this.#gone.add(path)
+      if (pace.isDue) await pace.rest()
+    }
+    for (const cost of WORK) this.#budget.spend(cost, costs?.[cost] ?? 0)
+  }
+
+  async inventory(): Promise<ImageInventory> {
+    const packages: PackageInImage[] = []
+    for (let file = this.#visible.pop(); file; file = this.#visible.pop())
+      for (const one of file.packages) {
+        const { format, path: place } = file
+        const licences = this.#noticed.get(`${format} ${one.package}`) ?? one.licences
+        packages.push(Object.assign({ format, place }, one, { licences }))
+        if (pace.isDue) await pace.rest()
+      }
+    return { ...this.#found, gaps: this.#found.gaps.toReversed(), packages }
+  }
+
+  async #show(file: LayerFile): Promise<void> {
+    const { path, format, packages, notices = [], gap, isOverLimit } = file
+    this.#budget.spend('packages', packages.length)
+    for (const one of [...packages, ...notices]) {
+      this.#budget.spend(TEXT, textCostOf(one) + path.length)
+      if (pace.isDue) await pace.rest()
+    }
+    for (const { package: name, licences } of notices)
+      if (!this.#noticed.has(`${format} ${name}`)) this.#noticed.set(`${format} ${name}`, licences)
+    this.#visible.push(file)
+    if (gap === undefined) return
+    const sentence = `/${path} ${gap}`
+    this.#budget.spend(TEXT, textCostOf(sentence))
+    if (isOverLimit) this.noteProblem(sentence)
+    else this.#found.gaps.push(sentence)
+  }
+
+  #isGone(path: string): boolean {
+    const gone = this.#gone
+    for (let end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
+      // Looking a path up takes as long as the path is.
+      this.#budget.spend('entries', Math.ceil(end / 64))
+      if (gone.has(path.slice(0, end)) || gone.has(path.slice(0, end + 1))) return true
+    }
+    return gone.has(path) || gone.has('')
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * Follows the dependents of a version upwards: what needs a dependent, what needs that, and so on. Each version is listed once, with a
+ * shortest path. A path leads only through versions that are held here and that the person who asks may see.
+ */
+import type pg from 'pg'
+import { packageKey } from '../../../protocol/advisories/advisory.js'
+import { canonicalName } from '../../../protocol/advisories/affects.js'
+import { admits } from '../../../protocol/rules/requirement.js'
+import { occurrencesOf } from './dependency-table.js'
+import type { FoundUse } from './users.js'
+import { readSeen, type UseSight } from './visibility.js'
+
+export interface IndirectUse extends FoundUse {
+  /** The dependent that this version needs, then the one that that needs, down to a direct one. */
+  through: FoundUse[]
+}
+
+/** The longest path. */
+const MOST_LEVELS = 10
+/** Versions of one dependent that each requirement is tried with. */
+const MOST_TRIED = 200
+
+export async function findIndirect(
+  pool: Pick<pg.Pool, 'query'>,
+  direct: readonly FoundUse[],
+  sight: UseSight,
+  limit: number,
+): Promise<{ found: IndirectUse[]; hasMore: boolean }> {
+  const known = new Set(direct.filter(isPassedOn).map(placeOf))
+  const found: IndirectUse[] = []
+  let level = direct.map((use): IndirectUse => ({ ...use, through: [] }))
+  let hasMore = false
+  for (let depth = 0; level.length > 0; depth++) {
+    const below = byKey(level.filter(isPassedOn))
+    const occurring = await occurrencesOf(pool, [...below.keys()], 'needs')
+    const needed = neededAmong(below)
+    const read = await readSeen(pool, sight, occurring.filter(needed), limit - found.length, (row, repository) => {
+      const next = needed(row)
+      if (!next || known.has(placeOf(row))) return undefined
+      const { suspect, isCertain, through } = next.use
+      return { ...row, repository, suspect, isCertain: isCertain && next.isCertain, through: [next.use, ...through] }
+    })
+    if (depth === MOST_LEVELS) return { found, hasMore: hasMore || read.found.length > 0 }
+    hasMore ||= read.hasMore
+    level = withoutRepeats(read.found)
+    for (const use of level.filter(isPassedOn)) known.add(placeOf(use))
+    found.push(...level)
+  }
+  return { found: withoutRepeats(found), hasMore }
+}
+
+/** Nobody installs what a dependency needs only for its own development. */
+function isPassedOn({ details }: FoundUse): boolean {
+  return details.place !== 'development'
+}
+
+function placeOf({ scope, package: name, version }: Pick<FoundUse, 'scope' | 'package' | 'version'>): string {
+  return `${scope}\0${name}\0${version}`
+}
+
+/** Keeps the path to each version that says most: one that is passed on, then one that is certain, then the first. */
+function withoutRepeats(uses: readonly IndirectUse[]): IndirectUse[] {
+  const weight = (use: IndirectUse) => 2 * Number(isPassedOn(use)) + Number(use.isCertain)
+  const best = new Map<string, IndirectUse>()
+  for (const use of uses) {
+    const before = best.get(placeOf(use))
+    if (!before || weight(use) > weight(before)) best.set(placeOf(use), use)
+  }
+  return [...best.values()]
+}
+
+/** The certain ones come first. */
+function byKey(uses: readonly IndirectUse[]): Map<string, IndirectUse[]> {
+  const all = new Map<string, IndirectUse[]>()
+  for (const use of uses.toSorted((a, b) => Number(b.isCertain) - Number(a.isCertain))) {
+    const { format } = use.suspect
+    const key = packageKey(format.name, canonicalName(format, use.details.shown.package))
+    const versions = all.get(key) ?? []
+    versions.push(use)
+    all.set(key, versions)
+  }
+  return all
+}
+
+/** Finds a version that a requirement lets in, or else one that it may let in. */
+function neededAmong(below: ReadonlyMap<string, readonly IndirectUse[]>) {
+  const answers = new Map<string, { use: IndirectUse; isCertain: boolean } | undefined>()
+  const find = (key: string, requirement: string) => {
+    const versions = below.get(key) ?? []
+    let doubtful = versions[MOST_TRIED]
+    for (const use of versions.slice(0, MOST_TRIED)) {
+      const isAdmitted = admits(requirement, use.details.shown.version, use.suspect.format.grammar)
+      if (isAdmitted) return { use, isCertain: true }
+      if (isAdmitted === undefined) doubtful ??= use
+    }
+    return doubtful && { use: doubtful, isCertain: false }
+  }
+  return ({ key, wanted }: Pick<FoundUse, 'key' | 'wanted'>) => {
+    const asked = `${key}\0${wanted}`
+    if (!answers.has(asked)) answers.set(asked, find(key, wanted))
+    return answers.get(asked)
+  }
+}

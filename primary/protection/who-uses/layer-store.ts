@@ -1,0 +1,88 @@
+/** Keeps what was found in layers, so that each is read once, whichever image has it and whoever asks first. */
+import type pg from 'pg'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Bytes } from '../../../protocol/ports.js'
+import { deadline } from '../../../protocol/runtime/deadline.js'
+import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import { type LayerContents, readersOf, readLayer } from './layers.js'
+
+export interface LayerStoreParts {
+  pool: Pick<pg.Pool, 'query'>
+  /** The ecosystems whose packages are looked for. */
+  formats: readonly Format[]
+  ending: AbortSignal
+}
+
+export const TOO_SLOW = 'A layer took more than 30 minutes to read, and is tried again later'
+
+const LAYER_MS = 30 * 60_000
+const AT_ONCE = 2
+const MOST_WAITING = 1000
+
+export class LayerStore {
+  readonly #parts: LayerStoreParts
+  readonly #queue = new ParallelQueue(AT_ONCE)
+  /** Stored contents are parsed in one piece, so requests are served between two of them. */
+  readonly #loading = new SerialQueue()
+  /** The keys are digests of layers. */
+  readonly #wanted = new Map<string, Promise<LayerContents>>()
+
+  constructor(parts: LayerStoreParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * The caller has made sure that its repository has the layer. The reading goes on if the caller gives up, so that a second request finds
+   * the result. Throws what `open` throws, `throttled`, and `unavailable` with the code `layer_too_slow` after the deadline; none of that is kept.
+   */
+  async contentsOf(digest: string, open: () => Promise<Bytes>): Promise<LayerContents> {
+    const wanted = this.#wanted.get(digest)
+    if (wanted) return wanted
+    if (this.#wanted.size >= MOST_WAITING)
+      throw new RegistryError('throttled', 'Too many layers are waiting to be read', { retryAfter: 30 })
+    const found = this.#find(digest, open).finally(() => this.#wanted.delete(digest))
+    this.#wanted.set(digest, found)
+    return found
+  }
+
+  /** Forgets the layers that no repository has any more. */
+  async forgetRemoved(): Promise<void> {
+    await this.#parts.pool.query(
+      `delete from layer_contents as layer
+       where not exists (select from record where kind = 'file' and until is null and record.digest = layer.digest
+                         and value not like '%"removedAt":%')`,
+    )
+  }
+
+  async #find(digest: string, open: () => Promise<Bytes>): Promise<LayerContents> {
+    const { pool, formats } = this.#parts
+    const readers = readersOf(formats)
+    const stored = await this.#loading.run(async () => {
+      const { rows } = await pool.query<{ contents: string }>(
+        'select contents from layer_contents where digest = $1 and readers = $2',
+        [digest, readers],
+      )
+      return rows[0] && (JSON.parse(rows[0].contents) as LayerContents)
+    })
+    if (stored) return stored
+    const contents = await this.#queue.run(() => this.#read(open))
+    await pool.query(
+      `insert into layer_contents (digest, contents, readers) values ($1, $2, $3)
+       on conflict (digest) do update set contents = excluded.contents, readers = excluded.readers`,
+      [digest, JSON.stringify(contents), readers],
+    )
+    return contents
+  }
+
+  async #read(open: () => Promise<Bytes>): Promise<LayerContents> {
+    const { formats, ending } = this.#parts
+    ending.throwIfAborted()
+    const limit = deadline(LAYER_MS, ending)
+    return readLayer(await open(), formats, limit).catch((cause: unknown) => {
+      const isLate = limit.aborted && !ending.aborted
+      throw isLate ? new RegistryError('unavailable', TOO_SLOW, { cause, code: 'layer_too_slow' }) : cause
+    })
+  }
+}

@@ -1,0 +1,113 @@
+/** Starts what keeps the answer to "who uses this?" ready: the ingredients of versions and images, and the warnings to their users. */
+
+import { ecosystemsOf } from '../../../formats/ecosystems.js'
+import { formats } from '../../../formats/index.js'
+import type { Gate } from '../../../protocol/access/gate.js'
+import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { OpenFleet } from '../../fleet/open.js'
+import { sendMail } from '../../integrations/messages/mail.js'
+import { mailServerOf, siteOf } from '../../integrations/messages/open.js'
+import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import type { Advisories } from '../advisories/advisories.js'
+import type { BlockParts } from './blocks.js'
+import { Ingredients } from './dependencies.js'
+import { readImages, retrySlowImages } from './images.js'
+import { LayerStore } from './layer-store.js'
+import { SavedLockFiles } from './lock-files.js'
+import type { UseReportParts } from './report.js'
+import { UserWarnings, type WarningParts } from './warnings.js'
+
+export type WhoUses = UseReportParts &
+  Pick<BlockParts, 'repositories'> & {
+    layers: LayerStore
+    /** Reads new versions and images now, instead of within the next seconds. */
+    catchUp: () => Promise<void>
+  }
+
+export interface WhoUsesParts {
+  storage: PrimaryStorage
+  gate: Gate
+  repositories: OpenRepositories
+  advisories: Advisories
+  fleet: OpenFleet
+  outside: UpstreamClientOptions
+  life: Lifetime
+}
+
+const FOLLOW_MS = 5_000
+const RETRY_MS = 3_600_000
+const FORGET_MS = 6 * 3_600_000
+
+export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): WhoUses {
+  const { storage, gate, fleet, life } = parts
+  const { pool, state: metadata, ledger, blobs } = storage
+  const { registry, repositories, downloads } = parts.repositories
+  const { ending } = life
+  const onAdded = (keys: string[]) => warnings.note(keys)
+  const lockFiles = new SavedLockFiles(pool, onAdded)
+  const server = mailServerOf(settings, parts.outside)
+  const mail: WarningParts['mail'] =
+    server && ((to, message) => sendMail(server, { to, message, site: siteOf(settings) }, ending))
+  const { lists } = parts.advisories.known
+  const warnings = new UserWarnings({ pool, metadata, gate, registry, lockFiles, lists, formats, ledger, mail })
+
+  const recorded = registry.recorded.bind(registry)
+  let mayHaveImages = true
+  const onLayers = () => {
+    mayHaveImages = true
+  }
+  const ingredients = new Ingredients({ pool, metadata, formats, recorded, onAdded, onLayers, ending })
+  metadata.onChange((change, number) => change.kind !== 'access' && ingredients.note(change.scope, number))
+  const ecosystems = ecosystemsOf(formats)
+  const layers = new LayerStore({ pool, formats: ecosystems, ending })
+  const turn = new SerialQueue()
+  const read = () =>
+    turn.run(async () => {
+      if (!mayHaveImages) return
+      mayHaveImages = false
+      await readImages({ pool, blobs, layers, formats: ecosystems, onAdded, ending }).catch((error: unknown) => {
+        onLayers()
+        throw error
+      })
+    })
+  const catchUp = async () => {
+    await ingredients.catchUp()
+    if (settings.readImages !== false) await read()
+  }
+  const unlessEnding = (task: () => Promise<unknown>) => () =>
+    task().catch((error: unknown) => {
+      if (!ending.aborted) throw error
+    })
+  life.regularly(
+    unlessEnding(() => ingredients.catchUp()),
+    FOLLOW_MS,
+    'the dependencies of new versions were not noted',
+  )
+  if (settings.readImages !== false) life.regularly(unlessEnding(read), FOLLOW_MS, 'the layers of images were not read')
+  life.regularly(
+    async () => (await retrySlowImages(pool)) && onLayers(),
+    RETRY_MS,
+    'slow images were not put back in line',
+  )
+  life.regularly(() => warnings.tell(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
+  life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
+  const { holdings, nodes } = fleet
+  return {
+    pool,
+    metadata,
+    gate,
+    registry,
+    repositories,
+    ingredients,
+    lockFiles,
+    downloads,
+    holdings,
+    nodes,
+    layers,
+    catchUp,
+  }
+}

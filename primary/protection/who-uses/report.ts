@@ -1,0 +1,203 @@
+/** The answer to "who uses this?" for one principal. Everything in it has passed the gate. */
+
+import { setTimeout as delay } from 'node:timers/promises'
+import type pg from 'pg'
+import type { z } from 'zod'
+import type { Gate } from '../../../protocol/access/gate.js'
+import { refusalJson } from '../../../protocol/api/refusal.js'
+import type { lockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { Registry } from '../../../protocol/serving/registry.js'
+import { BuildReader } from '../../delivery/builds/reader.js'
+import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
+import type { Nodes } from '../../fleet/nodes.js'
+import type { Downloads } from '../../packages/repositories/downloads.js'
+import type { UseQuestion } from './affected-packages.js'
+import { blockStateIn, concernedBy } from './blocks.js'
+import type { Ingredients } from './dependencies.js'
+import { type CountedScopes, downloadersOf, heldUses, nodesWith } from './held-uses.js'
+import { findIndirect } from './indirect.js'
+import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
+import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
+import { type FoundUse, findUsers } from './users.js'
+import { usingBuilds } from './using-builds.js'
+import type { UseSight } from './visibility.js'
+
+export interface UseReportParts {
+  pool: pg.Pool
+  metadata: Metadata
+  gate: Gate
+  registry: Pick<Registry, 'members' | 'recorded'>
+  ingredients: Pick<Ingredients, 'catchUp'>
+  lockFiles: SavedLockFiles
+  downloads: Pick<Downloads, 'flush'>
+  holdings: Pick<HoldingsSurvey, 'ask'>
+  nodes: Pick<Nodes, 'list'>
+}
+
+type UseReport = z.input<typeof whoUsesShape>
+
+/** How long a question waits for the newest changes to be read. */
+const PATIENCE_MS = 2_000
+
+export async function reportUses(
+  parts: UseReportParts,
+  principal: Principal,
+  question: UseQuestion,
+  limit: number,
+): Promise<UseReport> {
+  const { pool, metadata, gate } = parts
+  const caughtUp = parts.ingredients.catchUp().then(
+    () => true,
+    () => false,
+  )
+  const [isComplete] = await Promise.all([
+    Promise.race([caughtUp, delay(PATIENCE_MS, false, { ref: false })]),
+    parts.downloads.flush(),
+  ])
+  const sight = sightOf(parts, principal)
+  const found = await findUsers(parts, question, sight, limit)
+  const scopesOf = countedScopes(parts, (record) => gate.mayLookBelow(principal, record, '') === true)
+  const uses = await heldUses(pool, found.is, scopesOf)
+  const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
+  const [copies, nodes, downloaders, unread, indirect, builds] = await Promise.all([
+    nodesWith(parts.holdings, uses),
+    parts.nodes.list(),
+    isRecorded ? downloadersOf(pool, found.is, scopesOf, limit + 1) : undefined,
+    unreadImages(pool, sight),
+    findIndirect(pool, found.needs, sight, limit),
+    usingBuilds(new BuildReader(parts, principal), question.suspects, found.is, limit + 1),
+  ])
+  const users = [...found.contains, ...found.needs, ...indirect.found]
+  const projects = [
+    ...users.map(({ repository }) => repository.project),
+    ...found.lockFiles.map((one) => projectOfLockFile(metadata, one)?.key),
+  ]
+  const formats = [
+    ...[...found.is, ...users, ...found.lockFiles].map(({ suspect }) => suspect.format.name),
+    ...builds.flatMap(({ took }) => took.map(({ format }) => format)),
+  ]
+  const isNamed = question.advisories.length > 0 || question.suspects.length === 1
+  const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)
+  return {
+    advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),
+    formats: [...new Set(isNamed ? question.suspects.map(({ format }) => format.name) : formats)],
+    held: await inTurn(found.is, async (use, i) => ({
+      ...versionJson(use),
+      refusal: await refusalOf(parts, use),
+      downloads: uses[i]?.downloads ?? 0,
+      downloaded_since: uses[i]?.since ?? null,
+      downloaded_at: uses[i]?.lastAt?.toISOString() ?? null,
+      nodes: copies.nodes[i] ?? null,
+    })),
+    silent_nodes: found.is.length === 0 ? 0 : copies.silent + nodes.filter(({ state }) => state === 'offline').length,
+    images: await withTags(pool, found.contains),
+    unread_images: unread,
+    dependents: found.needs.map((use) => ({
+      ...versionJson(use),
+      ...{ needs: use.suspect.name, range: use.wanted, kind: use.details.place ?? '' },
+    })),
+    indirect_dependents: indirect.found.map((use) => ({
+      ...versionJson(use),
+      range: use.wanted,
+      kind: use.details.place ?? '',
+      through: use.through.map(({ details }) => details.shown),
+      needs: use.suspect.name,
+    })),
+    builds: builds.slice(0, limit),
+    lock_files: found.lockFiles.map((file) => ({
+      ...lockFileJson(metadata, file),
+      names: { format: file.suspect.format.name, package: file.suspect.name, version: file.version },
+      is_certain: file.isCertain,
+    })),
+    projects: [...new Set(projects.filter((key) => typeof key === 'string'))].sort(),
+    downloaders:
+      downloaders?.slice(0, limit).flatMap(({ user, address, version, count, lastAt }) => {
+        const shown = found.is[version]?.details.shown
+        return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
+      }) ?? null,
+    ...blockStateIn(inspected, question),
+    has_more: found.hasMore || indirect.hasMore || builds.length > limit || (downloaders?.length ?? 0) > limit,
+    is_complete: isComplete,
+  }
+}
+
+/** Local repositories come first, since they have what the company itself has made. */
+export function sightOf({ metadata, gate }: Pick<UseReportParts, 'metadata' | 'gate'>, principal: Principal): UseSight {
+  const seen = (type: RepositoryRecord['type']) =>
+    metadata.repositories().filter((record) => record.type === type && gate.sees(principal, record))
+  return {
+    repositories: [...seen('local'), ...seen('remote')].map((record) => ({
+      record,
+      isWhole: gate.mayLookBelow(principal, record, '') === true,
+    })),
+    seesFile: (record, path) => gate.mayLook(principal, record, path),
+    seesLockFile: (file) => seesLockFile({ metadata, gate }, principal, file),
+  }
+}
+
+/** `isSeen`: whether the downloads through a virtual repository are included. */
+export function countedScopes(
+  { metadata, registry }: Pick<UseReportParts, 'metadata' | 'registry'>,
+  isSeen: (record: RepositoryRecord) => boolean,
+): CountedScopes {
+  const virtual = metadata.repositories().filter((record) => record.type === 'virtual' && isSeen(record))
+  const members = virtual.map((record) => new Set(registry.members(record).map((member) => member.record.scope)))
+  return ({ scope }) => [scope, ...virtual.filter((_, i) => members[i]?.has(scope)).map((record) => record.scope)]
+}
+
+export function lockFileJson(
+  metadata: Pick<Metadata, 'scope' | 'access'>,
+  file: SavedLockFile,
+): z.input<typeof lockFileShape> {
+  const { id, name, owner, scope, savedAt } = file
+  const project = projectOfLockFile(metadata, file)?.key ?? null
+  return { id, name, repository: metadata.scope(scope)?.key ?? '', owner, project, saved_at: savedAt.toISOString() }
+}
+
+function versionJson({ repository, details, isCertain }: FoundUse) {
+  return { repository: repository.key, format: repository.format, ...details.shown, is_certain: isCertain }
+}
+
+async function refusalOf({ registry }: UseReportParts, { repository, package: name, version }: FoundUse) {
+  const screened = registry.members(repository)[0]?.repository
+  if (!screened?.concerns?.(name)) return null
+  const recorded = await registry.recorded(repository).held().recorded(name, version).catch(ignoreRefusal)
+  const refusal = screened.judge?.(recorded ?? { package: name, version, publishedAt: '', files: [], meta: '' })
+  return refusal ? refusalJson(refusal) : null
+}
+
+async function withTags(pool: pg.Pool, images: readonly FoundUse[]): Promise<UseReport['images']> {
+  const { rows } = await pool.query<{ tags: string[] }>(
+    `select array(select sub from record where kind = 'tag' and scope = s and name = p and until is null
+                  and value::json ->> 'version' = v order by sub limit 20) as tags
+     from unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(s, p, v, i) order by i`,
+    [images.map(({ scope }) => scope), images.map((one) => one.package), images.map(({ version }) => version)],
+  )
+  return images.map((use, i) => ({
+    ...versionJson(use),
+    tags: rows[i]?.tags ?? [],
+    contains: {
+      format: use.suspect.format.name,
+      ...(use.details.binary ?? { package: use.suspect.name, version: use.wanted }),
+    },
+    path: use.details.place ?? '',
+  }))
+}
+
+async function unreadImages(pool: pg.Pool, { repositories }: UseSight): Promise<number> {
+  const scopes = repositories.flatMap(({ record, isWhole }) => (isWhole ? record.scope : []))
+  const { rows } = await pool.query<{ n: number }>(
+    'select count(*)::int as n from unread_image where scope = any($1)',
+    [scopes],
+  )
+  return rows[0]?.n ?? 0
+}
+
+async function inTurn<T, R>(items: readonly T[], work: (item: T, index: number) => Promise<R>): Promise<R[]> {
+  const results: R[] = []
+  for (const [i, item] of items.entries()) results.push(await work(item, i))
+  return results
+}

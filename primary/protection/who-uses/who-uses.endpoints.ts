@@ -1,0 +1,200 @@
+/** REST endpoints that say who uses a version, block it everywhere, and keep the lock files that the answer includes. */
+
+import { z } from 'zod'
+import { ecosystemsOf } from '../../../formats/ecosystems.js'
+import { isRestricted, scopesOf } from '../../../protocol/access/ownership.js'
+import { accessRefused } from '../../../protocol/access/refusal.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
+import { API } from '../../../protocol/api/reads.js'
+import { blockedShape, lockFileList, savedLockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Principal } from '../../../protocol/ports.js'
+import { clientOf } from '../../../protocol/reading/reader.js'
+import { lockFileQuery, readLockFile } from '../../fleet/lock-file.reader.js'
+import type { Advisories } from '../advisories/advisories.js'
+import { parseQuestion, type UseQuestion } from './affected-packages.js'
+import { block, unblock } from './blocks.js'
+import { ownsLockFile, scopesChangeLockFile, seesLockFile } from './lock-file-rights.js'
+import type { SavedLockFile } from './lock-files.js'
+import type { WhoUses } from './open.js'
+import { lockFileJson, reportUses, sightOf } from './report.js'
+import { withTaggedImages } from './tagged.js'
+import { findUsers } from './users.js'
+
+export interface WhoUsesEndpointParts {
+  whoUses: WhoUses
+  advisories: Pick<Advisories, 'withId' | 'known'>
+  formats: readonly Format[]
+  nowMs: () => number
+}
+
+const MOST = 10_000
+const asked = z.strictObject({
+  q: z
+    .string()
+    .trim()
+    .min(1)
+    .max(600)
+    .meta({ description: 'The id of an advisory, NAME, or NAME@VERSIONS as in rules' }),
+  format: z.string().max(64).optional().meta({ description: 'Default: all. A package is blocked in one format only' }),
+})
+
+export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
+  const { whoUses } = parts
+  return [
+    endpoint({
+      name: 'who_uses.get',
+      method: 'GET',
+      path: `${API}/who-uses`,
+      summary:
+        'Says where a version is held, what needs or contains it, and how it was downloaded, as far as you may see',
+      access: 'authenticated',
+      query: asked.extend({ limit: z.coerce.number().int().min(1).max(MOST).default(200) }),
+      reply: whoUsesShape,
+      handle: async ({ query, principal }) =>
+        reportUses(whoUses, principal, await questionOf(parts, query, principal), query.limit),
+    }),
+    endpoint({
+      name: 'who_uses.block',
+      method: 'POST',
+      path: `${API}/who-uses/block`,
+      summary: 'Adds a block to every local and remote repository of the format',
+      access: 'administrator',
+      body: asked.extend({ reason: z.string().trim().min(1).max(800) }),
+      reply: blockedShape,
+      handle: async ({ body, principal, note }) => {
+        note.q = body.q
+        const question = inOneFormat(await questionOf(parts, body, principal))
+        if (question.suspects.some(({ images }) => images?.size === 0))
+          throw new RegistryError(
+            'conflict',
+            `No repository has ${body.q} yet, so nothing was blocked. Name the image by its digest`,
+          )
+        if (question.suspects.some(({ format }) => format.advisories?.distribution)) await whoUses.ingredients.catchUp()
+        const { is: held } = await findUsers(whoUses, question, sightOf(whoUses, principal), MOST)
+        const blocked = await block(whoUses, question, { held, reason: body.reason, by: principal.name })
+        if (blocked.repositories.length > 0) return blocked
+        throw new RegistryError('conflict', `No repository can have ${body.q}, so nothing was blocked`)
+      },
+    }),
+    endpoint({
+      name: 'who_uses.unblock',
+      method: 'POST',
+      path: `${API}/who-uses/unblock`,
+      summary: 'Removes the blocks for exactly this question',
+      access: 'administrator',
+      body: asked,
+      reply: blockedShape,
+      handle: async ({ body, principal, note }) => {
+        note.q = body.q
+        return unblock(whoUses, inOneFormat(await questionOf(parts, body, principal)), principal.name)
+      },
+    }),
+    ...lockFileEndpoints(parts),
+  ]
+}
+
+function questionOf(
+  { formats, advisories, whoUses }: WhoUsesEndpointParts,
+  { q, format }: z.output<typeof asked>,
+  principal: Principal,
+): Promise<UseQuestion> {
+  const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
+  if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
+  const question = parseQuestion(q, chosen, (id) => advisories.withId(id), advisories.known.lists.failing.length > 0)
+  return withTaggedImages(whoUses, question, sightOf(whoUses, principal))
+}
+
+/** The same name stands for other packages in other ecosystems. */
+function inOneFormat(question: UseQuestion): UseQuestion {
+  if (question.advisories.length > 0 || question.suspects.length === 1) return question
+  throw new RegistryError('invalid', 'Name the format of the package', { code: 'usage' })
+}
+
+function outOfScope(action: 'replace' | 'remove', { name }: SavedLockFile): RegistryError {
+  return new RegistryError(
+    'forbidden',
+    `The lock file ${name} was saved with other scopes, so this token cannot ${action} it`,
+  )
+}
+
+function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts): ApiEndpoint[] {
+  return [
+    endpoint({
+      name: 'lock_files.save',
+      method: 'POST',
+      path: `${API}/repositories/{key}/lock-files`,
+      summary:
+        'Keeps the versions that a lock file names, in place of your file of that name. The body is the lock file itself',
+      access: { repository: 'see' },
+      query: lockFileQuery.extend({
+        name: z
+          .string()
+          .trim()
+          .regex(/^\P{C}{1,200}$/u)
+          .meta({ description: 'What people call it, such as shop/web' }),
+        project: z.string().max(64).optional().meta({ description: 'Its members see the file, and are warned' }),
+      }),
+      body: 'stream',
+      reply: savedLockFileShape,
+      status: 201,
+      handle: async ({ repository, principal, request, query }) => {
+        const { gate, metadata, lockFiles } = whoUses
+        if (!principal.user) throw accessRefused(gate, principal, 'Only a user can do this')
+        const project = query.project === undefined ? undefined : metadata.access('project', query.project)
+        if (query.project !== undefined && !(project && gate.seesProject(principal, project)))
+          throw new RegistryError('invalid', `There is no project ${query.project}`, { code: 'project_missing' })
+        const file = { scope: repository.scope, owner: principal.name, name: query.name, project: project?.key ?? null }
+        const before = await lockFiles.find(file)
+        if (
+          before &&
+          ownsLockFile(principal.user, before) &&
+          !scopesChangeLockFile(whoUses, principal, 'write', before)
+        )
+          throw outOfScope('replace', before)
+        const by = { ownerSince: principal.user.createdAt, scopes: scopesOf(principal) }
+        const format = formats.find(({ name }) => name === repository.format)
+        if (!format) throw new RegistryError('invalid', `There are no lock files of the format ${repository.format}`)
+        const sent = { ...query, format: format.name, withFiles: false }
+        const { locked, unchecked } = await readLockFile(request.body, sent, clientOf(request, principal))
+        const saved = await lockFiles.save({ ...file, ...by, savedAt: new Date(nowMs()) }, format, locked)
+        return { ...lockFileJson(metadata, saved), versions: locked.length, unchecked: unchecked.length }
+      },
+    }),
+    endpoint({
+      name: 'lock_files.list',
+      method: 'GET',
+      path: `${API}/lock-files`,
+      summary: 'Lists your saved lock files and those of your projects; all, for administrators and auditors',
+      access: 'authenticated',
+      query: pageQuery,
+      reply: lockFileList,
+      handle: async ({ principal, query }) => {
+        const seen = (await whoUses.lockFiles.all()).filter(sightOf(whoUses, principal).seesLockFile)
+        const { items, next } = pageFrom(seen, ({ id }) => id.padStart(20, '0'), query)
+        return { items: items.map((file) => lockFileJson(whoUses.metadata, file)), next }
+      },
+    }),
+    endpoint({
+      name: 'lock_files.delete',
+      method: 'DELETE',
+      path: `${API}/lock-files/{id}`,
+      summary: 'Removes a saved lock file: your own, or any as an administrator',
+      access: 'authenticated',
+      reply: 'empty',
+      handle: async ({ principal, params }) => {
+        const file = (await whoUses.lockFiles.all()).find(({ id }) => id === params.id)
+        const isOwn =
+          file &&
+          ownsLockFile(principal.user, file) &&
+          (!isRestricted(principal) || seesLockFile(whoUses, principal, file))
+        if (!file || !(isOwn || whoUses.gate.mayAdminister(principal)))
+          throw new RegistryError('missing', `You have no lock file ${params.id}`)
+        if (!scopesChangeLockFile(whoUses, principal, 'delete', file)) throw outOfScope('remove', file)
+        await whoUses.lockFiles.remove(file.id)
+      },
+    }),
+  ]
+}
