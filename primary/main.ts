@@ -10,7 +10,7 @@ import { type DestinationStream, errorFields, type Logger, logger } from '../pro
 import { observePart } from '../protocol/observe/part-metrics.js'
 import { openTracing } from '../protocol/observe/tracing.js'
 import { waitingRoom } from '../protocol/reading/waiting-room.js'
-import type { Digest } from '../protocol/records.js'
+import type { Digest } from '../protocol/records/files.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings, RunningPart } from '../protocol/settings.js'
 import { BackupWatch, defineVaultJobs } from './backups/jobs.js'

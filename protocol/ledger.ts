@@ -13,7 +13,9 @@
  *
  * A node forwards a publish to the primary as it came, and replies once it has applied the change itself (node/link/forward.ts).
  */
-import type { Change, ImportOrigin, LeasedProposal, Position, Step, TokenRecord, VersionKey } from './records.js'
+import type { Change, ImportOrigin, LeasedProposal, Position, Step } from './records/changes.js'
+import type { VersionKey } from './records/packages.js'
+import type { TokenRecord } from './records/people.js'
 
 export interface Proposal {
   scope: string

@@ -5,26 +5,11 @@
 
 import type { HttpRequest } from './http/request.js'
 import type { Arrival } from './kinds/arrival.js'
-import type {
-  AccessKind,
-  AccessRecords,
-  Action,
-  Digest,
-  FileRecord,
-  GrantRecord,
-  HashName,
-  HeldFile,
-  Package,
-  Position,
-  PromisedHashes,
-  RemovedFile,
-  RepositoryRecord,
-  StoredBlob,
-  Subject,
-  TokenRecord,
-  UserRecord,
-  VersionRecord,
-} from './records.js'
+import type { AccessKind, AccessRecords, Position } from './records/changes.js'
+import type { Digest, HashName, HeldFile, PromisedHashes, StoredBlob } from './records/files.js'
+import type { FileRecord, Package, RemovedFile, VersionRecord } from './records/packages.js'
+import type { Action, GrantRecord, Subject, TokenRecord, UserRecord } from './records/people.js'
+import type { RepositoryRecord } from './records/repositories.js'
 import type { UpstreamFreshness } from './repository.js'
 import type { SnapshotRows } from './snapshots/snapshot-rows.js'
 

@@ -6,18 +6,10 @@ import type { PackageIdentity } from './format/upstream.js'
 import type { Arrival } from './kinds/arrival.js'
 import type { AWAY } from './kinds/checks.js'
 import type { Bytes, OriginCheck, PageRequest, Principal, Upload, WriteOptions } from './ports.js'
-import type {
-  FileRecord,
-  HeldFile,
-  Package,
-  Position,
-  RemovedFile,
-  RepositoryRecord,
-  Step,
-  StoredBlob,
-  VersionKey,
-  VersionRecord,
-} from './records.js'
+import type { Position, Step } from './records/changes.js'
+import type { HeldFile, StoredBlob } from './records/files.js'
+import type { FileRecord, Package, RemovedFile, VersionKey, VersionRecord } from './records/packages.js'
+import type { RepositoryRecord } from './records/repositories.js'
 import type { JudgedVersion, VersionRefusal } from './rules/reason.js'
 
 /** How old data from an upstream is. */

@@ -3,7 +3,7 @@
  * new repository with the same key, nor of a copy under another key.
  */
 import type { Metadata } from './ports.js'
-import type { RepositoryRecord } from './records.js'
+import type { RepositoryRecord } from './records/repositories.js'
 
 type ScopedRepository = Pick<RepositoryRecord, 'scope' | 'formerScopes'>
 

@@ -10,7 +10,8 @@ import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { encodeChange } from '../../protocol/log/entry.js'
 import { ChangeBatch } from '../../protocol/metadata/batch.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import type { Change, Digest } from '../../protocol/records.js'
+import type { Change } from '../../protocol/records/changes.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { MemoryRows } from '../../test/support/memory-ledger.js'
 
 const VERSIONS_PER_PACKAGE = 100

@@ -7,7 +7,7 @@ import { type BlobPiece, verifyPiece } from '../../protocol/blobs/piece.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { LEAF_BYTES, MerkleTree } from '../../protocol/log/merkle.js'
 import type { Bytes } from '../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { Random } from './random.js'
 
 export const SCOPE = 'simulated'

@@ -3,7 +3,7 @@
 import { geometryOf } from '../../node/mesh/fetching/pieces.js'
 import type { PeerRequestHandler } from '../../node/mesh/mesh.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import { decodePieceAsk, encodeSwarmNews } from '../../protocol/wire/swarm.js'
 import type { NodeMesh } from './node-mesh.js'
 

@@ -1,7 +1,7 @@
 /** The simulated primary, which serves ranges of the blob and its leaf hashes, and counts the bytes that it sends. */
 import type { PrimaryBytes } from '../../node/mesh/fetching/primary-bytes.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import { Pulse } from '../../protocol/runtime/pulse.js'
 import type { Blob } from './blob.js'
 import { Flow, type Network, type SimulatedHost } from './network.js'

@@ -70,16 +70,9 @@ export type { LockSupport } from '../../protocol/lock-files/lock-file.js'
 export type { Bytes, Principal } from '../../protocol/ports.js'
 export { Budget } from '../../protocol/reading/budget.js'
 export { pace } from '../../protocol/reading/pace.js'
-export type {
-  Digest,
-  FileRecord,
-  HeldFile,
-  Manifest,
-  Package,
-  RepositoryRecord,
-  Step,
-  StoredBlob,
-  VersionRecord,
-} from '../../protocol/records.js'
+export type { Step } from '../../protocol/records/changes.js'
+export type { Digest, HeldFile, StoredBlob } from '../../protocol/records/files.js'
+export type { FileRecord, Manifest, Package, VersionRecord } from '../../protocol/records/packages.js'
+export type { RepositoryRecord } from '../../protocol/records/repositories.js'
 export type { PublishTarget, Repository } from '../../protocol/repository.js'
 export { type RootRoute, rootRoute } from '../../protocol/serving/root-route.js'

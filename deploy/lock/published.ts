@@ -15,7 +15,7 @@ import {
 } from '../../protocol/lock-files/lock-file.js'
 import { type Checkpoint, verifyCheckpoint } from '../../protocol/log/checkpoint.js'
 import { type ProvedFile, provedBy, verifyIncluded } from '../../protocol/log/proof.js'
-import type { Change } from '../../protocol/records.js'
+import type { Change } from '../../protocol/records/changes.js'
 
 export type LockProofs = z.infer<typeof lockProofsShape>
 type Item = z.infer<typeof lockedProofShape>

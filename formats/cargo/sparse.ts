@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers/promises'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { readLine } from './line.js'
 import { indexPath } from './name.js'
 

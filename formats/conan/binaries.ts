@@ -5,7 +5,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { jsonIndex, upstreamDocument } from './document.js'

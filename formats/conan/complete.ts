@@ -2,7 +2,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
-import type { Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
 import type { Repository } from '../../protocol/repository.js'
 import { heldFiles } from '../../protocol/retention.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'

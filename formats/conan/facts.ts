@@ -3,7 +3,7 @@
  * record of a version keeps the attributes of the revision that arrived last.
  */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import { parseReference } from './reference.js'
 

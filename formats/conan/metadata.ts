@@ -1,7 +1,8 @@
 /** Adds a file below metadata/ to a revision that exists, or replaces one. */
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { Step, StoredBlob } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import { filePath, type Revision, textOf, versionOf } from './reference.js'
 
 export async function putMetadata(

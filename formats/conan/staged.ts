@@ -4,7 +4,9 @@
  */
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
-import type { HeldFile, Step, StoredBlob, VersionRecord } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { kindOf } from './archive.js'
 import { EMPTY_ENTRY } from './entry.js'

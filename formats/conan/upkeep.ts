@@ -1,7 +1,7 @@
 /** Removes the files of interrupted uploads a day after their first file arrived. */
 import { removeSurplus } from '../../protocol/kinds/surplus.js'
 import type { Principal } from '../../protocol/ports.js'
-import type { Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
 import type { Repository } from '../../protocol/repository.js'
 import { uploadedTo } from './reference.js'
 

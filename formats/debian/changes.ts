@@ -2,7 +2,7 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
-import type { Digest } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { unsigned } from '../text/clear-signed.js'
 import { Paragraph } from './paragraph.js'
 import { type Place, placeOf } from './place.js'

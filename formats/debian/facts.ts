@@ -1,6 +1,6 @@
 /** What the control file of a package says about it. A version may have packages for several architectures, which mostly agree. */
 import type { VersionDependency, VersionDependencyKind, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, KEPT_DEPENDENCIES, linksOf, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { canonicalName } from './name.js'

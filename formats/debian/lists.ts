@@ -1,6 +1,7 @@
 /** The lists of packages and sources, by component and architecture, and what each package adds to them. */
 import type { ListEntry } from '../../protocol/format/index-set.js'
-import type { RepositoryRecord, VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { listArtifacts } from './entry.js'
 import { FLAT, type Place } from './place.js'
 

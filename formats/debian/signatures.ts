@@ -8,7 +8,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile } from '../../protocol/records.js'
+import type { HeldFile } from '../../protocol/records/files.js'
 import { clearSignatures } from '../text/clear-signed.js'
 import { parseSums } from './changes.js'
 import { Paragraph } from './paragraph.js'

@@ -1,7 +1,7 @@
 /** A source package: its .dsc file (dsc(5)), and the archives that this file names. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records.js'
+import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { unsigned } from '../text/clear-signed.js'
 import { type ListedFile, parseSums } from './changes.js'

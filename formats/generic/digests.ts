@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
-import type { HashName, StoredBlob } from '../../protocol/records.js'
+import type { HashName, StoredBlob } from '../../protocol/records/files.js'
 
 export type Algorithm = 'sha256' | HashName
 /** Hexadecimal digests in lowercase, by algorithm. */

@@ -3,7 +3,7 @@
  * If-None-Match. An ETag is the quoted SHA-256 of the file.
  */
 import { RegistryError } from '../../protocol/errors.js'
-import type { FileRecord } from '../../protocol/records.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 
 type Headers = ReadonlyMap<string, string>
 

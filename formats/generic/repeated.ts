@@ -3,7 +3,7 @@
  * the content store may have lost or damaged them. Other bytes are refused, and are not stored.
  */
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { FileRecord } from '../../protocol/records.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 import { checkDigests, Digesting, type Digests, hashesFor } from './digests.js'
 import { refuseOtherBytes } from './record.js'
 

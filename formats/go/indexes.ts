@@ -6,7 +6,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord as Published } from '../../protocol/records.js'
+import type { VersionRecord as Published } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { parseModuleFile, pathOf } from './address.js'

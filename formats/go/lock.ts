@@ -5,7 +5,7 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import type { LockContent, LockedVersion, LockSupport, NeededFile } from '../../protocol/lock-files/lock-file.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { inZipTurn } from '../archive/zip-turns.js'

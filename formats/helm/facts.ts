@@ -1,6 +1,6 @@
 /** What a chart's metadata says about it. */
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, objectsIn, personOf, textOr, textsIn } from '../text/facts.js'
 import { isObject } from '../text/json.js'
 

@@ -4,7 +4,7 @@
  */
 import type { IndexSetSupport } from '../../protocol/format/index-set.js'
 import { pace } from '../../protocol/reading/pace.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { type ListedChart, listedChart } from './entry.js'
 import { newestFirst } from './version.js'
 

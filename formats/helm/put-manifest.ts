@@ -6,7 +6,7 @@
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import type { FileRecord } from '../../protocol/records.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 import { failure } from '../oci/failure.js'
 import type { Descriptor } from '../oci/manifest.js'
 import { blobPath } from '../oci/name.js'

@@ -6,7 +6,8 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile, Manifest } from '../../protocol/records.js'
+import type { HeldFile } from '../../protocol/records/files.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { readEntry } from '../oci/entry.js'
 import { signatures as ofImages } from '../oci/signatures.js'
 import { clearSignatures } from '../text/clear-signed.js'

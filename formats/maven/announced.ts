@@ -6,7 +6,8 @@
  */
 
 import { isAttachment } from '../../protocol/format/attachment.js'
-import type { Manifest, PackageFile } from '../../protocol/records.js'
+import type { PackageFile } from '../../protocol/records/files.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import type { MavenEntry } from './entry.js'
 import { artifactAt, isSnapshot, splitRest } from './layout.js'
 

@@ -11,7 +11,7 @@
 
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { encodeFacts } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 

@@ -1,6 +1,6 @@
 /** What a POM says about its artifact. It is read when the POM is deployed, and kept in the record. */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import type { XmlNode } from '../text/xml.js'
 import { childrenNamed } from '../text/xml.js'

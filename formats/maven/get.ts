@@ -5,7 +5,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 import { listing } from '../generic/listing.js'
 import { checksumOfChecksum, checksumOfFile, checksumOfText } from './checksum.js'
 import { artifactAt, checksumOf, isMoving, metadataFolder, PREFIXES } from './layout.js'

@@ -4,7 +4,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RenderedIndex } from '../../protocol/format/route.js'
-import type { Package } from '../../protocol/records.js'
+import type { Package } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { escapeXml } from '../text/xml.js'
 import { announced, announcedBases, type DescribedVersion } from './announced.js'

@@ -4,7 +4,8 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import type { HeldFile, Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { HeldFile } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'

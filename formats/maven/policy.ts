@@ -1,7 +1,7 @@
 /** The settings of a Maven repository: which versions it accepts, and which builds of snapshots it keeps. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { FormatSetting } from '../../protocol/format.js'
-import type { RepositoryRecord } from '../../protocol/records.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { isSnapshot } from './layout.js'
 
 const DAY_MS = 86_400_000

@@ -10,7 +10,7 @@ import { waivable, waivableReading } from '../../protocol/format/imported-file.j
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { bodyDigests, checkDigests, type Digests, digestsOf, fileDigests, mergeDigests } from '../generic/digests.js'
 import { storeAgain } from '../generic/repeated.js'

@@ -1,6 +1,6 @@
 /** The builds of a snapshot version, in order, and the newest build that has a given file. */
 import { isAttachment } from '../../protocol/format/attachment.js'
-import type { Manifest, VersionRecord } from '../../protocol/records.js'
+import type { Manifest, VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { announced } from './announced.js'
 import { type MavenEntry, readEntry } from './entry.js'

@@ -6,7 +6,7 @@
  */
 import { removeSurplus } from '../../protocol/kinds/surplus.js'
 import type { Principal } from '../../protocol/ports.js'
-import type { Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { announced } from './announced.js'
 import { showOverdueSteps } from './finished.js'

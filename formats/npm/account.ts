@@ -6,7 +6,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { UserRecord } from '../../protocol/records.js'
+import type { UserRecord } from '../../protocol/records/people.js'
 import type { RootCall } from '../../protocol/serving/root-route.js'
 import { readJson } from '../text/body.js'
 import { isObject } from '../text/json.js'

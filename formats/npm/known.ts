@@ -1,6 +1,6 @@
 /** Looks up a package that must exist. */
 import { RegistryError } from '../../protocol/errors.js'
-import type { Package, VersionRecord } from '../../protocol/records.js'
+import type { Package, VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 
 /** Throws `missing` for a package without versions. */

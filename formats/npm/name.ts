@@ -5,7 +5,7 @@
 
 import semver from 'semver'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Package } from '../../protocol/records.js'
+import type { Package } from '../../protocol/records/packages.js'
 
 /**
  * Matches the name of a package in a route: one segment, or two when the first begins with '@'. Names cannot begin with '-', which is

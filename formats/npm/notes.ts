@@ -3,7 +3,7 @@
  * tagged `latest`.
  */
 import { RegistryError } from '../../protocol/errors.js'
-import type { Package } from '../../protocol/records.js'
+import type { Package } from '../../protocol/records/packages.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 
 export interface Person {

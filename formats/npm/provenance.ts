@@ -7,7 +7,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records.js'
+import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { isObject, parseJson } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'

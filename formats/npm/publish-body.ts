@@ -4,7 +4,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { checkFields } from './entry.js'
 import { checkTag, versionOfFile } from './name.js'

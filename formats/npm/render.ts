@@ -4,7 +4,7 @@
  */
 import { setImmediate } from 'node:timers/promises'
 import type { RenderedIndex } from '../../protocol/format/route.js'
-import type { Package, VersionRecord } from '../../protocol/records.js'
+import type { Package, VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { isObject, own } from '../text/json.js'
 import { entriesAt, readEntry } from './entry.js'

@@ -5,7 +5,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { readEntry } from './entry.js'

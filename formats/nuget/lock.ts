@@ -14,7 +14,7 @@ import {
   withoutVersion,
 } from '../../protocol/lock-files/lock-file.js'
 import type { Bytes } from '../../protocol/ports.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { findEnd } from '../archive/zip-end.js'

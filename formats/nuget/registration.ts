@@ -4,7 +4,7 @@
  */
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { Package } from '../../protocol/records.js'
+import type { Package } from '../../protocol/records/packages.js'
 import { AT, contentUrl, registrationUrl } from './address.js'
 import { kindOf, readEntry, sees } from './entry.js'
 import { type KnownVersion, knownVersion, knownVersions, noPackage } from './known.js'

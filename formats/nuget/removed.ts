@@ -1,5 +1,7 @@
 /** Keeps the notes on a package right when an administrator removes or restores one of its versions. */
-import type { FileRecord, Step } from '../../protocol/records.js'
+
+import type { Step } from '../../protocol/records/changes.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 import type { PackageRecords, Repository } from '../../protocol/repository.js'
 import { readArchive } from './archive.js'
 import { packagePath } from './name.js'

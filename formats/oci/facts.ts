@@ -3,7 +3,7 @@
  * manifest arrives, and kept in the record.
  */
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { withoutAnnotations } from './annotations.js'

@@ -2,7 +2,7 @@
 
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { FileRecord } from '../../protocol/records.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { checkDigest } from './digest.js'

@@ -3,7 +3,8 @@
  * them after it was told that they exist.
  */
 
-import type { FileRecord, Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { entryOf } from './entry.js'

@@ -3,7 +3,7 @@
  * removed together with them, unless something else still needs these.
  */
 import type { Format } from '../../protocol/format.js'
-import type { Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
 import type { PackageRecords } from '../../protocol/repository.js'
 import { type KeepRecord, keepWhole, type RetainablePackage, type RetainableVersion } from '../../protocol/retention.js'
 import { withoutAnnotations } from './annotations.js'

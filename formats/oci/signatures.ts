@@ -14,7 +14,7 @@ import {
 } from '../../protocol/format/signatures.js'
 import { Budget } from '../../protocol/reading/budget.js'
 import { pace } from '../../protocol/reading/pace.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { isObject, type JsonObject, parseJson, stringIn } from '../text/json.js'
 import { digestOf, isDigest } from './digest.js'

@@ -7,7 +7,7 @@
 import type { FormatSetting } from '../../protocol/format.js'
 import { removeSurplus } from '../../protocol/kinds/surplus.js'
 import type { Principal } from '../../protocol/ports.js'
-import type { Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { MANIFEST_LIMIT } from './manifest.js'

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { HeldFile } from '../../protocol/records.js'
+import type { HeldFile } from '../../protocol/records/files.js'
 import { isReviewRefusal } from '../../protocol/rules/review.js'
 import { acceptBlob, BLOB_LIMIT, blobReply } from './accept.js'
 import { blobName, checkDigest, hashesFor } from './digest.js'

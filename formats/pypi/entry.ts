@@ -5,7 +5,8 @@
  *      "about":{"description":"…",…}}
  */
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { FileRecord, Manifest, PackageFile, PromisedHashes, VersionRecord } from '../../protocol/records.js'
+import type { PackageFile, PromisedHashes } from '../../protocol/records/files.js'
+import type { FileRecord, Manifest, VersionRecord } from '../../protocol/records/packages.js'
 import { isObject, own, parseJson } from '../text/json.js'
 import { isDistribution, metadataPath, provenancePath } from './name.js'
 

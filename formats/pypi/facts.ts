@@ -1,6 +1,6 @@
 /** What the core metadata of a distribution says. It is read when the first file of a version is published, and kept in the record. */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, readmeOr, spellingOf, textOr } from '../text/facts.js'
 import type { CoreMetadata } from './metadata.js'
 import { normalName } from './name.js'

@@ -6,7 +6,7 @@
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { readCoreMetadata } from './core-metadata.reader.js'
 import { type ListedDistribution, listDistributions, readEntry } from './entry.js'
 import { type CoreMetadata, first, METADATA_LIMIT } from './metadata.js'

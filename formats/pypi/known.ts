@@ -1,6 +1,6 @@
 /** Looks up a version that must exist. */
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { noProject } from './simple.js'
 
 /** `name` and `version` must be normalised. Throws `missing`. */

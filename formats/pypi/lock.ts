@@ -10,7 +10,7 @@ import type {
   NeededFile,
   Platform,
 } from '../../protocol/lock-files/lock-file.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { readRequirements } from './lock/requirements.js'
 import { readTomlLock } from './lock/toml-lock.js'

@@ -2,7 +2,7 @@
 import type { DocumentSource, UpstreamListing } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { reader } from '../../protocol/reading/reader.js'
-import type { PromisedHashes, UpstreamFile } from '../../protocol/records.js'
+import type { PromisedHashes, UpstreamFile } from '../../protocol/records/files.js'
 import { type FileNote, writeEntry } from './entry.js'
 import { metadataPath, provenancePath } from './name.js'
 import { type OfferedFile, readOfferedName } from './offered-name.js'

@@ -7,7 +7,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile } from '../../protocol/records.js'
+import type { HeldFile } from '../../protocol/records/files.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isSameFile, PAYLOAD_TYPE } from './attestations.js'
 import { isDistribution, provenancePath } from './name.js'

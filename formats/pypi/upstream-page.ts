@@ -3,7 +3,7 @@
  * 592), core metadata (PEP 658, 714) and provenance (PEP 740), and the status of the project (PEP 792).
  */
 import { RegistryError } from '../../protocol/errors.js'
-import type { PromisedHashes } from '../../protocol/records.js'
+import type { PromisedHashes } from '../../protocol/records/files.js'
 import { type HtmlTag, htmlTags } from '../text/html-tags.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'

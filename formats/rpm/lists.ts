@@ -1,6 +1,7 @@
 /** The entries of one package in the three lists of a repository: primary, filelists and other. */
 import { parseInSlices } from '../../protocol/reading/json-slices.js'
-import type { HeldFile, VersionRecord } from '../../protocol/records.js'
+import type { HeldFile } from '../../protocol/records/files.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { DEPENDENCY_KINDS, type Dependency } from './dependencies.js'
 import { type FileList, isCommonlyRequired, PATH_KINDS, pathsOf } from './files.js'
 import type { RpmPackage } from './package.js'

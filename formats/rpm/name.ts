@@ -1,6 +1,6 @@
 /** Names of packages and files. Only what rpmbuild accepts gets in, and paths that clients request without encoding anything. */
 import { RegistryError } from '../../protocol/errors.js'
-import type { Manifest } from '../../protocol/records.js'
+import type { Manifest } from '../../protocol/records/packages.js'
 import { checkPath } from '../generic/path.js'
 import type { RpmPackage } from './package.js'
 

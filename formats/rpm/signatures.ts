@@ -10,7 +10,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile } from '../../protocol/records.js'
+import type { HeldFile } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { headerSize, INTRO_BYTES, invalidRpm, RpmHeader } from './header.js'
 import { payloadDigest } from './headers.reader.js'

@@ -5,7 +5,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { MergedPart, NamedList, UpstreamIndexSupport, UpstreamSet } from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
-import type { Digest, HashName } from '../../protocol/records.js'
+import type { Digest, HashName } from '../../protocol/records/files.js'
 import { readBeginning } from '../archive/beginning.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import { isMutable, parseFileName } from './name.js'

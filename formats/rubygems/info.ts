@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { renderInfo } from './entry.js'
 import { nameInFile } from './name.js'
 

@@ -1,6 +1,6 @@
 /** Finds a gem, or throws an error that says what is missing. */
 import { RegistryError } from '../../protocol/errors.js'
-import type { Package } from '../../protocol/records.js'
+import type { Package } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 
 /** Throws `missing` for a gem without versions. */

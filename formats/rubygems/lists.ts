@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { IndexSetSupport, ListEntry } from '../../protocol/format/index-set.js'
-import type { VersionRecord } from '../../protocol/records.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import { isOffered, renderInfo } from './entry.js'
 import { listHead } from './marshal.js'
 import { type GemId, parseVersionKey } from './name.js'

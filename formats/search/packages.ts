@@ -1,6 +1,6 @@
 /** Reads a repository's packages in order of their names, page by page, skipping ranges of names that the client may not read. */
 import { prefixesToSearch, withoutNestedPrefixes } from '../../protocol/access/path.js'
-import type { Package } from '../../protocol/records.js'
+import type { Package } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 
 /** `allowedPrefixes`: the prefixes of the names that the client may read. Callers must still check access to each package. */

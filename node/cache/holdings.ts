@@ -1,6 +1,6 @@
 /** Reports to the primary which blobs are in the cache, when it asks for that. */
 
-import type { Digest } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { encodeHoldings, type HoldingsRequest, holdingsIn } from '../../protocol/wire/holdings.js'

@@ -1,7 +1,7 @@
 /** Sends the primary pieces that its disk lost, if they are in the cache here. */
 
 import type { DiskBlobs } from '../../protocol/blobs/disk.js'
-import type { Digest, StoredBlob } from '../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { Slots } from '../../protocol/runtime/slots.js'
 import { encodePieceAnswer } from '../../protocol/wire/swarm.js'

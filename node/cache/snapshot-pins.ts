@@ -1,6 +1,6 @@
 /** Keeps the rows of the snapshots that this node holds in its cache, so that it can serve them while it is cut off. */
 import type { Metadata } from '../../protocol/ports.js'
-import type { Digest, HeldFile } from '../../protocol/records.js'
+import type { Digest, HeldFile } from '../../protocol/records/files.js'
 
 export class SnapshotPins {
   readonly #metadata: Pick<Metadata, 'snapshots'>

@@ -2,7 +2,7 @@
 import type { DiskBlobs } from '../../protocol/blobs/disk.js'
 import type { PartialBlob } from '../../protocol/blobs/partial.js'
 import type { Cache } from '../../protocol/cache/cache.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 
 export interface Store
   extends Pick<Cache, 'repairWith' | 'has' | 'open' | 'reserve' | 'keep'>,

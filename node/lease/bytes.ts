@@ -1,6 +1,6 @@
 /** The blobs of a node together with those published at it, which are read from their own store, since they may not exist anywhere else. */
 import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../../protocol/records.js'
+import type { Digest, HeldFile, StoredBlob } from '../../protocol/records/files.js'
 import type { OwnBlobs } from '../disk/disk.js'
 
 export class ReceivedBlobs implements Blobs {

@@ -6,7 +6,7 @@
 import type { KeyObject } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Blobs, Metadata } from '../../protocol/ports.js'
-import type { LeaseRecord } from '../../protocol/records.js'
+import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import type { NodeCertificate } from '../../protocol/trust/certificate.js'
 import {

@@ -6,7 +6,8 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import type { Blobs, Bytes } from '../../protocol/ports.js'
-import type { Digest, Position } from '../../protocol/records.js'
+import type { Position } from '../../protocol/records/changes.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { ifRefused } from '../disk/disk-refusal.js'

@@ -4,7 +4,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { type BundleAsk, type BundledBlob, decodeBundle, encodeBundleAsk } from '../../protocol/wire/swarm.js'
 import type { LinkReply, PrimaryLink } from './link.js'

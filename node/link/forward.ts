@@ -8,7 +8,7 @@ import { reasonPhrase } from '../../protocol/http/reason.js'
 import { endToEnd, onward } from '../../protocol/http/relayed.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { type HttpRequest, isRead } from '../../protocol/http/request.js'
-import type { Position } from '../../protocol/records.js'
+import type { Position } from '../../protocol/records/changes.js'
 import { NODE_HEADER, ORIGIN_HEADER, POSITION_HEADER } from '../../protocol/wire/identity.js'
 import type { PrimaryLink } from './link.js'
 

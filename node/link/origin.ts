@@ -5,7 +5,10 @@
 import { RegistryError } from '../../protocol/errors.js'
 import { Arrival } from '../../protocol/kinds/arrival.js'
 import type { Bytes, OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../protocol/ports.js'
-import type { Digest, FileRecord, Position, RepositoryRecord } from '../../protocol/records.js'
+import type { Position } from '../../protocol/records/changes.js'
+import type { Digest } from '../../protocol/records/files.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { UpstreamFreshness } from '../../protocol/repository.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
 

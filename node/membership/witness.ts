@@ -6,7 +6,7 @@
 import type { KeyObject } from 'node:crypto'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
 import { cosignatureLine, type Witness } from '../../protocol/log/cosignature.js'
-import type { Position } from '../../protocol/records.js'
+import type { Position } from '../../protocol/records/changes.js'
 import type { Replica } from '../replica/replica.js'
 
 export interface WitnessingOptions {

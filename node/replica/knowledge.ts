@@ -7,7 +7,7 @@
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
-import type { Position } from '../../protocol/records.js'
+import type { Position } from '../../protocol/records/changes.js'
 import type { TimerClock as Timers } from '../../protocol/runtime/clock.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'

@@ -22,7 +22,7 @@ import {
   type Tables,
 } from '../../protocol/metadata/rows.js'
 import { pace } from '../../protocol/reading/pace.js'
-import type { Digest, StoredBlob } from '../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 

@@ -2,7 +2,7 @@
 import { ChangeBatch } from '../../protocol/metadata/batch.js'
 import { requiredRows } from '../../protocol/metadata/reduce.js'
 import type { RowKey, RowWrite } from '../../protocol/metadata/rows.js'
-import type { Change } from '../../protocol/records.js'
+import type { Change } from '../../protocol/records/changes.js'
 import type { DatabaseOperation } from '../disk/disk.js'
 import type { LevelRows } from './level-rows.js'
 

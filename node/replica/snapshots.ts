@@ -15,7 +15,9 @@ import {
   type SnapshotRow,
 } from '../../protocol/log/snapshot.js'
 import type { Blobs } from '../../protocol/ports.js'
-import { type Digest, FLEET, type RepositoryRecord, type StoredBlob } from '../../protocol/records.js'
+import { FLEET } from '../../protocol/records/changes.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'

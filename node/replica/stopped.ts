@@ -5,7 +5,7 @@
  */
 import { RegistryError } from '../../protocol/errors.js'
 import { isKnownChange } from '../../protocol/metadata/reduce.js'
-import { type Change, FLEET } from '../../protocol/records.js'
+import { type Change, FLEET } from '../../protocol/records/changes.js'
 
 /** By scope: the first change that was not understood. */
 export type StoppedRepositories = Readonly<Record<string, { number: number; kind: string }>>

@@ -5,7 +5,7 @@
 import { BUILD_STEP_HEADER } from '../../protocol/builds.js'
 import { type HttpRequest, withRequestView } from '../../protocol/http/request.js'
 import type { Metadata } from '../../protocol/ports.js'
-import type { RepositoryRecord } from '../../protocol/records.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { RepositoryMember } from '../../protocol/serving/views.js'
 
 export interface DownloadedFile {

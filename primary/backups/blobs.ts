@@ -1,6 +1,6 @@
 /** Adds the blobs that records name to a backup. The lists of them are kept in the place itself, so that their number needs no memory. */
 import type pg from 'pg'
-import type { Digest } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { keptForReviews } from '../packages/admission/review-blobs.js'
 import { Sealing, type SealingOutcome, type SealingSetup } from './sealing.js'
 import { ahead } from './streams.js'

@@ -5,7 +5,7 @@
 import type pg from 'pg'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import type { Digest } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { PostgresRows } from '../database/postgres/rows.js'
 import type { RecordedBlob } from './vault.js'
 

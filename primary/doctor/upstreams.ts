@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { type Diagnosis, failure, ok, orOk, reasonOf, warning } from '../../protocol/doctor/examine.js'
-import type { RepositoryRecord } from '../../protocol/records.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'

@@ -1,7 +1,8 @@
 /** Reads the log as events. The log is the outbox: durable, ordered, without gaps. */
 import type pg from 'pg'
 import type { Metadata } from '../../protocol/ports.js'
-import { type Change, FLEET, type Position, type RepositoryRecord } from '../../protocol/records.js'
+import { type Change, FLEET, type Position } from '../../protocol/records/changes.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { changesIn, readLogPage } from '../database/log/entries.js'
 import type { RegistryEvent } from './event.js'
 import { eventsOf, type TranslationParts } from './translate.js'

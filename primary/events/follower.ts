@@ -2,7 +2,7 @@
  * What every receiver of events needs to follow the log: a cursor that survives a restore, a loop that runs when there is work, and backoff.
  * The receiver stores its position itself, together with what it made of the events, so that a crash loses none of them.
  */
-import type { Position } from '../../protocol/records.js'
+import type { Position } from '../../protocol/records/changes.js'
 import type { EventLog, EventPage } from './event-log.js'
 
 const FIRST_RETRY_MS = 5_000

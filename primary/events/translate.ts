@@ -5,15 +5,10 @@ import { isIndexSet } from '../../protocol/format/index-set.js'
 import { packageUrl } from '../../protocol/format/purl.js'
 import type { Format } from '../../protocol/format.js'
 import { isMark, REVIEW_PATH } from '../../protocol/metadata/review-mark.js'
-import {
-  type BlockRule,
-  type Change,
-  FLEET,
-  type PackageFile,
-  type Position,
-  type RepositoryRecord,
-  type ReviewNote,
-} from '../../protocol/records.js'
+import { type Change, FLEET, type Position } from '../../protocol/records/changes.js'
+import type { PackageFile } from '../../protocol/records/files.js'
+import type { ReviewNote } from '../../protocol/records/packages.js'
+import type { BlockRule, RepositoryRecord } from '../../protocol/records/repositories.js'
 import { hasReviews, ownBlocks } from '../../protocol/rules/review.js'
 import type { EventType, RegistryEvent } from './event.js'
 

@@ -3,7 +3,7 @@ import type pg from 'pg'
 import { bundle } from '../../protocol/blobs/bundle.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Blobs, Bytes, Metadata } from '../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import { type BundleAsk, type BundledBlob, encodeBundled } from '../../protocol/wire/swarm.js'
 import type { SnapshotPublisher } from '../database/log/snapshots.js'
 

@@ -4,7 +4,7 @@ import { requireFile } from '../../protocol/api/artifacts.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
 import type { ReadOptions } from '../../protocol/api/reads.js'
 import { copiesShape } from '../../protocol/api/shapes/copies.js'
-import type { Digest } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
 import type { BlobCopies } from './copies.js'
 
 export interface CopiesOptions extends Pick<ReadOptions, 'gate' | 'open'> {

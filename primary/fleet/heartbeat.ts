@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { contradictionShape } from '../../protocol/log/contradiction.js'
 import { TRAFFIC_SOURCES } from '../../protocol/observe/traffic.js'
-import type { NodeRecord } from '../../protocol/records.js'
+import type { NodeRecord } from '../../protocol/records/fleet.js'
 
 export interface FleetMembers {
   redeem(secret: string, node: { name: string; peer: string; publicKey: string }): Promise<NodeRecord>

@@ -8,7 +8,7 @@ import { pageFrom, pageQuery } from '../../protocol/api/page.js'
 import { API } from '../../protocol/api/reads.js'
 import { leaseList, leaseShape } from '../../protocol/api/shapes/leases.js'
 import type { Metadata } from '../../protocol/ports.js'
-import type { LeaseRecord } from '../../protocol/records.js'
+import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import type { Leases } from './leases.js'
 
 const PATH = `${API}/leases` as const

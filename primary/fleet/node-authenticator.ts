@@ -8,7 +8,7 @@ import type { HttpRequest } from '../../protocol/http/request.js'
 import { publicKeyObject } from '../../protocol/log/checkpoint.js'
 import type { LogKeys } from '../../protocol/log/keys.js'
 import type { Metadata } from '../../protocol/ports.js'
-import type { NodeRecord } from '../../protocol/records.js'
+import type { NodeRecord } from '../../protocol/records/fleet.js'
 import { type NodeCertificate, verifyCertificate } from '../../protocol/trust/certificate.js'
 import { NODE_HEADER, nodeRevokedError, nodeUnknownError, verifyNodeIdentity } from '../../protocol/wire/identity.js'
 

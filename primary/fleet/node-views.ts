@@ -1,7 +1,7 @@
 /** The nodes of the fleet as administrators see them: joined, expected and removed ones, with their last heartbeats. */
 import type pg from 'pg'
 import type { Metadata } from '../../protocol/ports.js'
-import type { Position } from '../../protocol/records.js'
+import type { Position } from '../../protocol/records/changes.js'
 import type { Heartbeat, SyncPolicy } from './heartbeat.js'
 
 /** `key`: not a node, but a join key for ephemeral nodes. */

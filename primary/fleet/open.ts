@@ -1,7 +1,8 @@
 /** The fleet as the primary runs it: who belongs to it, leases, reports about copies, and the endpoints that nodes call. */
 import { formats } from '../../formats/index.js'
 import type { Logger } from '../../protocol/observe/log.js'
-import type { Digest, NodeRecord } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
+import type { NodeRecord } from '../../protocol/records/fleet.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { issueCertificate } from '../../protocol/trust/certificate.js'

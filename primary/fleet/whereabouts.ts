@@ -5,7 +5,7 @@
  */
 import type pg from 'pg'
 import { pageFrom } from '../../protocol/api/page.js'
-import type { Digest } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { endOfSample } from '../../protocol/wire/holdings.js'
 import type { HoldingsSurvey } from './holdings-survey.js'
 

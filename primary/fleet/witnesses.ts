@@ -4,7 +4,7 @@
  */
 import { isWitnessed, witnessOf } from '../../protocol/log/cosignature.js'
 import type { LogKeys } from '../../protocol/log/keys.js'
-import type { NodeRecord } from '../../protocol/records.js'
+import type { NodeRecord } from '../../protocol/records/fleet.js'
 import type { Signer } from '../database/log/signer.js'
 
 export interface WitnessesOptions {

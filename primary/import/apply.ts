@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { RepositoryRecord, RepositoryRules } from '../../protocol/records.js'
+import type { RepositoryRecord, RepositoryRules } from '../../protocol/records/repositories.js'
 import { checkDraft, checkUpstream, type RepositoryDraft } from '../packages/repositories/draft.js'
 import { withOtherNames } from '../packages/repositories/other-names.js'
 import { changedSettings } from '../packages/repositories/setting-changes.js'

@@ -5,7 +5,7 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import type { ImportedFile } from '../../protocol/format/imported-file.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import type { Destination } from './destination.js'
 import { fetchRecord, stepsFor } from './exported-record.js'

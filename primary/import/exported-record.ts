@@ -1,7 +1,9 @@
 /** Turns a line of Cairn's own export into steps that record it as it is, whatever its format. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { ExportedRecord, ExportedVersion } from '../../protocol/export/manifest.js'
-import type { HeldFile, PackageFile, Step, StoredBlob, VersionRecord } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { HeldFile, PackageFile, StoredBlob } from '../../protocol/records/files.js'
+import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Destination } from './destination.js'
 import type { SourceItem } from './source.js'
 

@@ -2,7 +2,7 @@
 import { wholeBlob } from '../../protocol/blobs/compared-write.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes } from '../../protocol/ports.js'
-import type { Digest, PromisedHashes, StoredBlob } from '../../protocol/records.js'
+import type { Digest, PromisedHashes, StoredBlob } from '../../protocol/records/files.js'
 import type { Destination } from './destination.js'
 import { DIGITS } from './placed-item.js'
 import type { SourceItem } from './source.js'

@@ -1,6 +1,6 @@
 /** Turns what a source lists into a row of the journal: checks its values, and asks the format when its turn comes. */
 import type { ImportPlace, ImportSupport } from '../../protocol/format/imported-file.js'
-import type { PromisedHashes } from '../../protocol/records.js'
+import type { PromisedHashes } from '../../protocol/records/files.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import type { SourceItem } from './source.js'
 

@@ -3,7 +3,8 @@
  * verification and publishing are common to all sources. A source throws `RegistryError`s whose sentences an administrator can act on.
  */
 import type { ExportedRecord } from '../../protocol/export/manifest.js'
-import type { PromisedHashes, RepositoryType } from '../../protocol/records.js'
+import type { PromisedHashes } from '../../protocol/records/files.js'
+import type { RepositoryType } from '../../protocol/records/repositories.js'
 import type { SourcePeople } from './people/people.js'
 import type { SourceHttp } from './source-http.js'
 

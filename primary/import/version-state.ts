@@ -1,6 +1,7 @@
 /** Follows what can change about a version at the source: tags, properties, deprecation and yank. Repeating it changes nothing. */
 import { RegistryError } from '../../protocol/errors.js'
-import type { FileRecord, Step } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { FileRecord } from '../../protocol/records/packages.js'
 import type { Destination, ImportSession } from './destination.js'
 import { fileNameOf } from './placed-item.js'
 import { propertiesLost, propertiesOf, waivedFor, withProperties } from './properties.js'

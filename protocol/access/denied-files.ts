@@ -5,7 +5,9 @@
  */
 import type { Grammar } from '../format/grammar.js'
 import type { Metadata, Principal } from '../ports.js'
-import type { Action, FileRecord, Step, VersionRecord } from '../records.js'
+import type { Step } from '../records/changes.js'
+import type { FileRecord, VersionRecord } from '../records/packages.js'
+import type { Action } from '../records/people.js'
 import type { PublishTarget } from '../repository.js'
 import { labelOf, type ReasonSource, type VersionJudge } from '../rules/reason.js'
 import { sha256 } from '../runtime/sha256.js'

@@ -3,7 +3,7 @@
  * updates only its own entry.
  */
 
-import type { GrantRecord, Subject } from '../records.js'
+import type { GrantRecord, Subject } from '../records/people.js'
 import { matches } from '../runtime/glob.js'
 
 interface SubjectGrants {

@@ -6,7 +6,7 @@
 import { pbkdf2, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'
 import type { Metadata } from '../ports.js'
-import type { TokenRecord } from '../records.js'
+import type { TokenRecord } from '../records/people.js'
 import { lru } from '../runtime/lru.js'
 import type { ClientCredentials } from './credentials.js'
 import { tokenHash, tokenId } from './token.js'

@@ -3,7 +3,7 @@
  * stored under an HMAC with a key of this process, never as text. They expire after 60 s, and when the user's record changes.
  */
 import { createHmac, randomBytes } from 'node:crypto'
-import type { UserRecord } from '../records.js'
+import type { UserRecord } from '../records/people.js'
 import { lru } from '../runtime/lru.js'
 
 export interface PasswordVerifier {

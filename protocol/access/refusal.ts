@@ -7,7 +7,8 @@
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Decision, Principal } from '../ports.js'
-import type { Action, RepositoryRecord } from '../records.js'
+import type { Action } from '../records/people.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { Gate } from './gate.js'
 
 const STALE_RETRY_SECONDS = 30

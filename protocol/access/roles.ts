@@ -1,6 +1,6 @@
 /** Named sets of actions. The built-in roles cannot be changed; custom ones are stored as records. */
 import type { Metadata } from '../ports.js'
-import type { Action } from '../records.js'
+import type { Action } from '../records/people.js'
 
 export const ACTIONS: readonly Action[] = ['read', 'write', 'delete', 'admin', 'audit']
 

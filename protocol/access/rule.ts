@@ -14,7 +14,8 @@
  */
 
 import type { Decision, Metadata, Principal } from '../ports.js'
-import type { Action, GrantRecord, ProjectMember, ProjectRecord, RepositoryRecord, Subject } from '../records.js'
+import type { Action, GrantRecord, ProjectMember, ProjectRecord, Subject } from '../records/people.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { matchesAny } from '../runtime/glob.js'
 import { readOnlySentence } from '../snapshots/snapshot.js'
 import { beginsWith, exactly, intersectPrefixes, literalPrefix, splitsPrefix, withoutNestedPrefixes } from './path.js'

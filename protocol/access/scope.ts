@@ -4,7 +4,7 @@
  * begin with it, as in grants). `admin` includes the other actions. Scopes only restrict.
  */
 
-import type { Action } from '../records.js'
+import type { Action } from '../records/people.js'
 import { matches } from '../runtime/glob.js'
 import { beginsWith } from './path.js'
 

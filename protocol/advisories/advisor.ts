@@ -4,7 +4,7 @@
  * its snapshots, too.
  */
 import type { Metadata } from '../ports.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { hasHadScope } from '../restored-repository.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from '../rules/reason.js'
 import { matches } from '../runtime/glob.js'

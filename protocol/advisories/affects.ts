@@ -1,6 +1,6 @@
 /** Whether an advisory affects a version, in the order of the version's ecosystem. What cannot be told is `undecided`, never guessed. */
 import type { Format } from '../format.js'
-import type { Manifest, VersionKey } from '../records.js'
+import type { Manifest, VersionKey } from '../records/packages.js'
 import { matchesAny } from '../runtime/glob.js'
 import type { Advisory, AffectedPackage, VersionSpan } from './advisory.js'
 

@@ -1,6 +1,6 @@
 /** What the audit routes of a format ask about the packages behind a repository. Any name can be asked about, held here or not. */
 import type { Metadata } from '../ports.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { Advisor, AdvisoryFinding } from './advisor.js'
 import type { Advisory, AffectedPackage } from './advisory.js'
 import { canonicalName, subjectOf } from './affects.js'

@@ -1,6 +1,6 @@
 /** The advisories that a machine knows, for its repositories. A format that no source names has no advisor, and pays nothing for them. */
 import type { Format } from '../format.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { Advisor, type AdvisorParts } from './advisor.js'
 import type { AdvisoryLists } from './lists.js'
 

@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import type { MetadataState } from '../metadata/state.js'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 import { SerialQueue } from '../runtime/turn.js'
 import { type Advisory, bySeverity, idKey, packageKey } from './advisory.js'
 import type { ImportedList } from './records.js'

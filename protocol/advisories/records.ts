@@ -2,7 +2,7 @@
  * What the log says about advisories. These are access records, which older nodes store without reading them. The list of a source is also
  * recorded as a listing of the fleet, so that it is backed up, kept and sent to nodes like any other blob.
  */
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import type { Severity } from './advisory.js'
 
 export interface AdvisoryRecords {

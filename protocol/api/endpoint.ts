@@ -6,7 +6,8 @@ import type { z } from 'zod'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Principal } from '../ports.js'
-import type { Action, ProjectRecord, RepositoryRecord } from '../records.js'
+import type { Action, ProjectRecord } from '../records/people.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 
 /**
  * The access requirement of an endpoint. `anyone`; `authenticated`: a user; `administrator`: a system administrator; `auditor`: anybody who

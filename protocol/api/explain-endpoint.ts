@@ -1,6 +1,6 @@
 /** Explains why somebody can get a package, or cannot, and when the settings that decide it last changed. */
 import type { Principal } from '../ports.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { type Explanation, explain, explainQuery } from './explain.js'
 import type { ReadOptions } from './reads.js'

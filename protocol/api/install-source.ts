@@ -4,7 +4,9 @@
  */
 import { ignoreRefusal } from '../catalogue/view.js'
 import type { Principal } from '../ports.js'
-import type { PackageFile, RepositoryRecord, VersionRecord } from '../records.js'
+import type { PackageFile } from '../records/files.js'
+import type { VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { ReadOptions } from './reads.js'
 
 type SourceParts = Pick<ReadOptions, 'metadata' | 'gate' | 'members' | 'open'>

@@ -15,7 +15,7 @@ import {
 import { type LockedVersion, parsePlatform } from '../lock-files/lock-file.js'
 import type { Blobs, Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 

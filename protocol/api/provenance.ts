@@ -2,7 +2,8 @@
 import type { z } from 'zod'
 import type { CatalogueView } from '../catalogue/view.js'
 import { RegistryError } from '../errors.js'
-import type { HeldFile, PackageFile, VersionRecord } from '../records.js'
+import type { HeldFile, PackageFile } from '../records/files.js'
+import type { VersionRecord } from '../records/packages.js'
 import { collect } from '../runtime/chunks.js'
 import type { provenanceShape } from './shapes/packages.js'
 

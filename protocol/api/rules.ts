@@ -5,7 +5,8 @@ import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import { hasTagsForVersions, namesOnlyDigests } from '../format/tagged.js'
 import type { Format } from '../format.js'
-import type { Digest, RepositoryRules } from '../records.js'
+import type { Digest } from '../records/files.js'
+import type { RepositoryRules } from '../records/repositories.js'
 import { NO_RULES, ownBlocks } from '../rules/review.js'
 
 export const MAX_RULES = 1000

@@ -3,7 +3,7 @@
  * same time are sent together. Blobs that are not here, are not small, or do not fit into the answer are omitted.
  */
 import { setImmediate } from 'node:timers/promises'
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import { type BundledBlob, MAX_BUNDLE_BYTES, MAX_BUNDLED_BYTES } from '../wire/swarm.js'
 
 /** `wanted`: the records in the requested order; undefined for blobs that the peer may not have. */

@@ -1,6 +1,6 @@
 /** Stores a body that probably is a blob which is here: it is compared with the blob, and written only if they differ. */
 import type { Blobs, Bytes, WriteOptions } from '../ports.js'
-import type { HashName, StoredBlob } from '../records.js'
+import type { HashName, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 
 /** Bodies that are known to be a whole blob. */

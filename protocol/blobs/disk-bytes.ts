@@ -5,7 +5,7 @@
 import { RegistryError } from '../errors.js'
 import { hashAt, isRoot, LEAF_BYTES, leafHash, MerkleTree } from '../log/merkle.js'
 import type { Bytes } from '../ports.js'
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import { closeFile, closeNow, openFile, readFully, statOf } from './descriptor.js'
 import type { Healing } from './healing.js'
 import type { OpenFile, OpenFiles } from './open-files.js'

@@ -6,7 +6,7 @@
 
 import { LEAF_BYTES, leafCount, pieceLevel } from '../log/merkle.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../records.js'
+import type { Digest, HeldFile, StoredBlob } from '../records/files.js'
 import { closeFile, openFile, readFully, type Sync } from './descriptor.js'
 import { openBytes, type Reading, readyBytes } from './disk-bytes.js'
 import { type BlobDamage, Healing, type Repair } from './healing.js'

@@ -5,7 +5,7 @@
 import { createHash, type Hash } from 'node:crypto'
 import { RegistryError } from '../errors.js'
 import { Frontier, HASH_BYTES, LEAF_BYTES, leafHash } from '../log/merkle.js'
-import type { Digest, Hashes, HashName, StoredBlob } from '../records.js'
+import type { Digest, Hashes, HashName, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 
 export interface HashedBlob {

@@ -3,7 +3,7 @@
  * Without a source for repairs, damage is an error (`corrupt`).
  */
 import { hashAt, LEAF_BYTES, leafHash, type MerkleTree } from '../log/merkle.js'
-import type { Digest, StoredBlob } from '../records.js'
+import type { Digest, StoredBlob } from '../records/files.js'
 import { deadline } from '../runtime/deadline.js'
 import { closeFile, openFile, truncateFile, writeFully } from './descriptor.js'
 import type { Shelf } from './shelf.js'

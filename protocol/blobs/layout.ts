@@ -11,7 +11,7 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { RegistryError } from '../errors.js'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 
 /** Blobs up to this size are read as a whole to verify them, so they need no leaf hashes on disk. */
 export const TREE_ABOVE_BYTES = 256 * 1024

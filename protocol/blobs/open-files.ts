@@ -5,7 +5,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import { LEAF_BYTES, leafCount } from '../log/merkle.js'
-import type { Digest, StoredBlob } from '../records.js'
+import type { Digest, StoredBlob } from '../records/files.js'
 import { closeFile, openFile, readNow, statOf } from './descriptor.js'
 import type { BlobLayout } from './layout.js'
 import { missing } from './trees.js'

@@ -4,7 +4,7 @@
  */
 import { RegistryError } from '../errors.js'
 import { countOf, isRoot, LEAF_BYTES, leafCount, pieceLevel, rootOf } from '../log/merkle.js'
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import { readFully, type TemporaryFile, truncateFile, writeFully } from './descriptor.js'
 import { PartialTree } from './partial-tree.js'
 import type { BlobPiece } from './piece.js'

@@ -1,7 +1,7 @@
 /** A piece of a blob as peers exchange it: an aligned range of leaves (merkle.ts) that can be verified on its own. */
 import { RegistryError } from '../errors.js'
 import { isRoot, LEAF_BYTES, leafCount, rootFromPiece } from '../log/merkle.js'
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import { leavesOf } from './trees.js'
 
 export interface BlobPiece {

@@ -4,7 +4,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { Bytes } from '../ports.js'
-import type { Digest, StoredBlob } from '../records.js'
+import type { Digest, StoredBlob } from '../records/files.js'
 import type { Trust } from './trust.js'
 
 /** Larger blobs are not cached: reading them costs less than sending them. */

@@ -5,7 +5,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { RegistryError } from '../errors.js'
 import type { ContentStore, Metadata } from '../ports.js'
-import type { Digest, StoredBlob } from '../records.js'
+import type { Digest, StoredBlob } from '../records/files.js'
 import { Periodic } from '../runtime/periodic.js'
 
 /** Shorter pauses are not worth a timer. */

@@ -9,7 +9,7 @@ import { dirname } from 'node:path'
 import { RegistryError } from '../errors.js'
 import { HASH_BYTES, LEAF_BYTES } from '../log/merkle.js'
 import type { ListedBlob } from '../ports.js'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 import { failpoint } from '../runtime/failpoint.js'
 import {
   closeFile,

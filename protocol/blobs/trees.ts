@@ -5,7 +5,7 @@
 import { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
 import { HASH_BYTES, isRoot, LEAF_BYTES, leafCount, leafHash, MerkleTree } from '../log/merkle.js'
-import type { Digest, StoredBlob } from '../records.js'
+import type { Digest, StoredBlob } from '../records/files.js'
 import { closeFile, openFile, readFully, statOf } from './descriptor.js'
 import { TREE_ABOVE_BYTES } from './layout.js'
 import type { Shelf } from './shelf.js'

@@ -8,7 +8,7 @@ import { lstat, readdir } from 'node:fs/promises'
 import { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
 import type { Upload, WriteOptions } from '../ports.js'
-import type { HashName, StoredBlob } from '../records.js'
+import type { HashName, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 import { BrokenOff, untilBroken } from './broken-off.js'
 import {

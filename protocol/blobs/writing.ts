@@ -3,7 +3,7 @@
  * durable.
  */
 import type { WriteOptions } from '../ports.js'
-import type { Digest, StoredBlob } from '../records.js'
+import type { Digest, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 import { type TemporaryFile, writeFully } from './descriptor.js'
 import { Hasher } from './hashing.js'

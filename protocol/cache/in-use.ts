@@ -1,6 +1,6 @@
 /** Counts references to blobs: those that are pinned or being read are not evicted. */
 import type { Bytes } from '../ports.js'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 
 export class InUse {
   readonly #counts = new Map<Digest, number>()

@@ -4,7 +4,7 @@
  * few wrong evictions.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 
 export class BlobUseOrder {
   readonly #path: string

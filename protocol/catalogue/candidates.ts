@@ -3,7 +3,8 @@
  * are read and matched again, so that nothing hidden is found.
  */
 import type { Principal } from '../ports.js'
-import type { PackageFile, RepositoryRecord } from '../records.js'
+import type { PackageFile } from '../records/files.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import type { Catalogue } from './catalogue.js'
 import { type CatalogueEntry, licenceOf, readEntry } from './entry.js'

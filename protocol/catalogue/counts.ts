@@ -1,5 +1,5 @@
 /** Counts what a search finds: in all, and by format, repository and licence. Only what the principal may see is counted. */
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { MISTYPED, type PackageHit, type PackageSearch, type SearchCandidate } from './candidates.js'
 import { licenceOf } from './entry.js'
 

@@ -1,6 +1,6 @@
 /** The packages that were downloaded most often. Sums are kept for whole packages, so repositories that a principal sees in part are left out. */
 import type { Metadata, Principal } from '../ports.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { type CatalogueEntry, readEntry } from './entry.js'
 import type { ListParts } from './list.js'
 import { mayRefuse } from './refused.js'

@@ -3,7 +3,7 @@
  * existing registry many times faster.
  */
 import type { Metadata } from '../ports.js'
-import type { Package, VersionRecord } from '../records.js'
+import type { Package, VersionRecord } from '../records/packages.js'
 import type { PackageRecords, Repository } from '../repository.js'
 import { byBytes } from '../runtime/byte-order.js'
 

@@ -2,7 +2,7 @@
 import { onlyProperties } from '../api/properties.js'
 import type { Format } from '../format.js'
 import { eachUsableVersion } from '../kinds/usable.js'
-import type { Package, VersionRecord } from '../records.js'
+import type { Package, VersionRecord } from '../records/packages.js'
 import type { PackageRecords, Repository } from '../repository.js'
 import type { RetainableVersion } from '../retention.js'
 import type { VersionRefusal } from '../rules/reason.js'

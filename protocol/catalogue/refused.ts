@@ -4,7 +4,8 @@
  */
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
-import type { RepositoryRecord, VersionRecord } from '../records.js'
+import type { VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, SingleRepository } from '../repository.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { type OfferedPackages, withOffers } from './offers.js'

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { cursorAt, placeOf } from '../api/page.js'
 import type { Principal } from '../ports.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { Best } from './best.js'
 import {
   type CatalogueParts,

@@ -3,7 +3,8 @@
  * kept for packages include the others.
  */
 import { readVisible } from '../api/artifacts.js'
-import type { FileRecord, HeldFile } from '../records.js'
+import type { HeldFile } from '../records/files.js'
+import type { FileRecord } from '../records/packages.js'
 import type { PackageUses, SizeAndDownloads } from './list.js'
 import type { CatalogueView } from './view.js'
 

@@ -1,4 +1,4 @@
-import type { VersionKey } from '../records.js'
+import type { VersionKey } from '../records/packages.js'
 
 /** How an ecosystem writes and compares names and versions. */
 export interface Grammar {

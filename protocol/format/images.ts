@@ -1,5 +1,5 @@
 /** What bills of materials need of a format whose versions are images: their parts, and the documents that refer to them. */
-import type { FileRecord, VersionRecord } from '../records.js'
+import type { FileRecord, VersionRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 import type { BillKind } from './attachment.js'
 import type { ClientRequest } from './bare-file.js'

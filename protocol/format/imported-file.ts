@@ -5,7 +5,7 @@
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Bytes } from '../ports.js'
-import type { FileRecord } from '../records.js'
+import type { FileRecord } from '../records/packages.js'
 import { singleChunk } from '../runtime/chunks.js'
 import type { BareFile, ClientRequest } from './bare-file.js'
 

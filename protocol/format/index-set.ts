@@ -9,7 +9,9 @@
  * read the whole repository.
  */
 import type { OfferedVersion } from '../kinds/listing.js'
-import type { Digest, HashName, PromisedHashes, RepositoryRecord, StoredBlob, VersionRecord } from '../records.js'
+import type { Digest, HashName, PromisedHashes, StoredBlob } from '../records/files.js'
+import type { VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 
 /** A set is recorded as a package with this name, and a single version ''. No ecosystem has packages whose names end with a slash. */
 export function isIndexSet(packageName: string): boolean {

@@ -1,5 +1,5 @@
 /** How packages of a format are recognised where they are installed, as in the layers of an image. */
-import type { VersionKey } from '../records.js'
+import type { VersionKey } from '../records/packages.js'
 
 /** `version` is as the format records it; '' if the file does not tell. Texts are the publisher's, and may contain anything. */
 export interface InstalledPackage extends VersionKey {

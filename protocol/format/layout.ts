@@ -1,5 +1,5 @@
 /** How the files of a repository lie in an exported folder, so that the ecosystem's own tools can read them there. */
-import type { VersionRecord } from '../records.js'
+import type { VersionRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 
 export interface ExportLayout {

@@ -2,7 +2,9 @@
  * What a format says so that its versions can be recorded in another repository by reference (primary/delivery/releases/). A format whose versions
  * are single records that any repository accepts says nothing.
  */
-import type { RepositoryRecord, VersionKey, VersionRecord } from '../records.js'
+
+import type { VersionKey, VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { PackageRecords } from '../repository.js'
 
 export interface PromotionSupport {

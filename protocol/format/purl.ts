@@ -3,7 +3,7 @@
  * names are written there.
  */
 import type { Format } from '../format.js'
-import type { Manifest, VersionKey } from '../records.js'
+import type { Manifest, VersionKey } from '../records/packages.js'
 
 export interface PackageUrlRules {
   /** Default: the name of the format. */

@@ -1,7 +1,8 @@
 /** How a remote repository reads other registries of its ecosystem. The format says what to request and how to read it; it never asks itself. */
 import type { OfferedVersion, PackageListing } from '../kinds/listing.js'
 import type { OwningVersion } from '../ports.js'
-import type { Manifest, PromisedHashes } from '../records.js'
+import type { PromisedHashes } from '../records/files.js'
+import type { Manifest } from '../records/packages.js'
 import type { UpstreamIndexSupport } from './index-set.js'
 
 /** How to read registries of an ecosystem as upstreams. */

@@ -1,5 +1,5 @@
 /** A request as handlers see it, independent of the HTTP library. */
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import type { PublishTarget } from '../repository.js'
 
 export interface HttpRequest {

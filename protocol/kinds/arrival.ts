@@ -5,7 +5,7 @@
  */
 import { rangeWithin } from '../blobs/disk-bytes.js'
 import type { Bytes } from '../ports.js'
-import type { FileRecord } from '../records.js'
+import type { FileRecord } from '../records/packages.js'
 
 export interface ArrivalParts {
   /** Number of bytes, if the origin announced it. */

@@ -5,7 +5,8 @@
  */
 import { RegistryError } from '../errors.js'
 import type { RouteCall } from '../format/route.js'
-import type { Package, Position, Step, VersionKey } from '../records.js'
+import type { Position, Step } from '../records/changes.js'
+import type { Package, VersionKey } from '../records/packages.js'
 import { WritersLines } from './writers-line.js'
 
 /** Each attempt that fails means that another writer succeeded. A server handles fewer uploads than this at the same time. */

@@ -8,7 +8,7 @@ import { easiestForm, unpackList } from '../catalogue/unpack-list.js'
 import { isListOfFiles, type OfferSupport } from '../format/index-set.js'
 import type { Bytes, Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import type { HeldFile, PromisedHashes } from '../records.js'
+import type { HeldFile, PromisedHashes } from '../records/files.js'
 import type { Repository } from '../repository.js'
 import { hash32 } from '../runtime/hash32.js'
 

@@ -8,7 +8,8 @@
  */
 
 import { pace } from '../reading/pace.js'
-import type { Package, UpstreamFile, VersionRecord } from '../records.js'
+import type { UpstreamFile } from '../records/files.js'
+import type { Package, VersionRecord } from '../records/packages.js'
 
 /**
  * The name under which the names of all packages are recorded, as tags, if the upstream lists them in one document. It ends with a slash, so

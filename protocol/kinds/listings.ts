@@ -1,7 +1,7 @@
 /** A cache of recently used listings of all repositories: small ones completely, large ones as an index. */
 import { LRUCache } from 'lru-cache'
 import type { Bytes } from '../ports.js'
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import { collect } from '../runtime/chunks.js'
 import { Listing, type ReadableListing } from './listing.js'
 import { indexOfListing, type ListingIndex, StoredListing } from './stored-listing.js'

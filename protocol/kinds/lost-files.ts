@@ -1,6 +1,6 @@
 /** For publishes that are repeated: the files that a format derives from an upload need to be made again only if they are lost. */
 import { isAttachment } from '../format/attachment.js'
-import type { Manifest } from '../records.js'
+import type { Manifest } from '../records/packages.js'
 import type { PublishTarget } from '../repository.js'
 
 /** Whether the content store lacks the bytes of one of a version's files. Attachments do not count, since no publish brings them. */

@@ -4,7 +4,7 @@
  * contains their answers.
  */
 import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../format/index-set.js'
-import type { VersionRecord } from '../records.js'
+import type { VersionRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 import { sourceScope } from '../snapshots/snapshot.js'
 import { AWAY, ignoreMissing, ignoreOutage, isOutage, unlessLate } from './checks.js'

@@ -1,5 +1,5 @@
 /** Virtual repositories can be members of each other. */
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 
 /** The repository and its members at every depth, each once. Unlike `Registry.members`, the result includes virtual repositories. */
 export function withNestedMembers(

@@ -4,7 +4,7 @@
  * that it does not have.
  */
 import type { RegistryError } from '../errors.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 import { UNKNOWN } from './recorded.js'
 

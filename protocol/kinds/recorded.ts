@@ -2,7 +2,9 @@
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { Blobs, Bytes, Metadata, PageRequest } from '../ports.js'
-import type { FileRecord, HeldFile, Package, RepositoryRecord, VersionRecord } from '../records.js'
+import type { HeldFile } from '../records/files.js'
+import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget, SingleRepository } from '../repository.js'
 
 /** The stamp of a name without any records. */

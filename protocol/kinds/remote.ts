@@ -17,7 +17,9 @@ import type {
   PageRequest,
   RepositoryOrigin,
 } from '../ports.js'
-import type { FileRecord, Package, PromisedHashes, RepositoryRecord, VersionRecord } from '../records.js'
+import type { PromisedHashes } from '../records/files.js'
+import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { SingleRepository, UpstreamFreshness } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'

@@ -4,7 +4,8 @@
  */
 import { RegistryError } from '../errors.js'
 import type { Metadata } from '../ports.js'
-import type { Digest, HeldFile, PromisedHashes, RepositoryRecord } from '../records.js'
+import type { Digest, HeldFile, PromisedHashes } from '../records/files.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 
 /** No package's name ends with a slash, and no index set's name begins with one. */
 export const REPLACED_FILES = '/replaced/'

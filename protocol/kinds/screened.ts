@@ -7,7 +7,9 @@ import { type RefusedVersion, RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Bytes, OriginCheck, PageRequest } from '../ports.js'
-import type { FileRecord, HeldFile, Package, PackageFile, RepositoryRecord, VersionRecord } from '../records.js'
+import type { HeldFile, PackageFile } from '../records/files.js'
+import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget, SingleRepository, UpstreamFreshness } from '../repository.js'
 import {
   type JudgedVersion,

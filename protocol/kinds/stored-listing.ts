@@ -4,7 +4,8 @@
  */
 
 import type { Bytes } from '../ports.js'
-import type { Package, UpstreamFile, VersionRecord } from '../records.js'
+import type { UpstreamFile } from '../records/files.js'
+import type { Package, VersionRecord } from '../records/packages.js'
 import { collect } from '../runtime/chunks.js'
 import { type OfferedVersion, type PackageListing, packageOf, type ReadableListing, readOffer } from './listing.js'
 

@@ -1,7 +1,7 @@
 /** Removes what a format's retention rules do not keep, package by package, from a local repository. */
 import { RegistryError } from '../errors.js'
 import type { Principal } from '../ports.js'
-import type { Step } from '../records.js'
+import type { Step } from '../records/changes.js'
 import type { PublishTarget, Repository } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
 

@@ -1,6 +1,6 @@
 /** `Repository.versions` ends with the reason if none of a package's versions may be used. Lists of many packages leave such a package out. */
 import { type ErrorKind, RegistryError } from '../errors.js'
-import type { VersionRecord } from '../records.js'
+import type { VersionRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 
 /** `ignored`: the errors after which the package counts as empty. */

@@ -6,7 +6,7 @@ import { intersectPrefixes } from '../access/path.js'
 import { RegistryError } from '../errors.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Metadata } from '../ports.js'
-import type { LeaseRecord } from '../records.js'
+import type { LeaseRecord } from '../records/fleet.js'
 
 type Records = Pick<Metadata, 'access' | 'accessAll'>
 

@@ -5,7 +5,7 @@
 import { createHash, getHashes } from 'node:crypto'
 import { RegistryError } from '../errors.js'
 import type { Blobs } from '../ports.js'
-import type { FileRecord } from '../records.js'
+import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 import {
   algorithmOf,

@@ -2,7 +2,7 @@
  * The contents of lock files in a form that all ecosystems share: versions, and the files of each version that an installation may need,
  * identified by name, by hash, or both. Formats parse lock files and find their files in a repository (`Format.lock`).
  */
-import type { StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
 import type { Repository } from '../repository.js'
 
 /** 'sha512:…' in lowercase hexadecimal, or a hash specific to an ecosystem, such as 'h1:…'. */

@@ -8,7 +8,7 @@
  */
 import { createHash, type KeyObject, sign, verify } from 'node:crypto'
 import { RegistryError } from '../errors.js'
-import type { NodeRecord } from '../records.js'
+import type { NodeRecord } from '../records/fleet.js'
 import { bodyOf, publicKeyObject } from './checkpoint.js'
 
 export interface Witness {

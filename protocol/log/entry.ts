@@ -4,7 +4,7 @@
  * change.
  */
 import { RegistryError } from '../errors.js'
-import type { Change } from '../records.js'
+import type { Change } from '../records/changes.js'
 import { leafHash } from './merkle.js'
 
 export const SALT_BYTES = 16

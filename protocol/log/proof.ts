@@ -5,7 +5,9 @@
  */
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
-import type { Change, Digest, Hashes, HeldFile, PackageFile, VersionKey } from '../records.js'
+import type { Change } from '../records/changes.js'
+import type { Digest, Hashes, HeldFile, PackageFile } from '../records/files.js'
+import type { VersionKey } from '../records/packages.js'
 import { type Checkpoint, verifyCheckpoint } from './checkpoint.js'
 import { decodeChange, type LogEntry, leafOf } from './entry.js'
 import { HASH_BYTES, isRoot, rootFromPiece } from './merkle.js'

@@ -1,6 +1,6 @@
 /** Applies several changes one after another to one set of rows. A refused group of changes has no effect. */
 import { isIndexSet } from '../format/index-set.js'
-import type { Change } from '../records.js'
+import type { Change } from '../records/changes.js'
 import { type OverwriteRules, type ReadRow, reduce } from './reduce.js'
 import type { RowKey, Rows, RowWrite, Table, Tables } from './rows.js'
 

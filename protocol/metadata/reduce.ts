@@ -5,7 +5,9 @@
  * Removing a version keeps its paths reserved for the same bytes: a path that a lock file names never means others.
  */
 import { RegistryError } from '../errors.js'
-import { type Change, FLEET, type HeldFile, type Manifest, type Package, type PackageFile } from '../records.js'
+import { type Change, FLEET } from '../records/changes.js'
+import type { HeldFile, PackageFile } from '../records/files.js'
+import type { Manifest, Package } from '../records/packages.js'
 import { matchesAny } from '../runtime/glob.js'
 import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from './rows.js'
 

@@ -3,7 +3,9 @@
  * therefore writes the same rows for it, by steps that it knows: `publish` and `add` set the mark, `withdraw` removes it. Readers of the
  * metadata get the review as a field, and never see the mark.
  */
-import type { Manifest, PackageFile, UpstreamFile, VersionRecord, VersionReview } from '../records.js'
+
+import type { PackageFile, UpstreamFile } from '../records/files.js'
+import type { Manifest, VersionRecord, VersionReview } from '../records/packages.js'
 import { REVIEW_DIGEST, withholds } from '../rules/review.js'
 
 /** No file has such a path, and no request can name it. */

@@ -2,7 +2,10 @@
  * Rows hold the current state that results from the changes, addressed by (table, scope, name, sub). Postgres, LevelDB and memory store
  * them unchanged. Their meaning is defined once, in reduce.ts (writing) and state.ts (reading).
  */
-import type { AccessRecords, FileRecord, Package, RepositoryRecord, StoredBlob, VersionRecord } from '../records.js'
+import type { AccessRecords } from '../records/changes.js'
+import type { StoredBlob } from '../records/files.js'
+import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { byBytes } from '../runtime/byte-order.js'
 
 export interface Tables {

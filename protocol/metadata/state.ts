@@ -7,20 +7,10 @@ import { GrantIndex } from '../access/grants.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Metadata, PageRequest } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import {
-  type AccessKind,
-  type AccessRecords,
-  type Change,
-  type FileRecord,
-  FLEET,
-  type GrantRecord,
-  type Package,
-  type Position,
-  type RemovedFile,
-  type RepositoryRecord,
-  type Subject,
-  type VersionRecord,
-} from '../records.js'
+import { type AccessKind, type AccessRecords, type Change, FLEET, type Position } from '../records/changes.js'
+import type { FileRecord, Package, RemovedFile, VersionRecord } from '../records/packages.js'
+import type { GrantRecord, Subject } from '../records/people.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { lru } from '../runtime/lru.js'
 import { SnapshotRows } from '../snapshots/snapshot-rows.js'
 import { changedPackage } from './reduce.js'

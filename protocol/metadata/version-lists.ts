@@ -4,7 +4,7 @@
  * readers pause between large entries, whatever they make of them.
  */
 import { pace } from '../reading/pace.js'
-import type { VersionRecord } from '../records.js'
+import type { VersionRecord } from '../records/packages.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey } from './rows.js'
 

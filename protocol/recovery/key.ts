@@ -20,7 +20,7 @@ import {
 import { RegistryError } from '../errors.js'
 import { publicKeyObject } from '../log/checkpoint.js'
 import type { LogKeys } from '../log/keys.js'
-import type { RecoveryRecord } from '../records.js'
+import type { RecoveryRecord } from '../records/recovery.js'
 
 export interface RecoveryKey {
   /** Ed25519. */

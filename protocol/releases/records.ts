@@ -3,7 +3,8 @@
  * backups, rescues and the signed log cover releases like everything else.
  */
 import type { Severity } from '../advisories/advisory.js'
-import type { Digest, VersionKey } from '../records.js'
+import type { Digest } from '../records/files.js'
+import type { VersionKey } from '../records/packages.js'
 
 export interface ReleaseRecords {
   stage: StageRecord

@@ -1,6 +1,7 @@
 /** Blocked versions, named by administrators and by the verdicts of webhooks. */
 import type { Grammar } from '../format/grammar.js'
-import type { BlockRule, PackageFile } from '../records.js'
+import type { PackageFile } from '../records/files.js'
+import type { BlockRule } from '../records/repositories.js'
 import { namesLicence } from './licence.js'
 import { parseRange } from './range.js'
 import { labelOf, UNDECIDED, type VersionJudge } from './reason.js'

@@ -3,7 +3,8 @@
  * (rule-set.ts) and reviews (review.ts). `ScreenedRepository` alone asks them, and everything that lists, sends or explains versions asks
  * `ScreenedRepository`.
  */
-import type { PackageFile, VersionKey, VersionReview } from '../records.js'
+import type { PackageFile } from '../records/files.js'
+import type { VersionKey, VersionReview } from '../records/packages.js'
 
 /** What can refuse a version. */
 export const REFUSING = [

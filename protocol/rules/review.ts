@@ -7,7 +7,9 @@
  * held, and stays. Newer programs do not show it, and take it as the sign that versions may have reviews.
  */
 import { RegistryError } from '../errors.js'
-import type { BlockRule, Digest, RepositoryRecord, RepositoryRules, VersionKey, VersionReview } from '../records.js'
+import type { Digest } from '../records/files.js'
+import type { VersionKey, VersionReview } from '../records/packages.js'
+import type { BlockRule, RepositoryRecord, RepositoryRules } from '../records/repositories.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from './reason.js'
 
 /** "held for review" in ASCII, then zeros. */

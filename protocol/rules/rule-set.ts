@@ -1,7 +1,7 @@
 /** The rules in a repository's record: which versions may not be used yet or at all, and how names are looked up. */
 import { createHash } from 'node:crypto'
 import type { Grammar } from '../format/grammar.js'
-import type { RepositoryRules } from '../records.js'
+import type { RepositoryRules } from '../records/repositories.js'
 import { lru } from '../runtime/lru.js'
 import { blockJudge } from './block.js'
 import { cooldownJudge, DAY_MS, exceptionsIn, namesPackage } from './cooldown.js'

@@ -1,6 +1,7 @@
 /** Rules of the whole registry: how old versions of upstreams must be, and whether it is recorded who downloads. */
 import type { Grammar } from '../format/grammar.js'
-import type { RepositoryRecord, SafeguardsRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
+import type { SafeguardsRecord } from '../records/safeguards.js'
 import { sha256 } from '../runtime/sha256.js'
 import { cooldownJudge, DAY_MS, exceptionsIn, freezeJudge } from './cooldown.js'
 import { firstOf, type ReasonSource } from './reason.js'

@@ -7,7 +7,8 @@ import type { Arrival } from '../kinds/arrival.js'
 import { PENDING, PENDING_HEADER } from '../leases/lease.js'
 import type { Downloader } from '../observe/tally.js'
 import type { Bytes } from '../ports.js'
-import type { FileRecord, RepositoryRecord } from '../records.js'
+import type { FileRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 
 /**

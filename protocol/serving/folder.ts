@@ -4,7 +4,7 @@
  */
 import { prefixesToSearch } from '../access/path.js'
 import { RegistryError } from '../errors.js'
-import type { FileRecord } from '../records.js'
+import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 
 export interface FolderRequest {

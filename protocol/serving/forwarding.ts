@@ -9,7 +9,7 @@ import type { FormatRoute } from '../format/route.js'
 import { credentialsOf } from '../format.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, withRequestView } from '../http/request.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { asPending } from './pending-reply.js'
 import type { RequestTarget } from './resolver.js'
 

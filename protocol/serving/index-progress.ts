@@ -5,7 +5,7 @@
  */
 import { OUTDATED_INDEX } from '../format/index-set.js'
 import type { Reply } from '../http/reply.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 
 /** Bundler gives up after ten seconds. */
 const PATIENCE_MS = 8000

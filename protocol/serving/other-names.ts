@@ -1,6 +1,6 @@
 /** An index of what repositories are called besides their keys: former names, hosts, mirrored registries, and times of snapshots. */
 
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { snapshotTime } from '../snapshots/snapshot.js'
 
 /** Stands among a repository's hosts for every host. */

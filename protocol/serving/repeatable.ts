@@ -6,7 +6,7 @@ import type { IndexCache } from '../http/index-cache.js'
 import { chooseEncoding, type PreparedReply } from '../http/prepared.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
-import type { FileRecord } from '../records.js'
+import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 import type { CountDownload } from './file-reply.js'
 

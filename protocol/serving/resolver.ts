@@ -5,7 +5,7 @@ import { parsePath } from '../http/path.js'
 import type { HttpRequest } from '../http/request.js'
 import { compileRoutes, type RouteMatcher } from '../http/route.js'
 import type { Metadata } from '../ports.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { lru } from '../runtime/lru.js'
 import type { RepositoryAddress } from './url-forms.js'
 

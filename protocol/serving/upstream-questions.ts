@@ -8,7 +8,7 @@
 
 import { RegistryError } from '../errors.js'
 import type { Reply } from '../http/reply.js'
-import type { RepositoryRecord } from '../records.js'
+import type { RepositoryRecord } from '../records/repositories.js'
 import { sourceScope } from '../snapshots/snapshot.js'
 import type { RepositoryMember } from './views.js'
 

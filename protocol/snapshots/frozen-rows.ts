@@ -5,7 +5,8 @@
  */
 import { isInScan, type RowKey, type RowScan, rowKey, type Table, type Tables } from '../metadata/rows.js'
 import type { Bytes } from '../ports.js'
-import type { Digest, FileRecord, StoredBlob, VersionKey } from '../records.js'
+import type { Digest, StoredBlob } from '../records/files.js'
+import type { FileRecord, VersionKey } from '../records/packages.js'
 import type { PageReader } from './pages.js'
 import type { SnapshotRecord } from './snapshot.js'
 

@@ -6,7 +6,9 @@
  * The state that a new node starts from is another thing of the same name (log/snapshot.ts).
  */
 import { RegistryError } from '../errors.js'
-import type { RepositoryRecord, RepositoryRules, SafeguardsRecord, StoredBlob } from '../records.js'
+import type { StoredBlob } from '../records/files.js'
+import type { RepositoryRecord, RepositoryRules } from '../records/repositories.js'
+import type { SafeguardsRecord } from '../records/safeguards.js'
 
 export interface RepositorySnapshot {
   /** The repository that it was taken of, with the scope that it had then. */

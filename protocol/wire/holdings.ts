@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 
 /** Maximum number of blobs in one answer. */
 const MOST_HELD = 65_536

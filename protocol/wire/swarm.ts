@@ -20,7 +20,7 @@
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import { HASH_BYTES } from '../log/merkle.js'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 import { jsonIn } from '../runtime/json-in.js'
 
 export interface SwarmAsk {

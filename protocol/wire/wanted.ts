@@ -3,7 +3,7 @@
  * /fleet/v1/pieces.
  */
 import { z } from 'zod'
-import type { Digest } from '../records.js'
+import type { Digest } from '../records/files.js'
 
 /** Maximum number of leaves (64 KiB each) in one request. */
 export const MOST_WANTED_LEAVES = 16

@@ -1,6 +1,7 @@
 /** Every kind of visitor with its credentials, and the sentences about their rights. The fleet and the model use the same sentences. */
 import { newToken } from '../../protocol/access/token.js'
-import type { Action, GrantRecord, Step, Subject, TokenRecord } from '../../protocol/records.js'
+import type { Step } from '../../protocol/records/changes.js'
+import type { Action, GrantRecord, Subject, TokenRecord } from '../../protocol/records/people.js'
 import { access, type MemoryFleet, PASSWORD, user } from '../support/memory-fleet.js'
 import { type Asker, PROVISIONER, type Sentence } from './model.js'
 

@@ -7,7 +7,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
 import { rootOf } from '../../protocol/log/merkle.js'
 import type { Blobs, Bytes } from '../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 
 export interface Subject {
   readonly blobs: Blobs

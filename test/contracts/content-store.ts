@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
 import { leafHash, rootOf } from '../../protocol/log/merkle.js'
 import type { ContentStore, ListedBlob } from '../../protocol/ports.js'
-import type { Digest, StoredBlob } from '../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { assertSame, blobsContract, chunked, readAll, type Subject, sha256 } from './blobs.js'
 

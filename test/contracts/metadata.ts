@@ -4,14 +4,10 @@ import { after, before, describe, it } from 'node:test'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
-import {
-  type Digest,
-  FLEET,
-  type HeldFile,
-  type LeaseRecord,
-  type RepositoryRecord,
-  type Step,
-} from '../../protocol/records.js'
+import { FLEET, type Step } from '../../protocol/records/changes.js'
+import type { Digest, HeldFile } from '../../protocol/records/files.js'
+import type { LeaseRecord } from '../../protocol/records/fleet.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 
 export interface Subject {
   ledger: Ledger

@@ -6,7 +6,8 @@ import type { SourcePeople } from '../../primary/import/people/people.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { Gate } from '../../protocol/access/gate.js'
-import type { Action, RepositoryRecord } from '../../protocol/records.js'
+import type { Action } from '../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 
 export type PeopleWorld = Awaited<ReturnType<typeof peopleWorld>>

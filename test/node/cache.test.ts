@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { hashBody } from '../../protocol/blobs/hashing.js'
 import { Cache } from '../../protocol/cache/cache.js'
-import type { StoredBlob } from '../../protocol/records.js'
+import type { StoredBlob } from '../../protocol/records/files.js'
 
 const SIZE = 100_000
 /** Two leaves, 32 bytes each. */

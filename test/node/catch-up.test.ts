@@ -11,7 +11,7 @@ import { type LogSource, RangeFetch, type RangeFetchOptions } from '../../node/r
 import { Replica } from '../../node/replica/replica.js'
 import { bytesOf, type LogItem, leafOf } from '../../protocol/log/entry.js'
 import { Frontier } from '../../protocol/log/merkle.js'
-import { FLEET } from '../../protocol/records.js'
+import { FLEET } from '../../protocol/records/changes.js'
 import { publish, repositoryRecord } from '../contracts/metadata.js'
 import { MemoryLedger } from '../support/memory-ledger.js'
 import { counted, honest, lying } from '../support/range-sources.js'

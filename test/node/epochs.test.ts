@@ -9,7 +9,8 @@ import { Replica } from '../../node/replica/replica.js'
 import { leafOf } from '../../protocol/log/entry.js'
 import { signSuccession } from '../../protocol/log/keys.js'
 import { Frontier } from '../../protocol/log/merkle.js'
-import { FLEET, type RecoveryRecord } from '../../protocol/records.js'
+import { FLEET } from '../../protocol/records/changes.js'
+import type { RecoveryRecord } from '../../protocol/records/recovery.js'
 import {
   endorse,
   newRecoveryKey,

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { HoldingsSurvey } from '../../primary/fleet/holdings-survey.js'
 import { type Whereabouts, whereabouts } from '../../primary/fleet/whereabouts.js'
-import type { Digest } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
 import { decodeHoldings, encodeHoldings, endOfSample, holdingsIn } from '../../protocol/wire/holdings.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 

@@ -5,7 +5,7 @@ import { PublishForwarder, type PublishForwarderOptions } from '../../node/lease
 import type { ConnectedPeer, PeerRequestHandler } from '../../node/mesh/mesh.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
-import type { LeaseRecord } from '../../protocol/records.js'
+import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { encodeHead, encodePassed } from '../../protocol/wire/passing.js'
 import { repositoryRecord } from '../contracts/metadata.js'

@@ -4,7 +4,7 @@ import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { rowKey } from '../../protocol/metadata/rows.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import { FLEET } from '../../protocol/records.js'
+import { FLEET } from '../../protocol/records/changes.js'
 import { metadataContract, publish, repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 

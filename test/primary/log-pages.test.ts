@@ -7,7 +7,7 @@ import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { EventLog } from '../../primary/events/event-log.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import { FLEET } from '../../protocol/records.js'
+import { FLEET } from '../../protocol/records/changes.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 

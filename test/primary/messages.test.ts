@@ -14,14 +14,10 @@ import { Egress } from '../../primary/network/egress.js'
 import { guard } from '../../primary/network/guard.js'
 import { Gate } from '../../protocol/access/gate.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import {
-  type Digest,
-  FLEET,
-  type GrantRecord,
-  type RepositoryRecord,
-  type Step,
-  type UserRecord,
-} from '../../protocol/records.js'
+import { FLEET, type Step } from '../../protocol/records/changes.js'
+import type { Digest } from '../../protocol/records/files.js'
+import type { GrantRecord, UserRecord } from '../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { until } from '../support/fleet.js'
 import { openMailServer, type TestMailServer } from '../support/mail-server.js'

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test'
 import { PieceRequests } from '../../primary/storage/content/piece-requests.js'
 import { leavesOf } from '../../protocol/blobs/trees.js'
 import { LEAF_BYTES, MerkleTree } from '../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { WantedLeaves } from '../../protocol/wire/wanted.js'
 
 const bytes = randomBytes(3 * LEAF_BYTES + 10)

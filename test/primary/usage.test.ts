@@ -15,14 +15,10 @@ import { RegistryError } from '../../protocol/errors.js'
 import { RecordedRepository } from '../../protocol/kinds/recorded.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import type { Blobs } from '../../protocol/ports.js'
-import {
-  type Action,
-  type Digest,
-  FLEET,
-  type RepositoryRecord,
-  type Step,
-  type UserRecord,
-} from '../../protocol/records.js'
+import { FLEET, type Step } from '../../protocol/records/changes.js'
+import type { Digest } from '../../protocol/records/files.js'
+import type { Action, UserRecord } from '../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { digestOf, repositoryRecord } from '../contracts/metadata.js'
 import { access, grant, user } from '../support/memory-fleet.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'

@@ -9,7 +9,8 @@ import { npm } from '../../formats/npm.js'
 import { rubygems } from '../../formats/rubygems.js'
 import { newestOf } from '../../protocol/catalogue/newest.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
-import type { Digest, RetentionPolicy, RetentionRule } from '../../protocol/records.js'
+import type { Digest } from '../../protocol/records/files.js'
+import type { RetentionPolicy, RetentionRule } from '../../protocol/records/repositories.js'
 import { type LabelledVersion, Retention } from '../../protocol/retention.js'
 
 const DAY_MS = 86_400_000

@@ -5,7 +5,7 @@ import type { OwnBlobs } from '../../node/disk/disk.js'
 import type { BlobPiece } from '../../protocol/blobs/piece.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes, ListedBlob, WriteOptions } from '../../protocol/ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../../protocol/records.js'
+import type { Digest, HeldFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { MemoryBlobs } from '../support/memory-blobs.js'
 

@@ -3,7 +3,7 @@ import type { LinkReply, LinkRequest, PrimaryLink } from '../../node/link/link.j
 import { RegistryError } from '../../protocol/errors.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { problem } from '../../protocol/http/status.js'
-import type { NodeRecord } from '../../protocol/records.js'
+import type { NodeRecord } from '../../protocol/records/fleet.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { bodyOf, requestOf } from '../support/request.js'
 import type { Network } from './network.js'

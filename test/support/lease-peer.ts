@@ -11,7 +11,9 @@ import type { Mesh } from '../../node/mesh/mesh.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { rawPublicKey } from '../../protocol/log/checkpoint.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import { FLEET, type HeldFile, type NodeRecord, type Step } from '../../protocol/records.js'
+import { FLEET, type Step } from '../../protocol/records/changes.js'
+import type { HeldFile } from '../../protocol/records/files.js'
+import type { NodeRecord } from '../../protocol/records/fleet.js'
 import type { MemoryLedger } from './memory-ledger.js'
 
 export interface World {

@@ -7,7 +7,7 @@ import { isUploadId } from '../../protocol/blobs/layout.js'
 import { absent } from '../../protocol/blobs/trees.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/ports.js'
-import type { Digest, HashName, StoredBlob } from '../../protocol/records.js'
+import type { Digest, HashName, StoredBlob } from '../../protocol/records/files.js'
 
 interface MemoryBlob {
   bytes: Uint8Array

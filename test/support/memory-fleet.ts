@@ -30,15 +30,10 @@ import { HostedRepository } from '../../protocol/kinds/hosted.js'
 import { ListingCache } from '../../protocol/kinds/listings.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
 import type { Accounts, RepositoryOrigin } from '../../protocol/ports.js'
-import {
-  type Digest,
-  FLEET,
-  type GrantRecord,
-  type RepositoryRecord,
-  type Step,
-  type TokenRecord,
-  type UserRecord,
-} from '../../protocol/records.js'
+import { FLEET, type Step } from '../../protocol/records/changes.js'
+import type { Digest } from '../../protocol/records/files.js'
+import type { GrantRecord, TokenRecord, UserRecord } from '../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { ReasonSource } from '../../protocol/rules/reason.js'
 import type { PrimaryForwarder } from '../../protocol/serving/forwarding.js'
 import { Registry } from '../../protocol/serving/registry.js'

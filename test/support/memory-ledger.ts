@@ -21,7 +21,7 @@ import {
   type Tables,
 } from '../../protocol/metadata/rows.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import type { Change, Position } from '../../protocol/records.js'
+import type { Change, Position } from '../../protocol/records/changes.js'
 
 export class MemoryRows implements Rows {
   readonly #values = new Map<string, RowWrite>()

@@ -1,6 +1,6 @@
 /** The error for a reader whose blob is not available anywhere. */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 
 const RETRY_SECONDS = 10
 

@@ -3,7 +3,7 @@
  * earlier requests to it are in flight.
  */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import {
   type BundleAsk,
   type BundledBlob,

@@ -1,5 +1,5 @@
 /** The primary as one more source: its bytes count against the bandwidth limits, and small blobs come from it in bundles. */
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { BandwidthLimits } from '../bandwidth-limits.js'
 import { BundledRequests } from './bundles.js'
 import type { PrimaryBytes, PrimaryRanges } from './primary-bytes.js'

@@ -1,5 +1,5 @@
 /** The primary as a source of blob bytes. Callers verify them like bytes from peers. */
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { BundleAsk, BundledBlob } from '../../../protocol/wire/swarm.js'
 
 /** Access to ranges of blobs of any size. */

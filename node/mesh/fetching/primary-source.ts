@@ -5,7 +5,7 @@
 import { leavesOf } from '../../../protocol/blobs/trees.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES } from '../../../protocol/log/merkle.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import { type Geometry, spanOf } from './pieces.js'

@@ -3,7 +3,7 @@
  * report goes into the request plan.
  */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import { hash32 } from '../../../protocol/runtime/hash32.js'
 import type { SwarmAsk, SwarmNews } from '../../../protocol/wire/swarm.js'

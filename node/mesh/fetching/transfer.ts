@@ -20,7 +20,7 @@
 import { setMaxListeners } from 'node:events'
 import type { BlobPiece, verifyPiece } from '../../../protocol/blobs/piece.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { TimerClock } from '../../../protocol/runtime/clock.js'
 import type { Pulse } from '../../../protocol/runtime/pulse.js'
 import type { IncomingBlob } from '../../cache/store.js'

@@ -1,5 +1,5 @@
 /** Records which peers follow which blob at this node. A home uses it to introduce nodes that want the same bytes to each other. */
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import { Pulse } from '../../../protocol/runtime/pulse.js'
 
 export interface Roster {

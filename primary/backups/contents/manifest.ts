@@ -7,7 +7,7 @@ import { z } from 'zod'
 import type { backupShape } from '../../../protocol/api/shapes/backups.js'
 import { isDigest } from '../../../protocol/blobs/layout.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import { jsonIn } from '../../../protocol/runtime/json-in.js'
 
 export const digestShape = z.string().refine((text): text is Digest => isDigest(text))

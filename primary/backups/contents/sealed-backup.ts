@@ -2,7 +2,7 @@
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { KeyFiles } from '../rescue/key-files.js'

@@ -1,6 +1,6 @@
 /** Hands a restored repository the rows that name its earlier scopes in tables outside the log. Repeating this does no harm. */
 import type pg from 'pg'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 /** The tables, each with the columns that are unique within a scope. A row that the repository has got since its restore wins. */

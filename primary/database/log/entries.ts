@@ -3,7 +3,7 @@ import type pg from 'pg'
 import { decodeChange, type LogItem } from '../../../protocol/log/entry.js'
 import { openGroupEnd } from '../../../protocol/log/groups.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { Change } from '../../../protocol/records.js'
+import type { Change } from '../../../protocol/records/changes.js'
 
 export interface ScopedLogItem {
   scope: string

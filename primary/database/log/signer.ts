@@ -10,7 +10,7 @@
 import type pg from 'pg'
 import type { Checkpoint } from '../../../protocol/log/checkpoint.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
-import { FLEET } from '../../../protocol/records.js'
+import { FLEET } from '../../../protocol/records/changes.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import type { PostgresLedger } from '../postgres/ledger.js'
 import { readWholeGroups, type ScopedLogItem } from './entries.js'

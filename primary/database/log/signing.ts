@@ -9,7 +9,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { type Checkpoint, cosign, rawPublicKey, signCheckpoint } from '../../../protocol/log/checkpoint.js'
 import { LogKeys, signSuccession } from '../../../protocol/log/keys.js'
 import type { MetadataState } from '../../../protocol/metadata/state.js'
-import type { SuccessionRecord } from '../../../protocol/records.js'
+import type { SuccessionRecord } from '../../../protocol/records/recovery.js'
 import { replaceFile } from './keys.js'
 
 export interface SigningKeysOptions {

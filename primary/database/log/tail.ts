@@ -14,7 +14,7 @@ import { createInterface } from 'node:readline'
 import { type Checkpoint, parseNote } from '../../../protocol/log/checkpoint.js'
 import type { LogItem } from '../../../protocol/log/entry.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
-import type { Position } from '../../../protocol/records.js'
+import type { Position } from '../../../protocol/records/changes.js'
 
 /** Some entries of the log, in order, and the checkpoint that covers them. */
 export interface SignedPart {

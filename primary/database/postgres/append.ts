@@ -3,7 +3,7 @@
  */
 import type pg from 'pg'
 import type { RowKey, RowWrite } from '../../../protocol/metadata/rows.js'
-import type { Position } from '../../../protocol/records.js'
+import type { Position } from '../../../protocol/records/changes.js'
 
 /** A row of the log. */
 export interface Appended {

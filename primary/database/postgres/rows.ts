@@ -12,7 +12,7 @@ import {
   type Tables,
 } from '../../../protocol/metadata/rows.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { Position } from '../../../protocol/records.js'
+import type { Position } from '../../../protocol/records/changes.js'
 import type { RecentRows } from './recent-rows.js'
 
 const PAGE = 1000

@@ -4,7 +4,7 @@ import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionKey } from '../../../protocol/records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 
 export interface BuildFile extends VersionKey {
   scope: string

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto'
 import { scopesOf } from '../../../protocol/access/ownership.js'
 import { BUILD_FACTS, type BuildFact, type BuildFacts, cleanFacts } from '../../../protocol/builds.js'
-import type { TokenRecord, UserRecord } from '../../../protocol/records.js'
+import type { TokenRecord, UserRecord } from '../../../protocol/records/people.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 
 export interface BuildHead {

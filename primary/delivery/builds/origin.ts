@@ -4,7 +4,9 @@ import type pg from 'pg'
 import { existedAt } from '../../../protocol/access/ownership.js'
 import { decodeChange } from '../../../protocol/log/entry.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { Change, RepositoryRecord, UserRecord } from '../../../protocol/records.js'
+import type { Change } from '../../../protocol/records/changes.js'
+import type { UserRecord } from '../../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 
 export interface OriginParts {
   pool: Pick<pg.Pool, 'query'>

@@ -4,7 +4,9 @@
  */
 import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { HeldFile, Position, Step, VersionKey } from '../../../protocol/records.js'
+import type { Position, Step } from '../../../protocol/records/changes.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import { type BuildFileParts, buildFilesOf } from './build-file.js'
 import type { BuildTable } from './build-table.js'
 import { headOf, stepKeyOf } from './identity.js'

@@ -2,7 +2,8 @@
 
 import { shownVersion } from '../../../protocol/catalogue/reader.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
-import type { HeldFile, VersionKey, VersionRecord } from '../../../protocol/records.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import type { ReleasedRecord, ReleasedVersion } from '../../../protocol/releases/records.js'
 import { heldFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'

@@ -2,7 +2,7 @@
 import type { Gate } from '../../../protocol/access/gate.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { ReleaseAction, ReleaseEntry, StageRecord } from '../../../protocol/releases/records.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { Release, ReleaseHistory } from './history.js'

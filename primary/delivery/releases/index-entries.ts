@@ -7,7 +7,7 @@
 
 import { readProperties, writeProperties } from '../../../protocol/api/properties.js'
 import { rowKey } from '../../../protocol/metadata/rows.js'
-import type { VersionKey, VersionRecord } from '../../../protocol/records.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { jsonIn } from '../../../protocol/runtime/json-in.js'
 import { recordsOf } from './contents.js'
 import type { LoggedEntry, Release, ReleaseHistory } from './history.js'

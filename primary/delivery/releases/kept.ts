@@ -3,7 +3,8 @@
  * and those that a rollback of that release would bring back into use.
  */
 import { rowKey } from '../../../protocol/metadata/rows.js'
-import type { RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { recordsOf } from './contents.js'
 import type { ReleaseContext } from './context.js'
 import type { ReleaseHistory } from './history.js'

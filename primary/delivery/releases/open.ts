@@ -1,7 +1,8 @@
 /** Releases and stages of a primary. Their code is loaded when it is first needed. */
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import type { RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { Releases } from './releases.js'

@@ -2,7 +2,10 @@
  * The steps that bring records of one repository into another. They are ordinary publishes that name the same blobs, so no byte is read or
  * copied. A version that the target has with the same bytes is left alone.
  */
-import type { HeldFile, Step, VersionRecord } from '../../../protocol/records.js'
+
+import type { Step } from '../../../protocol/records/changes.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
 import { heldFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { withholds } from '../../../protocol/rules/review.js'

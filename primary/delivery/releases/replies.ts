@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import type { promotionShape, releaseList, releaseShape, rollbackShape } from '../../../protocol/api/shapes/releases.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
 import type { ReleasedVersion } from '../../../protocol/releases/records.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import { recordsOf } from './contents.js'

@@ -4,7 +4,8 @@
  */
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { type RowKey, rowKey } from '../../../protocol/metadata/rows.js'
-import type { Change, Step, VersionKey, VersionRecord } from '../../../protocol/records.js'
+import type { Change, Step } from '../../../protocol/records/changes.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { heldFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'

@@ -2,7 +2,8 @@
 import type { RecordRelations } from '../../../protocol/format/promotion.js'
 import type { Format } from '../../../protocol/format.js'
 import { usableVersions } from '../../../protocol/kinds/usable.js'
-import type { RepositoryRecord, VersionKey, VersionRecord } from '../../../protocol/records.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 

@@ -3,7 +3,7 @@
  * stops the promotion, since clients would otherwise see only a part of the release.
  */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { HeldFile } from '../../../protocol/records.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
 import { heldFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'

@@ -4,7 +4,7 @@
  */
 import { hintedTokenId, type TokenHint } from '../../../protocol/access/imported.js'
 import { tokenHash, tokenId } from '../../../protocol/access/token.js'
-import type { TokenRecord } from '../../../protocol/records.js'
+import type { TokenRecord } from '../../../protocol/records/people.js'
 import { foreignCheck } from '../../people/accounts/foreign/hash.js'
 
 export type ImportedToken = Pick<TokenRecord, 'id' | 'hash' | 'name' | 'scopes' | 'expiresAt' | 'imported'>

@@ -3,7 +3,7 @@
  * never replaces a password that was set or used here. Tokens end no later than those that are created here may.
  */
 
-import type { TokenRecord } from '../../../protocol/records.js'
+import type { TokenRecord } from '../../../protocol/records/people.js'
 import { DAY_MS } from '../../../protocol/rules/cooldown.js'
 import type { PeopleImport } from './apply.js'
 import { type ImportedToken, readSecrets } from './secrets-file.js'

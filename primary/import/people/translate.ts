@@ -6,7 +6,7 @@
  * another right are kept away from the deny.
  */
 import { beginsWith, literalPrefix } from '../../../protocol/access/path.js'
-import type { Action, GrantRecord, Subject } from '../../../protocol/records.js'
+import type { Action, GrantRecord, Subject } from '../../../protocol/records/people.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { groupNamer, type NamedUser, type Naming, nameUsers } from './names.js'
 import type { RightHolder, RightPath, SourceGroup, SourcePeople, SourceRight } from './people.js'

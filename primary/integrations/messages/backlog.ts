@@ -3,7 +3,7 @@
  * position in the log, so a crash loses none and repeats none. A message whose acceptance could not be noted is sent again.
  */
 import type pg from 'pg'
-import type { Position } from '../../../protocol/records.js'
+import type { Position } from '../../../protocol/records/changes.js'
 import type { WaitingEvent, WantedEvent } from './subscription.js'
 
 /** A recipient for whom events wait. */

@@ -4,7 +4,7 @@
  */
 import { type DownloadCount, DownloadTally } from '../../../protocol/observe/tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { Follower, retryMs } from '../../events/follower.js'
 import { BACKGROUND_MS, type InstalledPlugin, sees } from './plugin.js'

@@ -2,7 +2,7 @@
  * Hands events to a plugin, in order. The log is the outbox: the plugin's position moves only behind events that it has handled, and an
  * event is repeated until it has. After a crash, the events of one page of the log may come again.
  */
-import type { Position } from '../../../protocol/records.js'
+import type { Position } from '../../../protocol/records/changes.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import type { RegistryEvent } from '../../events/event.js'
 import type { EventLog } from '../../events/event-log.js'

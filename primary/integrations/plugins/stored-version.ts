@@ -1,7 +1,7 @@
 /** What plugins do with versions that are stored: they read their files, and release those that are held. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { VersionRecord } from '../../../protocol/records.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { type CandidateParts, candidateOf } from '../../packages/admission/candidate.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'

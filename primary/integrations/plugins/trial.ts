@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'

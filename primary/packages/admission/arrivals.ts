@@ -5,15 +5,9 @@
 import { errorOf } from '../../../protocol/kinds/screened.js'
 import type { Proposal } from '../../../protocol/ledger.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type {
-  HeldFile,
-  Manifest,
-  Position,
-  Step,
-  VersionKey,
-  VersionRecord,
-  VersionReview,
-} from '../../../protocol/records.js'
+import type { Position, Step } from '../../../protocol/records/changes.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
 import { reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
 import { AWAITS_RELEASE } from './panel.js'

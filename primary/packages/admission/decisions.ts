@@ -2,7 +2,9 @@
 
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
-import type { HeldFile, Step, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { withholds } from '../../../protocol/rules/review.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'

@@ -1,6 +1,7 @@
 /** Tells validators what a proposal has changed (`Validator.afterCommit`). The client hears of a hold only if it lasts. */
 import type { Proposal } from '../../../protocol/ledger.js'
-import type { Position, Step, VersionKey } from '../../../protocol/records.js'
+import type { Position, Step } from '../../../protocol/records/changes.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import { isReviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
 import { tagsIn, versionOf } from './tags.js'

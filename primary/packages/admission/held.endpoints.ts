@@ -12,7 +12,7 @@ import { decidedShape, heldList, type heldShape } from '../../../protocol/api/sh
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Blobs } from '../../../protocol/ports.js'
-import type { VersionKey } from '../../../protocol/records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { hasReviews } from '../../../protocol/rules/review.js'
 import { tagOf } from '../../events/sentence.js'

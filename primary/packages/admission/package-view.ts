@@ -2,7 +2,8 @@
 import type { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import { type RowKey, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
-import type { HeldFile, Manifest, VersionKey } from '../../../protocol/records.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import type { AdmissionContext } from './context.js'
 
 export interface PackageView {

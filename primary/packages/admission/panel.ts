@@ -1,7 +1,8 @@
 /** The validators of the registry. Those that apply to a repository are asked side by side, and their verdicts are put together. */
 
 import { LRUCache } from 'lru-cache'
-import type { RepositoryRecord, ReviewReason } from '../../../protocol/records.js'
+import type { ReviewReason } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { type CandidateDraft, type CandidateParts, candidateOf } from './candidate.js'
 import type { Validator } from './validator.js'

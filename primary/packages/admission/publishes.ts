@@ -10,15 +10,14 @@ import { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/metadata/conditions.js'
 import { marked, markOf, REVIEW_PATH, unmarked } from '../../../protocol/metadata/review-mark.js'
 import { rowKey } from '../../../protocol/metadata/rows.js'
+import type { Position, Step } from '../../../protocol/records/changes.js'
 import type {
-  Position,
   ReviewNote,
   ReviewReason,
-  Step,
   VersionKey,
   VersionRecord,
   VersionReview,
-} from '../../../protocol/records.js'
+} from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { CandidateDraft } from './candidate.js'

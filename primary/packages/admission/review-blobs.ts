@@ -4,7 +4,8 @@
  */
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import type { Digest, HeldFile, VersionRecord } from '../../../protocol/records.js'
+import type { Digest, HeldFile } from '../../../protocol/records/files.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
 import { includesFile, storedFiles } from './versions.js'
 
 type Queryable = Pick<pg.Pool, 'query'>

@@ -2,7 +2,7 @@
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Tables } from '../../../protocol/metadata/rows.js'
-import type { VersionKey } from '../../../protocol/records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import { isUnderReview, type ReviewedVersion } from './decisions.js'
 
 export interface ReviewQuery {

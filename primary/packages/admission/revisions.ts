@@ -4,7 +4,8 @@
  */
 import type { Format } from '../../../protocol/format.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
-import type { Step, VersionKey, VersionReview } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { VersionKey, VersionReview } from '../../../protocol/records/packages.js'
 import type { AdmissionContext } from './context.js'
 import { isAbout } from './tags.js'
 

@@ -1,7 +1,8 @@
 /** Lets a validator change its mind about a held version. The version is released when nothing else holds it. */
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type { ReviewReason, Step } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { ReviewReason } from '../../../protocol/records/packages.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
 import { decide, fingerprintOf, needsHeld, type ReviewedVersion, releaseSteps } from './decisions.js'

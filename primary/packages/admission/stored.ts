@@ -1,5 +1,6 @@
 /** The versions that a repository has already, with the files that are stored of them. No upstream is asked. */
-import type { HeldFile, Manifest, VersionKey, VersionRecord } from '../../../protocol/records.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { Manifest, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { type CandidateParts, candidateOf } from './candidate.js'
 import type { AdmissionContext } from './context.js'
 import type { AdmissionCandidate } from './validator.js'

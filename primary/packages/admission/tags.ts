@@ -1,5 +1,6 @@
 /** A tag stays with the version that it names until its new version is released, so that clients keep getting what they got before. */
-import type { Step, VersionKey, VersionRecord } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { withholds } from '../../../protocol/rules/review.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import type { AdmissionContext } from './context.js'

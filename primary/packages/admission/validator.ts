@@ -5,7 +5,9 @@
 import type { ArchiveListing, EntryBeginning } from '../../../protocol/api/contents.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
 import type { Provenance } from '../../../protocol/format/provenance.js'
-import type { HeldFile, Manifest, RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { PackageView } from './package-view.js'
 
 export interface Validator {

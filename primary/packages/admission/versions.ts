@@ -1,14 +1,8 @@
 /** Which records are versions that validators and reviewers decide about, and what people call them. */
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
-import type {
-  HeldFile,
-  Manifest,
-  PackageFile,
-  ReviewNote,
-  VersionKey,
-  VersionReview,
-} from '../../../protocol/records.js'
+import type { HeldFile, PackageFile } from '../../../protocol/records/files.js'
+import type { Manifest, ReviewNote, VersionKey, VersionReview } from '../../../protocol/records/packages.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'
 
 /** False for indexes, layers, unfinished uploads and other records that only the format uses. A revision counts as a version. */

@@ -3,7 +3,8 @@
  * validator holds it, too. One that blocks it rejects it.
  */
 import { markOf } from '../../../protocol/metadata/review-mark.js'
-import type { Step, VersionKey } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import type { AdmissionContext } from './context.js'
 import { decide, findUnderReview, needsHeld, type ReviewedVersion, reject, releaseSteps } from './decisions.js'
 import { AWAITS_RELEASE } from './panel.js'

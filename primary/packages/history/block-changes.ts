@@ -3,7 +3,8 @@
  * differences are worked out once and remembered.
  */
 import type pg from 'pg'
-import { type BlockRule, FLEET, type RepositoryRecord } from '../../../protocol/records.js'
+import { FLEET } from '../../../protocol/records/changes.js'
+import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { ownBlocks } from '../../../protocol/rules/review.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 

@@ -7,7 +7,7 @@ import { API } from '../../../protocol/api/reads.js'
 import { historyList } from '../../../protocol/api/shapes/history.js'
 import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
 import type { Prover } from '../../../protocol/log/prover.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { PackageHistories } from './history.js'
 
 export interface PackageHistoryOptions extends ViewParts {

@@ -6,7 +6,8 @@ import type pg from 'pg'
 import { clearestTag } from '../../../protocol/catalogue/newest.js'
 import type { Format } from '../../../protocol/format.js'
 import { decodeChange } from '../../../protocol/log/entry.js'
-import type { Change, Manifest, VersionRecord } from '../../../protocol/records.js'
+import type { Change } from '../../../protocol/records/changes.js'
+import type { Manifest, VersionRecord } from '../../../protocol/records/packages.js'
 import { isDigest } from '../../events/sentence.js'
 
 export interface NumberedChange {

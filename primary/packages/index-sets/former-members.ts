@@ -5,7 +5,8 @@
  */
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord, Step } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { BY, notesOf } from './generation.js'
 import { recordedSets } from './packages.js'
 

@@ -3,7 +3,8 @@
  * generations: a client that read the documents of a set some time ago still finds the lists that they name.
  */
 import type { MemberNotes } from '../../../protocol/format/index-set.js'
-import type { HeldFile, Manifest, PackageFile } from '../../../protocol/records.js'
+import type { HeldFile, PackageFile } from '../../../protocol/records/files.js'
+import type { Manifest } from '../../../protocol/records/packages.js'
 
 /** What a generation was made from. */
 export interface GenerationNotes extends MemberNotes {

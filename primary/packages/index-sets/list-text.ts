@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { constants, crc32, deflateRaw } from 'node:zlib'
 import type { ListEntry, ListFrame } from '../../../protocol/format/index-set.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import { fnv1a } from '../../../protocol/runtime/hash32.js'
 
 const deflate = promisify(deflateRaw)

@@ -12,7 +12,7 @@ import type {
 import { ignoreMissing } from '../../../protocol/kinds/checks.js'
 import type { Blobs } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { compressPiece, GZIP_HEADER, ListText, PlainText } from './list-text.js'

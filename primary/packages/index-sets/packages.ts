@@ -4,7 +4,8 @@ import { type ReadableBlobs, RecordedRepository } from '../../../protocol/kinds/
 import { usableVersions } from '../../../protocol/kinds/usable.js'
 import { VirtualRepository } from '../../../protocol/kinds/virtual.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord, VersionRecord } from '../../../protocol/records.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
 import type { RepositoryMember } from '../../../protocol/serving/views.js'
 

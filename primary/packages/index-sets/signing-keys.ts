@@ -8,7 +8,7 @@
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { SigningKeyType } from '../../../protocol/format/index-set.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { firstScope } from '../../../protocol/restored-repository.js'
 import { seal, unseal } from '../../database/sealing.js'
 import { Keyring } from '../openpgp/keyring.js'

@@ -9,7 +9,7 @@ import {
 } from '../../../protocol/format/index-set.js'
 import { ignoreMissing } from '../../../protocol/kinds/checks.js'
 import type { Bytes, Metadata } from '../../../protocol/ports.js'
-import type { HeldFile } from '../../../protocol/records.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { WebPageError } from '../upstream/web-page.js'

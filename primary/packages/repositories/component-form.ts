@@ -7,7 +7,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { BareFileSupport } from '../../../protocol/format/bare-file.js'
 import { boundaryOf, readParts } from '../../../protocol/http/multipart.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import type { ReceivedFile } from './bare-files.js'
 

@@ -2,7 +2,12 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord, RepositoryRules, RepositoryType, RetentionPolicy } from '../../../protocol/records.js'
+import type {
+  RepositoryRecord,
+  RepositoryRules,
+  RepositoryType,
+  RetentionPolicy,
+} from '../../../protocol/records/repositories.js'
 import { Retention } from '../../../protocol/retention.js'
 import { RuleSet } from '../../../protocol/rules/rule-set.js'
 import type { UpstreamCredential } from '../upstream/credentials.js'

@@ -5,7 +5,9 @@
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
-import { FLEET, type GrantRecord, type RepositoryRecord } from '../../../protocol/records.js'
+import { FLEET } from '../../../protocol/records/changes.js'
+import type { GrantRecord } from '../../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 
 export interface FormerRepository {

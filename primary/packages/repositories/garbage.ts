@@ -10,7 +10,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { ContentStore, Metadata } from '../../../protocol/ports.js'
-import { type Digest, FLEET } from '../../../protocol/records.js'
+import { FLEET } from '../../../protocol/records/changes.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import { keptForReviews } from '../admission/review-blobs.js'
 
 export interface GarbageOptions {

@@ -6,7 +6,8 @@ import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import { type Digest, FLEET, type StoredBlob } from '../../../protocol/records.js'
+import { FLEET } from '../../../protocol/records/changes.js'
+import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { blobsOfReviews } from '../admission/review-blobs.js'
 
 export interface KeptBlob {

@@ -1,7 +1,7 @@
 /** The members of virtual repositories: which ones are possible, and their order by priority. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 
 export const MAX_MEMBERS = 100
 

@@ -1,7 +1,7 @@
 /** Checks what a repository is called besides its key, so that every address leads to one repository (protocol/serving/addresses.ts). */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { EVERY_HOST } from '../../../protocol/serving/other-names.js'
 
 const FIELDS = ['formerNames', 'hosts', 'mirrorOf'] as const

@@ -1,6 +1,6 @@
 /** The blobs that current records of files name, in the order of their digests, so that a reader can continue after any of them. */
 import type pg from 'pg'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 
 const PAGE = 1000
 

@@ -2,7 +2,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { Step } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
 import type { PublishTarget, Repository } from '../../../protocol/repository.js'
 
 export interface RestoreParts {

@@ -1,7 +1,7 @@
 /** Changes to the settings that a format offers for its local repositories. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format, FormatSetting } from '../../../protocol/format.js'
-import type { FormatSettings } from '../../../protocol/records.js'
+import type { FormatSettings } from '../../../protocol/records/repositories.js'
 
 /** null removes a setting. */
 export type SettingChanges = Readonly<Record<string, string | number | null>>

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records.js'
+import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import { type RestoreParts, restoreVersion } from '../repositories/restore.js'
 import { CachedFiles, type CachedFilesParts } from './cached-files.js'

@@ -5,7 +5,7 @@
  */
 import type pg from 'pg'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import { lastLossMs } from '../../database/log/last-loss.js'
 import type { Downloads } from '../repositories/downloads.js'

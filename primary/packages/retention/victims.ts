@@ -5,14 +5,9 @@ import type { Format } from '../../../protocol/format.js'
 import type { VersionOrder } from '../../../protocol/newest-versions.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type {
-  Package,
-  RepositoryRecord,
-  RetentionPolicy,
-  Step,
-  VersionKey,
-  VersionRecord,
-} from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { Package, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { heldFiles, type LabelledVersion, Retention, retainable } from '../../../protocol/retention.js'
 import { withholds } from '../../../protocol/rules/review.js'

@@ -3,7 +3,7 @@
 import type pg from 'pg'
 import type { Table, Tables } from '../../../protocol/metadata/rows.js'
 import type { Blobs } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { DIGEST_DIGITS, frozenKey } from '../../../protocol/snapshots/frozen-rows.js'
 import { type PagedEntry, writePages } from '../../../protocol/snapshots/pages.js'
 import type { PagedBlob } from '../../../protocol/snapshots/snapshot.js'

@@ -2,7 +2,8 @@
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
-import type { FileRecord, RepositoryRecord } from '../../../protocol/records.js'
+import type { FileRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import { OfferedFiles, type OfferedFilesParts } from './offered.js'
 

@@ -11,7 +11,8 @@ import { isListOfFiles, type OfferSupport } from '../../../protocol/format/index
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
-import type { HeldFile, RepositoryRecord } from '../../../protocol/records.js'
+import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 
 export interface OfferedFilesParts {

@@ -9,7 +9,7 @@ import { snapshotList, snapshotShape } from '../../../protocol/api/shapes/snapsh
 import { repositoryUrl } from '../../../protocol/api/shapes.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { hasHadScope } from '../../../protocol/restored-repository.js'
 import { snapshotTime } from '../../../protocol/snapshots/snapshot.js'
 import type { TakeSnapshot } from './take.js'

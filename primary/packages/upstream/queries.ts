@@ -6,7 +6,7 @@
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { UpstreamAnswer, UpstreamGateway, UpstreamQuestion } from '../../../protocol/serving/upstream-questions.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import { folderOf } from './addresses.js'

@@ -18,7 +18,9 @@ import type {
   Upload,
   WriteOptions,
 } from '../../../protocol/ports.js'
-import type { Change, Digest, HeldFile, RepositoryRecord, StoredBlob } from '../../../protocol/records.js'
+import type { Change } from '../../../protocol/records/changes.js'
+import type { Digest, HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { keptForReviews } from '../admission/review-blobs.js'
 import { isMutable } from './mutable.js'
 

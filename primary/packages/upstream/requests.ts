@@ -6,7 +6,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import { SILENT_MS } from '../../../protocol/kinds/silence.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import type { Guard } from '../../network/guard.js'
 import { baseAddress } from './addresses.js'

@@ -4,7 +4,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { DocumentSource } from '../../../protocol/format/upstream.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply, readDocument } from './document.js'
 import { GONE, nextPageOf, requireFound } from './reply.js'

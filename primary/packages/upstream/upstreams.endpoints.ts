@@ -12,7 +12,7 @@ import {
 } from '../../../protocol/api/shapes/upstreams.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { ownBlocks } from '../../../protocol/rules/review.js'
 import type { UpstreamClient } from './client.js'
 import type { PostgresCredentials } from './credentials.js'

@@ -4,7 +4,7 @@
  * rows ends, also after a restart or a restore.
  */
 import type pg from 'pg'
-import type { Position } from '../../../protocol/records.js'
+import type { Position } from '../../../protocol/records/changes.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { RegistryEvent } from '../../events/event.js'

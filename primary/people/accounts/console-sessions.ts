@@ -14,7 +14,7 @@ import { isLocalOrigin, safeRedirectPath } from '../../../protocol/http/origin.j
 import { empty, type Reply } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { UserRecord } from '../../../protocol/records.js'
+import type { UserRecord } from '../../../protocol/records/people.js'
 import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { isService } from './users.js'

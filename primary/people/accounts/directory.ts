@@ -5,15 +5,17 @@ import {
   type AccessKind,
   type AccessRecords,
   FLEET,
-  type GroupRecord,
   type Position,
-  type ProjectRecord,
-  type RepositoryRecord,
-  type RoleRecord,
   type Step,
-  type TokenRecord,
-  type UserRecord,
-} from '../../../protocol/records.js'
+} from '../../../protocol/records/changes.js'
+import type {
+  GroupRecord,
+  ProjectRecord,
+  RoleRecord,
+  TokenRecord,
+  UserRecord,
+} from '../../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 
 export class Directory {

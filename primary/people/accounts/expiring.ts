@@ -5,7 +5,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import type pg from 'pg'
-import type { TokenRecord } from '../../../protocol/records.js'
+import type { TokenRecord } from '../../../protocol/records/people.js'
 import { certificateExpiry, type Expiry } from '../identity/expiry.js'
 import type { Directory } from './directory.js'
 import { isService } from './users.js'

@@ -1,7 +1,8 @@
 /** Groups. Membership is stored only in the users' records; a group's own record only describes it. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { GroupRecord, Step, UserRecord } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { GroupRecord, UserRecord } from '../../../protocol/records/people.js'
 import type { Directory } from './directory.js'
 import { dropRights } from './removal-steps.js'
 

@@ -5,7 +5,7 @@
 
 import { createHmac } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { UserRecord } from '../../../protocol/records.js'
+import type { UserRecord } from '../../../protocol/records/people.js'
 import { DAY_MS } from '../../../protocol/rules/cooldown.js'
 import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'

@@ -10,7 +10,7 @@ import { projectList, projectShape } from '../../../protocol/api/shapes/projects
 import { userJson, userList, userShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { ProjectMember, ProjectRecord } from '../../../protocol/records.js'
+import type { ProjectMember, ProjectRecord } from '../../../protocol/records/people.js'
 import { unknownNames } from './grants.endpoints.js'
 import { groupNames } from './groups.js'
 import type { Projects } from './projects.js'

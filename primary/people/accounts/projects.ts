@@ -4,7 +4,8 @@
  */
 import { BUILT_IN_ROLES } from '../../../protocol/access/roles.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { ProjectMember, ProjectRecord, RetentionPolicy, UserRecord } from '../../../protocol/records.js'
+import type { ProjectMember, ProjectRecord, UserRecord } from '../../../protocol/records/people.js'
+import type { RetentionPolicy } from '../../../protocol/records/repositories.js'
 import type { Directory } from './directory.js'
 import { dropUsers } from './removal-steps.js'
 import type { Users } from './users.js'

@@ -2,7 +2,7 @@
 import { BUILT_IN_ROLES } from '../../../protocol/access/roles.js'
 import { isEverybody, isForEverybody } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Action, RoleRecord } from '../../../protocol/records.js'
+import type { Action, RoleRecord } from '../../../protocol/records/people.js'
 import type { Directory } from './directory.js'
 
 export interface RoleDraft {

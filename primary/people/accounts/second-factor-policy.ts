@@ -3,7 +3,7 @@
  * it.
  */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { UserRecord } from '../../../protocol/records.js'
+import type { UserRecord } from '../../../protocol/records/people.js'
 import type { SecondFactorDemand } from '../../../protocol/settings.js'
 import type { Directory } from './directory.js'
 import type { Passkeys } from './passkeys.js'

@@ -5,7 +5,7 @@
 import type pg from 'pg'
 import { PROVIDER_PRINCIPAL } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { UserRecord } from '../../../protocol/records.js'
+import type { UserRecord } from '../../../protocol/records/people.js'
 import type { BreachedPasswords } from './breached.js'
 import type { Directory } from './directory.js'
 import type { Passkeys } from './passkeys.js'

@@ -3,7 +3,7 @@
  * administrator.
  */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { UserRecord } from '../../../protocol/records.js'
+import type { UserRecord } from '../../../protocol/records/people.js'
 import { type Admission, adminOf, groupsOf } from './admission.js'
 import type { ExternalIdentity } from './identity.js'
 

@@ -17,7 +17,7 @@ import {
 } from '../../../protocol/api/shapes/advisories.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { RepositoryMember } from '../../../protocol/serving/views.js'
 import type { Advisories, AffectedVersion } from './advisories.js'
 

@@ -11,7 +11,7 @@ import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/advisories/
 import type { Format } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { Holdings, type HoldingsParts } from './holdings.js'

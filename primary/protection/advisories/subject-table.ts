@@ -2,7 +2,8 @@
 import type pg from 'pg'
 import { packageKey, type Severity } from '../../../protocol/advisories/advisory.js'
 import type { AdvisorySubject } from '../../../protocol/advisories/affects.js'
-import type { Position, VersionKey } from '../../../protocol/records.js'
+import type { Position } from '../../../protocol/records/changes.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 
 /** A version as it is recorded in a repository. */
 export interface SubjectKey extends VersionKey {

@@ -8,7 +8,7 @@ import { withheldList, type withheldShape } from '../../../protocol/api/shapes/w
 import type { RefusedParts } from '../../../protocol/catalogue/refused.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { RepositoryMember } from '../../../protocol/serving/views.js'
 
 /** Packages that are read at a time. */

@@ -1,7 +1,7 @@
 /** What the writers of both standards share. They write as they read, so a document ends with what depends on all of its components. */
 import { createHash } from 'node:crypto'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { PromisedHashes } from '../../../protocol/records.js'
+import type { PromisedHashes } from '../../../protocol/records/files.js'
 
 const CHUNK_CHARACTERS = 64 * 1024
 

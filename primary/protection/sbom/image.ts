@@ -6,7 +6,7 @@ import type { ImageParts, ImageSupport } from '../../../protocol/format/images.j
 import { packageUrl } from '../../../protocol/format/purl.js'
 import type { Format } from '../../../protocol/format.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { VersionRecord } from '../../../protocol/records.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { imageBudget, TEXT } from '../who-uses/image-budget.js'
 import { inventoryOf } from '../who-uses/image-inventory.js'

@@ -8,7 +8,7 @@ import { inFull, type ShownVersion, shownVersion } from '../../../protocol/catal
 import { answeringFor } from '../../../protocol/catalogue/refused.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
-import type { FileRecord } from '../../../protocol/records.js'
+import type { FileRecord } from '../../../protocol/records/packages.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { Bill, BillComponent, BillRemarks } from './sbom.js'
 import { type BillSource, componentOf, contentsOf, ownFiles, unlistedFiles } from './version.js'

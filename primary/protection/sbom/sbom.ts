@@ -3,7 +3,7 @@
  * registry or on tags, so the same input gives the same bytes.
  */
 import type { VersionDependency } from '../../../protocol/format/facts.js'
-import type { PromisedHashes } from '../../../protocol/records.js'
+import type { PromisedHashes } from '../../../protocol/records/files.js'
 
 /** Texts are those of publishers, and may contain anything. */
 export interface BillComponent {

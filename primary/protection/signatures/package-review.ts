@@ -1,5 +1,5 @@
 /** Verifies stored versions of one package by the repository's policy, stores the verdicts, and ends or explains their holds. */
-import type { VersionRecord } from '../../../protocol/records.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { isUnderReview } from '../../packages/admission/decisions.js'
 import { reconsider } from '../../packages/admission/second-look.js'

@@ -2,7 +2,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Signature } from '../../../protocol/format/signatures.js'
 import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
 import { parseSigner } from './signers.js'
 

@@ -17,7 +17,7 @@ import { inFull, type ShownVersion } from '../../../protocol/catalogue/reader.js
 import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { VERIFY_JOB } from './job.js'

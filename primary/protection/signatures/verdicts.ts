@@ -1,7 +1,8 @@
 /** What a signature policy says about a version. Every part of the primary that wants to know asks here. */
 import type { SignatureSupport } from '../../../protocol/format/signatures.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { Manifest, RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'

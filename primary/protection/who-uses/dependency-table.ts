@@ -7,7 +7,7 @@ import {
   canonicalName,
   subjectOf,
 } from '../../../protocol/advisories/affects.js'
-import type { VersionKey } from '../../../protocol/records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
 export type IngredientKind = 'is' | 'needs' | 'contains'

@@ -2,7 +2,7 @@
 
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import { ONLY_NAMED } from '../../fleet/copies.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import { columnsOf } from '../advisories/subject-table.js'

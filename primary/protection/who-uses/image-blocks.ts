@@ -3,7 +3,7 @@
  * block the rule belongs to, so a platform can have several rules, and stays blocked until the last of them is lifted.
  */
 import { namesOnlyDigests } from '../../../protocol/format/tagged.js'
-import type { BlockRule } from '../../../protocol/records.js'
+import type { BlockRule } from '../../../protocol/records/repositories.js'
 import { hasPlatformMark, platformMark } from '../../../protocol/rules/platform-mark.js'
 import type { Suspect } from './affected-packages.js'
 

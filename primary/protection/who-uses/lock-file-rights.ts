@@ -4,7 +4,7 @@ import { existedAt, hasScopes } from '../../../protocol/access/ownership.js'
 import { ACTIONS } from '../../../protocol/access/roles.js'
 import { pathsInScope } from '../../../protocol/access/rule.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { ProjectRecord, UserRecord } from '../../../protocol/records.js'
+import type { ProjectRecord, UserRecord } from '../../../protocol/records/people.js'
 import type { SavedLockFile } from './lock-files.js'
 
 interface LockFileRightsParts {

@@ -8,7 +8,7 @@ import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import { pastLimit } from '../../../protocol/reading/budget.js'
-import type { VersionKey } from '../../../protocol/records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import { isStorable } from './dependency-table.js'
 

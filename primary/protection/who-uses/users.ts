@@ -1,6 +1,6 @@
 /** Finds the versions that are asked about, the versions that need or contain one of them, and the lock files that name one. */
 import type pg from 'pg'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { admits } from '../../../protocol/rules/requirement.js'
 import type { Suspect, UseQuestion } from './affected-packages.js'
 import { type Ingredient, type IngredientKind, occurrencesOf } from './dependency-table.js'

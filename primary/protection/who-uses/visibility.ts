@@ -1,6 +1,6 @@
 /** What the person who asks may see, and a reader of ingredients that keeps to it. Its work grows with the limit, not with the table. */
 import type pg from 'pg'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { type Ingredient, type Occurrence, readIngredients } from './dependency-table.js'
 import type { SavedLockFile } from './lock-files.js'
 

@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/ports.js'
-import type { Digest, HashName, HeldFile, StoredBlob } from '../../../protocol/records.js'
+import type { Digest, HashName, HeldFile, StoredBlob } from '../../../protocol/records/files.js'
 
 export interface MoveOptions {
   /** Reads blobs that the new place has already, and replaces damaged ones. */

@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache'
 import { type BlobPiece, verifyPiece } from '../../../protocol/blobs/piece.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { LEAF_BYTES } from '../../../protocol/log/merkle.js'
-import type { Digest, StoredBlob } from '../../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { MOST_WANTED_LEAVES, type WantedLeaves } from '../../../protocol/wire/wanted.js'
 

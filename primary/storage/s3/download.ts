@@ -5,7 +5,7 @@
 import type { PartialBlob } from '../../../protocol/blobs/partial.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, LEAF_BYTES, leafCount } from '../../../protocol/log/merkle.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 
 export interface DownloadParts {
   stored: StoredBlob

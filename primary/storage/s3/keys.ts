@@ -9,7 +9,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDigest } from '../../../protocol/blobs/layout.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 
 export const BLOBS = 'blobs/'
 export const PARTS = 'parts/'

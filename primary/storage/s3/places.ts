@@ -5,7 +5,7 @@
 import type { BlobDamage } from '../../../protocol/blobs/healing.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, leafCount } from '../../../protocol/log/merkle.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import type { BlobTable } from './blob-table.js'
 import type { BucketObject, S3Bucket } from './bucket.js'
 import { BLOBS, blobPrefix, keysOf, PARTS, type PlacedBlob, partPrefix, partsOf, readKey } from './keys.js'

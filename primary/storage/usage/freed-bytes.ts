@@ -1,7 +1,9 @@
 /** How many bytes the content store gets back when versions are removed for good. */
 import type pg from 'pg'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { Digest, HeldFile, RepositoryRecord, Step } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { Digest, HeldFile } from '../../../protocol/records/files.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { heldFiles } from '../../../protocol/retention.js'
 
 export interface FreedBytesParts {

@@ -9,7 +9,8 @@ import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Prover } from '../../../protocol/log/prover.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { FileRecord, RepositoryRecord, VersionKey } from '../../../protocol/records.js'
+import type { FileRecord, VersionKey } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 
 export interface RecentPublish {
   repository: RepositoryRecord

@@ -11,7 +11,7 @@ import {
   versionUsageList,
 } from '../../../protocol/api/shapes/usage.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { RepositoryUse, UsageReports } from './usage-reports.js'
 

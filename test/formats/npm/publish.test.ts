@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { beforeEach, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { unknownEntry, writeEntry } from '../../../protocol/catalogue/entry.js'
-import type { Step } from '../../../protocol/records.js'
+import type { Step } from '../../../protocol/records/changes.js'
 import { grant, MemoryFleet, PASSWORD, type Send } from '../../support/memory-fleet.js'
 import {
   type Document,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { cachedEntitlement } from '../../../node/mesh/serving/entitlements.js'
-import type { Digest, StoredBlob } from '../../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import type { NodeCertificate } from '../../../protocol/trust/certificate.js'
 
 const DIGEST = 'a'.repeat(64) as Digest

@@ -6,15 +6,9 @@ import { isTokenText, newToken } from '../../../protocol/access/token.js'
 import { TokenUses } from '../../../protocol/access/uses.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
-import {
-  type Action,
-  FLEET,
-  type GrantRecord,
-  type RepositoryRecord,
-  type Step,
-  type TokenRecord,
-  type UserRecord,
-} from '../../../protocol/records.js'
+import { FLEET, type Step } from '../../../protocol/records/changes.js'
+import type { Action, GrantRecord, TokenRecord, UserRecord } from '../../../protocol/records/people.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { MemoryLedger } from '../../support/memory-ledger.js'
 
 const START = Date.parse('2026-01-01T00:00:00Z')

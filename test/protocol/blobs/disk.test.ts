@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { DiskBlobs, type DiskBlobsOptions } from '../../../protocol/blobs/disk.js'
 import type { BlobDamage } from '../../../protocol/blobs/healing.js'
 import { verifyPiece } from '../../../protocol/blobs/piece.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import { assertSame, chunked, readAll, sha256, treeRoot } from '../../contracts/blobs.js'
 
 const LEAF = 64 * 1024

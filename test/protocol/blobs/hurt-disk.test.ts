@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import { mountable } from '../../support/small-disk.js'
 

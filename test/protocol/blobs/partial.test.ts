@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import { verifyPiece } from '../../../protocol/blobs/piece.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import { assertSame, chunked, readAll } from '../../contracts/blobs.js'
 
 const LEAF = 64 * 1024

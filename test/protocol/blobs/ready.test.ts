@@ -9,7 +9,7 @@ import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { DiskBlobs, type DiskBlobsOptions } from '../../../protocol/blobs/disk.js'
 import type { Bytes } from '../../../protocol/ports.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import { assertSame, chunked, readAll } from '../../contracts/blobs.js'
 
 const LEAF = 64 * 1024

@@ -7,7 +7,8 @@ import { test } from 'node:test'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import type { BlobDamage } from '../../../protocol/blobs/healing.js'
 import { scrub } from '../../../protocol/blobs/scrub.js'
-import type { Digest, FileRecord, StoredBlob } from '../../../protocol/records.js'
+import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
+import type { FileRecord } from '../../../protocol/records/packages.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 
 const SIZES = [100, 70_000, 300_000, 3_000_000]

@@ -4,7 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { HeldBytes } from '../../../protocol/blobs/disk-bytes.js'
 import { Arrival } from '../../../protocol/kinds/arrival.js'
-import type { Digest, FileRecord } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
+import type { FileRecord } from '../../../protocol/records/packages.js'
 
 const KIB = 1024
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { type Rows, rowKey } from '../../../protocol/metadata/rows.js'
 import { VersionLists } from '../../../protocol/metadata/version-lists.js'
-import type { VersionRecord } from '../../../protocol/records.js'
+import type { VersionRecord } from '../../../protocol/records/packages.js'
 import { pausesOf } from '../../support/pauses.js'
 
 /** The store has the versions in reverse order of publication. */

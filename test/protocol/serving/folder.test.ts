@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import type { PageRequest } from '../../../protocol/ports.js'
-import type { FileRecord } from '../../../protocol/records.js'
+import type { FileRecord } from '../../../protocol/records/packages.js'
 import { readFolder } from '../../../protocol/serving/folder.js'
 
 it('a folder has each file and each folder in it once, whatever the size of a page', async () => {

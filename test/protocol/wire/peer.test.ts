@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Digest } from '../../../protocol/records.js'
+import type { Digest } from '../../../protocol/records/files.js'
 import { encodePeerFrame, type PeerFrame, PeerFrames } from '../../../protocol/wire/peer.js'
 import {
   decodeBundle,

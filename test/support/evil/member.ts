@@ -16,7 +16,7 @@ import { publicKeyObject, signCheckpoint } from '../../../protocol/log/checkpoin
 import type { LogItem } from '../../../protocol/log/entry.js'
 import { inclusionProof, LEAF_BYTES } from '../../../protocol/log/merkle.js'
 import { RangeAnswerer } from '../../../protocol/log/ranges.js'
-import type { StoredBlob } from '../../../protocol/records.js'
+import type { StoredBlob } from '../../../protocol/records/files.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import { decodeFrames, encodeFrame } from '../../../protocol/wire/feed.js'
 import { decodeRangeAsk } from '../../../protocol/wire/range.js'

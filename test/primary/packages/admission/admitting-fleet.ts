@@ -9,7 +9,7 @@ import {
 } from '../../../../primary/packages/admission/decisions.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../../../primary/packages/admission/validator.js'
 import { serve } from '../../../../protocol/http/server.js'
-import type { RepositoryRecord } from '../../../../protocol/records.js'
+import type { RepositoryRecord } from '../../../../protocol/records/repositories.js'
 import { NO_RULES, withReviews } from '../../../../protocol/rules/review.js'
 import { MemoryFleet, type Send } from '../../../support/memory-fleet.js'
 

@@ -1,0 +1,81 @@
+/** Everything that happens is a change in the log. The other files of this folder describe the state that changes leave behind. */
+
+import type { AdvisoryRecords, FindingsStep } from '../advisories/records.js'
+import type { ReleaseContentsStep, ReleaseRecords } from '../releases/records.js'
+import type { TrustRootRecord } from '../rules/signature-policy.js'
+import type { HeldFile, PackageFile, StoredBlob } from './files.js'
+import type { LeaseRecord, NodeRecord } from './fleet.js'
+import type { Manifest, ReviewNote } from './packages.js'
+import type { GrantRecord, GroupRecord, ProjectRecord, RoleRecord, TokenRecord, UserRecord } from './people.js'
+import type { EscrowRecord, RecoveryRecord, SuccessionRecord } from './recovery.js'
+import type { RepositoryRecord } from './repositories.js'
+import type { SafeguardsRecord } from './safeguards.js'
+
+export interface AccessRecords extends AdvisoryRecords, ReleaseRecords {
+  user: UserRecord
+  token: TokenRecord
+  grant: GrantRecord
+  node: NodeRecord
+  group: GroupRecord
+  role: RoleRecord
+  project: ProjectRecord
+  lease: LeaseRecord
+  recovery: RecoveryRecord
+  succession: SuccessionRecord
+  escrow: EscrowRecord
+  safeguards: SafeguardsRecord
+  trustRoot: TrustRootRecord
+}
+export type AccessKind = keyof AccessRecords
+
+/** A change to a scope, before it has a place in the log. */
+export type Step =
+  | { kind: 'publish'; manifest: Manifest; tags?: string[]; note?: ReviewNote }
+  /** `files` are in the same order as in a manifest. */
+  | { kind: 'add'; package: string; version: string; files: PackageFile[]; note?: ReviewNote }
+  /** With `version: null`, amends the package. */
+  | { kind: 'amend'; package: string; version: string | null; meta: string }
+  | { kind: 'remove'; package: string; version: string }
+  /** Removes one file of a version that has others. Only the same bytes may be stored under its path again. `freed`: files that may be used from now on. */
+  | { kind: 'withdraw'; package: string; version: string; path: string; note?: ReviewNote; freed?: HeldFile[] }
+  | { kind: 'restore'; package: string; version: string }
+  | { kind: 'tag'; package: string; tag: string; version: string | null }
+  | { kind: 'hold'; package: string; version: string; file: HeldFile }
+  | { kind: 'listing'; package: string; blob: StoredBlob }
+  /** Only in the scope `fleet`. `record: null` deletes the repository. */
+  | { kind: 'repository'; key: string; record: RepositoryRecord | null }
+  | { [K in AccessKind]: { kind: 'access'; subject: K; id: string; record: AccessRecords[K] | null } }[AccessKind]
+  | FindingsStep
+  | ReleaseContentsStep
+
+/** Identifies a proposal that a node accepted under a lease. Numbers only grow. */
+export interface LeasedProposal {
+  id: string
+  number: number
+}
+
+/** The import that made a change. `quiet`: the change causes no event. */
+export interface ImportOrigin {
+  name: string
+  quiet?: true
+}
+
+/** One step in the history of a scope, as hashed into the log. `at`: ISO 8601; `by`: name of the principal. */
+export type Change = Step & {
+  scope: string
+  at: string
+  by: string
+  lease?: LeasedProposal
+  imported?: ImportOrigin
+  /** Log number of the last change of the group that this one belongs to (log/groups.ts). */
+  groupEnd?: number
+}
+
+/** The scope that holds access records and the configuration of repositories. */
+export const FLEET = 'fleet'
+
+/** A place in the log: the number of changes up to and including this one, and the epoch. Only restoring a primary starts a new epoch. */
+export interface Position {
+  epoch: number
+  number: number
+}

@@ -1,0 +1,39 @@
+/** Blobs, and the paths under which clients see them. */
+
+/** SHA-256 as 64 lowercase hexadecimal digits. It names a blob. */
+export type Digest = string & { readonly sha256: unique symbol }
+
+/** Further hashes of a blob, in lowercase hexadecimal. Each format says which ones it needs when a file is accepted. */
+export interface Hashes {
+  md5?: string
+  sha1?: string
+  sha512?: string
+}
+export type HashName = keyof Hashes
+
+/** A blob in the content store, with everything that was computed while its bytes were stored. */
+export interface StoredBlob {
+  digest: Digest
+  /** Bytes. */
+  size: number
+  /** Root of the hash tree over 64 KiB leaves (merkle.ts), in lowercase hexadecimal. Any aligned piece can be verified on its own. */
+  root: string
+  hashes: Hashes
+}
+
+/** A path whose digest is recorded. Blobs knows where the bytes are. */
+export interface HeldFile extends StoredBlob {
+  path: string
+}
+
+/** Hashes that the upstream announces for a file, in lowercase hexadecimal. */
+export type PromisedHashes = Hashes & { sha256?: string }
+
+/** A path that the upstream offers and that no client has requested yet. */
+export interface UpstreamFile {
+  path: string
+  offered: true
+  promised?: PromisedHashes
+}
+
+export type PackageFile = HeldFile | UpstreamFile
