@@ -6,7 +6,7 @@
 import type { HttpRequest } from './http/request.js'
 import type { Arrival } from './kinds/arrival.js'
 import type { AccessKind, AccessRecords, Position } from './records/changes.js'
-import type { Digest, HashName, HeldFile, PromisedHashes, StoredBlob } from './records/files.js'
+import type { Digest, HashName, PromisedHashes, RecordedFile, StoredBlob } from './records/files.js'
 import type { FileRecord, Package, RemovedFile, VersionRecord } from './records/packages.js'
 import type { Action, GrantRecord, Subject, TokenRecord, UserRecord } from './records/people.js'
 import type { RepositoryRecord } from './records/repositories.js'
@@ -117,9 +117,9 @@ export interface Upload {
 
 export interface Blobs {
   /** Throws `corrupt` when the bytes do not match their digest and cannot be repaired, `unavailable` when no reachable machine has them. */
-  open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes>
+  open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes>
   /** Like `open`, for bytes that were opened recently and are available without waiting. undefined: use `open`. */
-  ready?(file: HeldFile | StoredBlob, scope: string): Bytes | undefined
+  ready?(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined
   has(digest: Digest): Promise<boolean>
   /** For stores that keep bytes as a side effect of reading them: resolves once the store has kept them, or has decided not to. */
   settled?(digest: Digest): Promise<void>

@@ -7,7 +7,7 @@ import type { Arrival } from './kinds/arrival.js'
 import type { AWAY } from './kinds/checks.js'
 import type { Bytes, OriginCheck, PageRequest, Principal, Upload, WriteOptions } from './ports.js'
 import type { Position, Step } from './records/changes.js'
-import type { HeldFile, StoredBlob } from './records/files.js'
+import type { RecordedFile, StoredBlob } from './records/files.js'
 import type { FileRecord, Package, RemovedFile, VersionKey, VersionRecord } from './records/packages.js'
 import type { RepositoryRecord } from './records/repositories.js'
 import type { JudgedVersion, VersionRefusal } from './rules/reason.js'
@@ -72,7 +72,7 @@ export interface Repository {
   readonly identify?: ((file: FileRecord | Arrival) => Promise<PackageIdentity | undefined>) | undefined
   /** In byte order of the path. */
   files(page: PageRequest): Promise<FileRecord[]>
-  open(file: HeldFile): Promise<Bytes>
+  open(file: RecordedFile): Promise<Bytes>
   /** The members that the principal may read, in order of priority. Virtual repositories only. */
   readonly members?: readonly Repository[]
   /** Whether a member is a remote repository. Virtual repositories only. */
@@ -85,7 +85,7 @@ export interface Repository {
    */
   merged?(): Repository
   /** Like `open`, for bytes that are available without waiting. undefined: use `open`. */
-  ready?(file: HeldFile): Bytes | undefined
+  ready?(file: RecordedFile): Bytes | undefined
   /** While this value stays the same, `file` returns the same record. undefined: call `file` to find out. Synchronous. */
   fileStamp?(file: FileRecord): string | undefined
   /**

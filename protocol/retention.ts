@@ -9,7 +9,7 @@ import { isIndexSet } from './format/index-set.js'
 import type { Format } from './format.js'
 import { newestVersions, type VersionOrder } from './newest-versions.js'
 import type { Step } from './records/changes.js'
-import type { HeldFile } from './records/files.js'
+import type { RecordedFile } from './records/files.js'
 import type { FileRecord, VersionRecord } from './records/packages.js'
 import type { RetentionPolicy, RetentionRule } from './records/repositories.js'
 import type { PackageRecords } from './repository.js'
@@ -75,12 +75,12 @@ export async function eachVersion(
   const versions: RetainableVersion[] = []
   // A version without files is a note that the format keeps, such as the list of a group's plugins.
   for await (const record of repository.versions(name))
-    if (heldFiles(record).length > 0) versions.push({ record: keep(record), tags: tags.get(record.version) ?? [] })
+    if (recordedFiles(record).length > 0) versions.push({ record: keep(record), tags: tags.get(record.version) ?? [] })
   const removal = async (chosen: ReadonlySet<string>) => {
     const steps = new Map<string, Step[]>()
     for (const { record } of versions) {
       const { version, publishedAt } = record
-      const [file] = heldFiles(record)
+      const [file] = recordedFiles(record)
       if (!file || !chosen.has(version)) continue
       const others = (await removedWith?.(repository, { ...file, package: name, version, publishedAt })) ?? []
       steps.set(version, [...others, { kind: 'remove', package: name, version }])
@@ -90,8 +90,8 @@ export async function eachVersion(
   return { versions, removal }
 }
 
-export function heldFiles({ files }: Pick<VersionRecord, 'files'>): HeldFile[] {
-  return files.filter((file): file is HeldFile => !('offered' in file))
+export function recordedFiles({ files }: Pick<VersionRecord, 'files'>): RecordedFile[] {
+  return files.filter((file): file is RecordedFile => !('offered' in file))
 }
 
 export interface RetentionInput extends Pick<VersionOrder, 'unusable' | 'places'> {

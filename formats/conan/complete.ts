@@ -4,7 +4,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { Repository } from '../../protocol/repository.js'
-import { heldFiles } from '../../protocol/retention.js'
+import { recordedFiles } from '../../protocol/retention.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { checkDigests, type Digests, digestsOf } from '../generic/digests.js'
 import { encodeFacts } from '../text/facts.js'
@@ -68,7 +68,7 @@ async function sentFiles(repository: Repository, revision: Revision, sums: Sums)
   const staged = await stagedFiles(repository, revision)
   const published = await repository.version(textOf(revision.reference), versionOf(revision))
   const start = filePath(revision, '').length
-  const files = heldFiles(published ?? { files: [] }).map((file) => ({ name: file.path.slice(start), file }))
+  const files = recordedFiles(published ?? { files: [] }).map((file) => ({ name: file.path.slice(start), file }))
   const manifest = files.find(({ name }) => name === MANIFEST)
   const bytes = manifest && (await collect((await repository.open(manifest.file)).read(), MANIFEST_LIMIT))
   if (!bytes || !haveSameFiles(sums, await parseManifest(bytes))) return staged

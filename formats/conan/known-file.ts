@@ -2,7 +2,7 @@
  * Finds a file by its checksum, so that the client need not send it. Looks only among the files of the same reference: a checksum must not
  * let a client copy a file that it may not read.
  */
-import type { HeldFile, PackageFile } from '../../protocol/records/files.js'
+import type { PackageFile, RecordedFile } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
 import { type Digests, digestsOf } from '../generic/digests.js'
 import { type Reference, textOf, uploadsOf } from './reference.js'
@@ -11,11 +11,11 @@ export async function fileWithDigests(
   repository: Repository,
   reference: Reference,
   wanted: Digests,
-): Promise<HeldFile | undefined> {
+): Promise<RecordedFile | undefined> {
   if (wanted.sha256 === undefined && wanted.sha1 === undefined) return undefined
   for (const name of [textOf(reference), uploadsOf(reference)])
     for await (const { files } of repository.versions(name)) {
-      const found = files.find((file): file is HeldFile => hasDigests(file, wanted))
+      const found = files.find((file): file is RecordedFile => hasDigests(file, wanted))
       if (found) return found
     }
   return undefined

@@ -5,7 +5,7 @@
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { kindOf } from './archive.js'
@@ -39,7 +39,7 @@ export async function stage(call: Writer, revision: Revision, file: string, stor
 export interface StagedFile {
   /** Path inside the revision. */
   name: string
-  file: HeldFile
+  file: RecordedFile
 }
 
 export async function stagedFiles(repository: Repository, revision: Revision): Promise<StagedFile[]> {

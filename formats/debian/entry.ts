@@ -3,7 +3,7 @@
  *
  *     {"artifacts":{"hello_2.10-3_amd64.deb":{"text":"Package: hello\n…","places":["stable/main"]}}}
  */
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { Manifest, VersionRecord } from '../../protocol/records/packages.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
@@ -38,7 +38,7 @@ export function writeEntry(artifacts: DebianEntry, before = ''): string {
 export function* listArtifacts({
   files,
   meta,
-}: VersionRecord): Generator<{ file: HeldFile } & Artifact, void, undefined> {
+}: VersionRecord): Generator<{ file: RecordedFile } & Artifact, void, undefined> {
   const entry = readEntry(meta)
   for (const file of files) {
     const artifact = entry[file.path.slice(file.path.lastIndexOf('/') + 1)]

@@ -6,7 +6,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { type DebianEntry, readEntry, writeEntry } from './entry.js'
@@ -17,7 +17,7 @@ export interface Publication {
   package: string
   version: string
   /** The .deb or .dsc file first, then the files that belong to it. */
-  files: HeldFile[]
+  files: RecordedFile[]
   /** Fields for the index. */
   text: string
   places: readonly Place[]

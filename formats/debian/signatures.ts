@@ -8,7 +8,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import { clearSignatures } from '../text/clear-signed.js'
 import { parseSums } from './changes.js'
 import { Paragraph } from './paragraph.js'
@@ -31,13 +31,13 @@ export const signatures: SignatureSupport = {
 
 function clearSigned(
   source: SignatureSource,
-  file: HeldFile,
+  file: RecordedFile,
   check: (signed: Uint8Array) => boolean,
 ): SignatureDocument {
   return { file, read: async () => clearSignatures((await source.document(file.path)) ?? Buffer.alloc(0), check) }
 }
 
-function lists(changes: Uint8Array, { digest }: HeldFile): boolean {
+function lists(changes: Uint8Array, { digest }: RecordedFile): boolean {
   const what = 'The .changes file'
   return parseSums(Paragraph.parse(changes, what), what).some(({ sha256 }) => sha256 === digest)
 }

@@ -1,7 +1,7 @@
 /** A source package: its .dsc file (dsc(5)), and the archives that this file names. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { unsigned } from '../text/clear-signed.js'
 import { type ListedFile, parseSums } from './changes.js'
@@ -33,7 +33,7 @@ export async function readSource(
   const paragraph = Paragraph.parse(unsigned(await collect(bytes.read(), DSC_LIMIT)), dsc)
   const name = checkName(paragraph.get('Source'))
   const version = checkVersion(paragraph.get('Version'))
-  const files: HeldFile[] = [{ path: filePath(name, version, dsc), ...blob }]
+  const files: RecordedFile[] = [{ path: filePath(name, version, dsc), ...blob }]
   for (const wanted of parseSums(paragraph, dsc)) {
     const found = stored.get(wanted.name) ?? (await earlier(call, name, wanted))
     if (found?.digest !== wanted.sha256) throw invalid(`${dsc} needs ${wanted.name}, which was not uploaded with it`)
@@ -54,8 +54,8 @@ async function earlier(
   return undefined
 }
 
-function indexText(name: string, version: string, paragraph: Paragraph, files: readonly HeldFile[]): string {
-  const lines = (sum: (file: HeldFile) => string | undefined) =>
+function indexText(name: string, version: string, paragraph: Paragraph, files: readonly RecordedFile[]): string {
+  const lines = (sum: (file: RecordedFile) => string | undefined) =>
     files.map((file) => `\n ${sum(file)} ${file.size} ${file.path.replace(/^.*\//s, '')}`).join('')
   const fields = new Paragraph([
     { name: 'Package', value: name },

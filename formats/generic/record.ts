@@ -5,7 +5,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { digestHeaders } from './digests.js'
@@ -23,7 +23,7 @@ export async function recordFile(
   const { path } = call.params
   if (present?.digest === stored.digest) return storedReply(call, present, 200)
   if (present && !target.record.redeploy) throw refuseOtherBytes(present)
-  const file: HeldFile = { path, ...stored }
+  const file: RecordedFile = { path, ...stored }
   const before = present && (await call.repository.version(path, ''))
   const manifest = { package: path, version: '', files: [file], meta: before?.meta ?? '', publishedAt: target.now() }
   const lock = isConditional(call.request.headers) ? [{ package: path, last: await lockNumber(call, present) }] : []

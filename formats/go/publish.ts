@@ -12,7 +12,7 @@ import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import type { Bytes } from '../../protocol/ports.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { copyEntries } from '../archive/zip-copy.js'
@@ -83,7 +83,7 @@ async function receive(
   { request }: ModuleFileCall,
   target: PublishTarget,
   { module, version }: ModuleFile,
-): Promise<HeldFile> {
+): Promise<RecordedFile> {
   const { body, length, signal } = request
   const options = { limit: MODULE_LIMIT, signal, ...(length === undefined ? {} : { length }) }
   return { path: pathOf(module, version, 'zip'), ...(await target.receive(body, options)) }
@@ -121,7 +121,7 @@ function generatedGoMod({ module }: ModuleFile): Buffer {
 }
 
 interface Upload {
-  sent: HeldFile
+  sent: RecordedFile
   bytes: Bytes
   source: ModuleSource
   entry: GoEntry
@@ -133,14 +133,14 @@ async function storeFiles(
   target: PublishTarget,
   what: ModuleFile,
   { sent, bytes, source }: Omit<Upload, 'entry'>,
-): Promise<HeldFile[]> {
+): Promise<RecordedFile[]> {
   const { signal } = call.request
   const { module, version } = what
   const goMod = source.goMod ?? generatedGoMod(what)
   const zip = source.isModuleZip
     ? sent
     : { ...sent, ...(await target.receive(copyEntries(bytes, source.files, signal), { limit: MODULE_LIMIT, signal })) }
-  const mod: HeldFile = {
+  const mod: RecordedFile = {
     path: pathOf(module, version, 'mod'),
     ...(await target.receive(singleChunk(goMod), { limit: goMod.length, length: goMod.length, signal })),
   }

@@ -6,7 +6,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { readEntry } from '../oci/entry.js'
 import { signatures as ofImages } from '../oci/signatures.js'
@@ -43,7 +43,7 @@ export const signatures: SignatureSupport = {
 }
 
 /** A chart that gets its provenance file later gets another manifest, and its archive moves there. */
-async function archiveOf(version: Manifest, source: SignatureSource): Promise<HeldFile | undefined> {
+async function archiveOf(version: Manifest, source: SignatureSource): Promise<RecordedFile | undefined> {
   const [own] = storedFilesWhere(version, (path) => path.endsWith('.tgz'))
   const chart = chartIn(version.meta)
   if (own || !chart || source.upstream) return own

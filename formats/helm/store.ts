@@ -7,7 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { blobsOf } from '../oci/name.js'
@@ -34,7 +34,7 @@ export async function publishChart(call: RouteCall<unknown>, chart: PublishedCha
 async function changeFor(
   call: RouteCall<unknown>,
   { metadata, archive, provenance, manifest }: PublishedChart,
-  stored: HeldFile,
+  stored: RecordedFile,
 ): Promise<PackageChange | undefined> {
   const { repository } = call
   const { name, digest: version, document, bytes, tags } = manifest
@@ -83,6 +83,6 @@ export function refuseOtherBytes(
   })
 }
 
-function held(path: string, { digest, size, root, hashes }: StoredBlob): HeldFile {
+function held(path: string, { digest, size, root, hashes }: StoredBlob): RecordedFile {
   return { path, digest, size, root, hashes }
 }

@@ -5,7 +5,7 @@
 
 import { RegistryError } from '../../protocol/errors.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
 import { readDirectory, type ZipLimits } from '../archive/zip.js'
 import { checkHeaders, readEntry } from '../archive/zip-content.js'
@@ -31,7 +31,7 @@ const ZIP_LIMITS: ZipLimits = {
  */
 export async function readDescriptor(
   repository: Repository,
-  jar: HeldFile,
+  jar: RecordedFile,
   { group, artifact }: ArtifactPath,
 ): Promise<PluginEntry | undefined> {
   const bytes = await repository.open(jar)

@@ -7,7 +7,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage, type PackageChange } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile, PackageFile, StoredBlob } from '../../protocol/records/files.js'
+import type { PackageFile, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget, Repository } from '../../protocol/repository.js'
 import { refuseOtherBytes } from '../generic/record.js'
@@ -40,7 +40,7 @@ async function changeFor(
   { repository, request }: RouteCall<unknown>,
   target: PublishTarget,
   at: ArtifactPath,
-  file: HeldFile,
+  file: RecordedFile,
   pom: Pom | undefined,
 ): Promise<PackageChange> {
   const before = await repository.version(at.package, at.version)
@@ -63,12 +63,12 @@ async function changeFor(
   return { steps, isLocked }
 }
 
-function publishStep(at: ArtifactPath, file: HeldFile, pom: Pom | undefined, publishedAt: string): Step {
+function publishStep(at: ArtifactPath, file: RecordedFile, pom: Pom | undefined, publishedAt: string): Step {
   const meta = writeEntry({ base: at.base, packaging: undefined, ...pom })
   return { kind: 'publish', manifest: { package: at.package, version: at.version, files: [file], meta, publishedAt } }
 }
 
-function addSteps({ meta, files }: VersionRecord, at: ArtifactPath, file: HeldFile, pom: Pom | undefined): Step[] {
+function addSteps({ meta, files }: VersionRecord, at: ArtifactPath, file: RecordedFile, pom: Pom | undefined): Step[] {
   const { package: name, version, base } = at
   const grown: Step = { kind: 'add', package: name, version, files: [...signedFile(file, files), file] }
   if (!pom) return [grown]
@@ -80,7 +80,7 @@ function addSteps({ meta, files }: VersionRecord, at: ArtifactPath, file: HeldFi
  * Returns the file that a signature belongs to. When a build is deployed again after its removal, its files are the same but its signatures
  * differ, because they contain the time. A signature may return with other bytes only if it is recorded together with its file.
  */
-function signedFile({ path }: HeldFile, files: readonly PackageFile[]): PackageFile[] {
+function signedFile({ path }: RecordedFile, files: readonly PackageFile[]): PackageFile[] {
   const signed = path.replace(SIGNATURE, '')
   return signed === path ? [] : files.filter((one) => one.path === signed)
 }
@@ -91,12 +91,14 @@ async function pluginOf(
   at: ArtifactPath,
   packaging: string | undefined,
   before: VersionRecord | undefined,
-  file: HeldFile,
+  file: RecordedFile,
 ) {
   if (packaging !== PLUGIN || (at.rest !== '.jar' && at.rest !== '.pom')) return undefined
   const path = `${at.path.slice(0, -at.rest.length)}.jar`
   const jar =
-    at.rest === '.jar' ? file : before?.files.find((one): one is HeldFile => one.path === path && !('offered' in one))
+    at.rest === '.jar'
+      ? file
+      : before?.files.find((one): one is RecordedFile => one.path === path && !('offered' in one))
   return jar && readDescriptor(repository, jar, at)
 }
 

@@ -7,7 +7,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { isObject, parseJson } from '../text/json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
@@ -111,7 +111,7 @@ export function isPurl(purl: unknown, name: string, version: string): boolean {
 
 async function readText(
   bytes: { read: (range?: undefined, signal?: AbortSignal) => AsyncIterable<Uint8Array> },
-  file: HeldFile,
+  file: RecordedFile,
   signal: AbortSignal,
 ): Promise<string> {
   if (file.size > MAX_BUNDLE) throw invalid('is too large')

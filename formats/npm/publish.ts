@@ -11,7 +11,7 @@ import { changePackage } from '../../protocol/kinds/change-package.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { Position, Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { Package } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
@@ -128,7 +128,7 @@ async function publish(
     published.bundle === undefined
       ? undefined
       : waivable(call.request, () => parseBundle(published.bundle, name, tarball.version, tarball.stored))
-  const files: HeldFile[] = [{ path: tarballPath(name, tarball.version), ...tarball.stored }]
+  const files: RecordedFile[] = [{ path: tarballPath(name, tarball.version), ...tarball.stored }]
   if (provenance) files.push(await keepBundle(call, target, provenance, bundlePath(name, tarball.version)))
   const meta = writeEntry(entryOf(call, entry, published.tags, tarball.inspected), {
     tarball: tarballPath(name, tarball.version),
@@ -178,7 +178,7 @@ async function keepBundle(
   target: PublishTarget,
   { bundle }: Provenance,
   path: string,
-): Promise<HeldFile> {
+): Promise<RecordedFile> {
   const bytes = Buffer.from(bundle)
   return {
     path,

@@ -11,7 +11,7 @@ import { empty, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { Package } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
@@ -74,7 +74,7 @@ async function publish(call: RouteCall<unknown>, target: PublishTarget, received
   if (writeEntry(archive.nuspec.entry).length > MAX_ENTRY)
     throw invalidNuspec(`has texts of more than ${MAX_ENTRY} characters`)
   const path = packagePath(id, version)
-  const isRepeated = await isHeld(call, target, { path, ...stored })
+  const isRepeated = await isRecorded(call, target, { path, ...stored })
   if (isRepeated && !(await hasLostFiles(target, await call.repository.version(id, version)))) return false
   const { document } = archive
   const options = { limit: NUSPEC_LIMIT, length: document.length, signal: call.request.signal }
@@ -83,7 +83,7 @@ async function publish(call: RouteCall<unknown>, target: PublishTarget, received
     { path: nuspecPath(id, version), ...(await target.receive(singleChunk(document), options)) },
   ]
   const position = await changePackage(call, id, async ({ package: known }) =>
-    (await isHeld(call, target, { path, ...stored }))
+    (await isRecorded(call, target, { path, ...stored }))
       ? undefined
       : { steps: stepsFor({ id, version, files, entry: archive.nuspec.entry, known, publishedAt: target.now() }) },
   )
@@ -93,7 +93,7 @@ async function publish(call: RouteCall<unknown>, target: PublishTarget, received
 interface Publication {
   id: string
   version: string
-  files: HeldFile[]
+  files: RecordedFile[]
   entry: PackageEntry
   known: Package | undefined
   publishedAt: string
@@ -115,14 +115,18 @@ async function addSymbols(
   const file = { path: symbolsPath(id, version), ...stored }
   const position = await changePackage(call, id, async () => {
     await knownVersion(call.repository, id, version)
-    if (await isHeld(call, target, file)) return undefined
+    if (await isRecorded(call, target, file)) return undefined
     return { steps: [{ kind: 'add', package: id, version, files: [file] }] }
   })
   return position !== undefined
 }
 
 /** Throws `conflict` when other bytes have the path. Clients check the status for --skip-duplicate. */
-async function isHeld({ repository }: RouteCall<unknown>, target: PublishTarget, file: HeldFile): Promise<boolean> {
+async function isRecorded(
+  { repository }: RouteCall<unknown>,
+  target: PublishTarget,
+  file: RecordedFile,
+): Promise<boolean> {
   const present = await repository.file(file.path)
   if (!present || present.digest === file.digest) return present !== undefined
   if (target.record.redeploy) return false

@@ -9,7 +9,7 @@ import type { BillKind } from '../../protocol/format/attachment.js'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImageParts, ImageSupport, ReferringBill } from '../../protocol/format/images.js'
 import { pace } from '../../protocol/reading/pace.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
@@ -89,7 +89,7 @@ async function billsOf(repository: Repository, image: VersionRecord): Promise<Re
 }
 
 /** cosign 3.0 may annotate an attestation as a signature. The statement itself names its type before its predicate. */
-async function kindInBundle(repository: Repository, file: HeldFile): Promise<BillKind | undefined> {
+async function kindInBundle(repository: Repository, file: RecordedFile): Promise<BillKind | undefined> {
   const bytes = await repository.open(file)
   const beginning = await collect(bytes.read({ start: 0, end: Math.min(file.size, BUNDLE_BYTES) }))
   const [, payload = ''] = /"payload"\s*:\s*"([^"]*)/.exec(String(beginning)) ?? []

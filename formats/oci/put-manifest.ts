@@ -8,7 +8,7 @@ import { changePackage, type PackageChange } from '../../protocol/kinds/change-p
 import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { VersionKey } from '../../protocol/records/packages.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
@@ -108,7 +108,7 @@ async function readConfig(
 export async function storeManifest(
   call: Pick<RouteCall<unknown>, 'target' | 'request'>,
   { name, digest, bytes }: Pick<PushedManifest, 'name' | 'digest' | 'bytes'>,
-): Promise<HeldFile> {
+): Promise<RecordedFile> {
   const options = {
     hashes: hashesFor(digest),
     limit: MANIFEST_LIMIT,

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import { isReviewRefusal } from '../../protocol/rules/review.js'
 import { acceptBlob, BLOB_LIMIT, blobReply } from './accept.js'
 import { blobName, checkDigest, hashesFor } from './digest.js'
@@ -44,7 +44,7 @@ async function takeWhole(call: ImageCall, name: string, digest: string): Promise
 }
 
 /** Finds a blob that the client may read, in the image given by `from` or anywhere. Returns undefined when the client has to upload it. */
-async function mountable(call: ImageCall, digest: string, from: string | undefined): Promise<HeldFile | undefined> {
+async function mountable(call: ImageCall, digest: string, from: string | undefined): Promise<RecordedFile | undefined> {
   const here = await call.repository.file(blobPath(call.params.name, digest))
   if (here) return here
   if (from !== undefined) return mountedFrom(call, digest, from)
@@ -53,7 +53,7 @@ async function mountable(call: ImageCall, digest: string, from: string | undefin
 }
 
 /** The content store finds bytes by their SHA-256. For other digests, a limited number of images in this repository is searched. */
-async function inOtherImages(call: ImageCall, digest: string): Promise<HeldFile | undefined> {
+async function inOtherImages(call: ImageCall, digest: string): Promise<RecordedFile | undefined> {
   const { repository } = call
   const names = (await repository.packages({ limit: LOOKED_THROUGH })).map(({ name }) => imageOf(name))
   for (const name of names) {
@@ -68,7 +68,7 @@ async function inOtherImages(call: ImageCall, digest: string): Promise<HeldFile 
 
 const LOOKED_THROUGH = 500
 
-async function mountedFrom(call: ImageCall, digest: string, from: string): Promise<HeldFile | undefined> {
+async function mountedFrom(call: ImageCall, digest: string, from: string): Promise<RecordedFile | undefined> {
   const { before } = repositoryUrlOf(call)
   const slash = from.indexOf('/')
   const [key, name] = from.startsWith(before)

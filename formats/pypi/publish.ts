@@ -7,7 +7,7 @@ import type { VersionFacts } from '../../protocol/format/facts.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { encodeFacts } from '../text/facts.js'
@@ -17,7 +17,7 @@ import type { PythonDistribution } from './filename.js'
 export interface Publication {
   distribution: PythonDistribution
   /** The distribution first, then the files that belong to it. */
-  files: HeldFile[]
+  files: RecordedFile[]
   note: FileNote
   about: VersionFacts
 }

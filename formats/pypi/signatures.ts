@@ -7,7 +7,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isSameFile, PAYLOAD_TYPE } from './attestations.js'
 import { isDistribution, provenancePath } from './name.js'
@@ -22,7 +22,7 @@ export const signatures: SignatureSupport = {
     })),
 }
 
-function signaturesIn(document: Buffer, { path, digest }: HeldFile): Signature[] {
+function signaturesIn(document: Buffer, { path, digest }: RecordedFile): Signature[] {
   const provenance = parseJson(document, 'The provenance document', SIGNATURE_VALUES)
   const subject = { digests: { sha256: digest }, isName: (name = '') => isNameOf(name, path) }
   return objectsIn(provenance, 'attestation_bundles')

@@ -9,7 +9,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import type { FormPart } from '../../protocol/http/multipart.js'
 import { type Reply, text } from '../../protocol/http/reply.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { hashed, singleChunk } from '../../protocol/runtime/chunks.js'
 import { inZipTurn } from '../archive/zip-turns.js'
@@ -128,13 +128,13 @@ async function withCompanionFiles(
   target: PublishTarget,
   { distribution, stored, metadata }: Received,
   attestations: string | undefined,
-): Promise<HeldFile[]> {
+): Promise<RecordedFile[]> {
   const { path, file } = distribution
-  const keep = async (beside: string, bytes: Buffer): Promise<HeldFile> => {
+  const keep = async (beside: string, bytes: Buffer): Promise<RecordedFile> => {
     const options = { limit: Math.max(LIMITS.fields * 2, METADATA_LIMIT), length: bytes.length, signal: request.signal }
     return { path: beside, ...(await target.receive(singleChunk(bytes), options)) }
   }
-  const held: HeldFile[] = [{ path, ...stored }, await keep(metadataPath(path), metadata)]
+  const held: RecordedFile[] = [{ path, ...stored }, await keep(metadataPath(path), metadata)]
   if (attestations === undefined || attestations === '') return held
   const document = waivable(request, () => parseAttestations(attestations, file, stored, principal.name))
   return document ? [...held, await keep(provenancePath(path), document)] : held

@@ -7,7 +7,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import { INDEXES } from './name.js'
 import type { RepomdFile } from './repomd.js'
@@ -83,7 +83,7 @@ export function writeExtra({ package: name, files: [file] }: VersionRecord): str
 export function readExtras(list: string): (RepomdFile & { blob: StoredBlob })[] {
   const lines = list.split('\n').filter((line) => line !== '')
   return lines.flatMap((line) => {
-    const { name, file } = JSON.parse(line) as { name: string; file: HeldFile }
+    const { name, file } = JSON.parse(line) as { name: string; file: RecordedFile }
     const { path: _, ...blob } = file
     const type = KINDS.get(name)?.type
     return type === undefined ? [] : [{ type, path: `${INDEXES}/${blob.digest}-${name}`, blob }]

@@ -1,6 +1,6 @@
 /** The entries of one package in the three lists of a repository: primary, filelists and other. */
 import { parseInSlices } from '../../protocol/reading/json-slices.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import { DEPENDENCY_KINDS, type Dependency } from './dependencies.js'
 import { type FileList, isCommonlyRequired, PATH_KINDS, pathsOf } from './files.js'
@@ -14,7 +14,7 @@ export type ListName = (typeof LISTS)[number]
 
 export interface ListedPackage {
   about: RpmPackage
-  file: HeldFile
+  file: RecordedFile
   publishedAt: string
 }
 

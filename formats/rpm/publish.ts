@@ -11,7 +11,7 @@ import type { HttpRequest } from '../../protocol/http/request.js'
 import { changePackage } from '../../protocol/kinds/change-package.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { bodyDigests, checkDigests, digestsOf, fileDigests, hashesFor, mergeDigests } from '../generic/digests.js'
@@ -28,7 +28,7 @@ const FORM_LIMITS = { parts: 100, header: 8192, fields: 64 * 1024 }
 
 interface Received {
   about: ReadPackage
-  file: HeldFile
+  file: RecordedFile
 }
 
 export async function put(call: RouteCall<{ path: string }>): Promise<Reply> {
@@ -114,7 +114,7 @@ async function publish(call: RouteCall<unknown>, { about, file }: Received): Pro
 
 async function refuseIfTaken(
   repository: Repository,
-  { name, version, file }: { name: string; version: string; file: HeldFile },
+  { name, version, file }: { name: string; version: string; file: RecordedFile },
   present: FileRecord | undefined,
 ): Promise<void> {
   if (present) throw refuseOtherBytes(present)

@@ -10,7 +10,7 @@ import {
   type SignatureSupport,
   storedFilesWhere,
 } from '../../protocol/format/signatures.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { headerSize, INTRO_BYTES, invalidRpm, RpmHeader } from './header.js'
 import { payloadDigest } from './headers.reader.js'
@@ -25,19 +25,19 @@ export const signatures: SignatureSupport = {
   schemes: ['openpgp'],
   howToSign: 'sign it with "rpmsign --addsign"',
   find: async (version, source) => {
-    const packages: HeldFile[] = []
+    const packages: RecordedFile[] = []
     for (const file of storedFilesWhere(version, () => true)) if (await isPackage(file, source)) packages.push(file)
     return packages.map((file) => ({ file, documents: () => [{ file, read: () => signaturesIn(file, source) }] }))
   },
 }
 
 /** An upstream may give a package any path, and has other files, such as keys. */
-async function isPackage(file: HeldFile, source: SignatureSource): Promise<boolean> {
+async function isPackage(file: RecordedFile, source: SignatureSource): Promise<boolean> {
   if (file.path.endsWith('.rpm')) return true
   return file.size > LEAD_BYTES && LEAD.equals(await collect(source.bytes(file, { start: 0, end: LEAD.length })))
 }
 
-async function signaturesIn(file: HeldFile, source: SignatureSource): Promise<OpenPgpSignature[]> {
+async function signaturesIn(file: RecordedFile, source: SignatureSource): Promise<OpenPgpSignature[]> {
   const signing = await headerAt(file, source, LEAD_BYTES)
   const start = Math.ceil(signing.end / ALIGNMENT) * ALIGNMENT
   const main = await headerAt(file, source, start)
@@ -61,7 +61,7 @@ async function signaturesIn(file: HeldFile, source: SignatureSource): Promise<Op
 }
 
 async function headerAt(
-  file: HeldFile,
+  file: RecordedFile,
   source: SignatureSource,
   at: number,
 ): Promise<{ header: RpmHeader; end: number }> {

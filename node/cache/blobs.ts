@@ -8,7 +8,7 @@ import { HeldBytes, rangeWithin } from '../../protocol/blobs/disk-bytes.js'
 import { verifyPiece } from '../../protocol/blobs/piece.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Blobs, Bytes, Upload } from '../../protocol/ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { hashed } from '../../protocol/runtime/chunks.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import type { NodeCertificate } from '../../protocol/trust/certificate.js'
@@ -103,7 +103,7 @@ export class NodeBlobs implements Blobs {
   }
 
   /** Resolves once the first bytes are available. Throws `unavailable` if no reachable source has them. */
-  async open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes> {
+  async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     const name = 'path' in file ? file.path : file.digest
     if (file.size === 0) return emptyBytes(file)
     const cached = await this.#cached(file, scope)
@@ -123,7 +123,7 @@ export class NodeBlobs implements Blobs {
     }
   }
 
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     return this.#cache.ready?.(file, scope)
   }
 
@@ -190,7 +190,7 @@ export class NodeBlobs implements Blobs {
   }
 
   /** A blob that was damaged beyond repair has left the cache and is fetched again. */
-  async #cached(file: HeldFile | StoredBlob, scope: string): Promise<Bytes | undefined> {
+  async #cached(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes | undefined> {
     try {
       return await this.#cache.open(file, scope)
     } catch (error) {
@@ -204,7 +204,7 @@ export class NodeBlobs implements Blobs {
    * the reader continues with bytes that are not kept.
    */
   #arriving(
-    file: HeldFile | StoredBlob,
+    file: RecordedFile | StoredBlob,
     scope: string,
     name: string,
     transfer: Transfer,
@@ -233,7 +233,7 @@ export class NodeBlobs implements Blobs {
     }
   }
 
-  async #pass(file: HeldFile | StoredBlob, scope: string, name: string): Promise<Bytes> {
+  async #pass(file: RecordedFile | StoredBlob, scope: string, name: string): Promise<Bytes> {
     const fetching = this.#fetching(file, scope, name)
     const { source } = await fetching.piece(0, this.#stop.signal)
     return uncachedBytes(fetching, file.size, source)
@@ -243,7 +243,7 @@ export class NodeBlobs implements Blobs {
     return new PieceFetcher({ stored, scope, name, swarm: this.#swarm, primary: this.#primary })
   }
 
-  async #small(file: HeldFile | StoredBlob, scope: string, name: string, of: 'client' | 'peer'): Promise<Bytes> {
+  async #small(file: RecordedFile | StoredBlob, scope: string, name: string, of: 'client' | 'peer'): Promise<Bytes> {
     const fetching = this.#fetching(file, scope, name)
     if (of === 'peer' && fetching.isPointless) throw blobUnavailable(file, name, false)
     const fetch = (): Promise<FetchedPiece> => fetching.piece(0, this.#stop.signal, of === 'client')

@@ -10,7 +10,7 @@ import { isIndexSet } from '../../protocol/format/index-set.js'
 import { isMark } from '../../protocol/metadata/review-mark.js'
 import type { Blobs, Metadata } from '../../protocol/ports.js'
 import type { Change } from '../../protocol/records/changes.js'
-import type { Digest, HeldFile, PackageFile } from '../../protocol/records/files.js'
+import type { Digest, PackageFile, RecordedFile } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'
 import { matches, matchesAny } from '../../protocol/runtime/glob.js'
@@ -151,7 +151,7 @@ export class Prefetch {
       const policy = this.#policy(repository)
       const fetches = policy !== undefined && policy.mode !== 'on_demand' && (isRequested || this.#isDue(policy))
       if ((repository.type === 'virtual' && !repository.snapshot) || !policy || !(fetches || policy.pin)) continue
-      const take = async (file: HeldFile) => {
+      const take = async (file: RecordedFile) => {
         if (policy.pin) this.#pin(file.digest)
         // Blobs that are here already must not take up room in the queue.
         if (fetches && !(await this.#options.blobs.has(file.digest)))
@@ -197,7 +197,7 @@ export class Prefetch {
     return policy ? isRequested || this.#isDue(policy) : this.#isFollowed(scope, file)
   }
 
-  #isFollowed(scope: string, { path }: HeldFile): boolean {
+  #isFollowed(scope: string, { path }: RecordedFile): boolean {
     return this.#followed.has(`${scope}\0${lastingName(path)}`)
   }
 

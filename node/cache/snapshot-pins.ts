@@ -1,6 +1,6 @@
 /** Keeps the rows of the snapshots that this node holds in its cache, so that it can serve them while it is cut off. */
 import type { Metadata } from '../../protocol/ports.js'
-import type { Digest, HeldFile } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile } from '../../protocol/records/files.js'
 
 export class SnapshotPins {
   readonly #metadata: Pick<Metadata, 'snapshots'>
@@ -21,7 +21,7 @@ export class SnapshotPins {
   }
 
   /** Pins the blobs of the present snapshots and no others. Returns those that are new. */
-  update(): { scope: string; file: HeldFile }[] {
+  update(): { scope: string; file: RecordedFile }[] {
     const before = this.#pinned
     const present = this.#metadata.snapshots.all().map(({ record: { scope, key, snapshot } }) => ({
       scope,

@@ -1,6 +1,6 @@
 /** The blobs of a node together with those published at it, which are read from their own store, since they may not exist anywhere else. */
 import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { OwnBlobs } from '../disk/disk.js'
 
 export class ReceivedBlobs implements Blobs {
@@ -17,14 +17,14 @@ export class ReceivedBlobs implements Blobs {
     for await (const { digest } of this.#received.list()) this.#here.add(digest)
   }
 
-  async open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes> {
+  async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     if (!this.#here.has(file.digest)) return this.#others.open(file, scope)
     if (await this.#received.has(file.digest)) return this.#received.open(file, scope)
     this.#here.delete(file.digest)
     return this.#others.open(file, scope)
   }
 
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     return this.#here.has(file.digest) ? undefined : this.#others.ready?.(file, scope)
   }
 

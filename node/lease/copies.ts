@@ -8,7 +8,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { covers, PENDING } from '../../protocol/leases/lease.js'
 import { changedPackage } from '../../protocol/metadata/reduce.js'
 import type { Blobs, Metadata } from '../../protocol/ports.js'
-import type { HashName, HeldFile } from '../../protocol/records/files.js'
+import type { HashName, RecordedFile } from '../../protocol/records/files.js'
 import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { collect } from '../../protocol/runtime/chunks.js'
@@ -112,7 +112,7 @@ export class PeerCopies {
     throw new RegistryError('forbidden', 'That is not under the lease')
   }
 
-  async #fetch({ peer }: ConnectedPeer, lease: string, file: HeldFile, signal: AbortSignal): Promise<void> {
+  async #fetch({ peer }: ConnectedPeer, lease: string, file: RecordedFile, signal: AbortSignal): Promise<void> {
     const { mesh, pending, bytes } = this.#options
     if (await pending.disk.has(file.digest)) return
     const ask = encodeAsk({ lease, digest: file.digest })

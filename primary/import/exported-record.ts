@@ -2,7 +2,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { ExportedRecord, ExportedVersion } from '../../protocol/export/manifest.js'
 import type { Step } from '../../protocol/records/changes.js'
-import type { HeldFile, PackageFile, StoredBlob } from '../../protocol/records/files.js'
+import type { PackageFile, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Destination } from './destination.js'
 import type { SourceItem } from './source.js'
@@ -12,8 +12,8 @@ export async function fetchRecord(
   { repository }: Destination,
   record: ExportedRecord,
   fetch: (item: SourceItem) => Promise<StoredBlob>,
-): Promise<HeldFile[]> {
-  const files: HeldFile[] = []
+): Promise<RecordedFile[]> {
+  const files: RecordedFile[] = []
   for (const { path, place, size, sha256, hashes } of record.kind === 'version' ? record.files : []) {
     const present = await repository.file(path)
     const { digest, root } =
@@ -24,7 +24,11 @@ export async function fetchRecord(
 }
 
 /** Empty if the repository is as the line says. */
-export async function stepsFor(destination: Destination, record: ExportedRecord, files: HeldFile[]): Promise<Step[]> {
+export async function stepsFor(
+  destination: Destination,
+  record: ExportedRecord,
+  files: RecordedFile[],
+): Promise<Step[]> {
   const { package: name } = record
   if (record.kind === 'package') return packageSteps(destination, record)
   const { version } = record
@@ -38,7 +42,7 @@ export async function stepsFor(destination: Destination, record: ExportedRecord,
 async function versionSteps(
   { format, target, anyImported }: Destination,
   { package: name, version, entry: meta, published_at: exportedAt }: ExportedVersion,
-  files: HeldFile[],
+  files: RecordedFile[],
   before: VersionRecord | undefined,
 ): Promise<Step[]> {
   const gone = before?.files.filter((file) => !files.some((one) => isSameFile(one, file))) ?? []

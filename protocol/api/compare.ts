@@ -10,7 +10,7 @@ import { CatalogueView } from '../catalogue/view.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import { clientOf } from '../reading/reader.js'
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { requireFile } from './artifacts.js'
 import { pairsOf, SAME_FILE, SAME_PATH } from './compare/pairs.js'
@@ -101,13 +101,13 @@ async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, t
   let opened = 0
   for (const [one, other] of pairsOf(before, then, SAME_FILE)) {
     const [old, recent] = [one?.file, other?.file]
-    const isHeld = old !== undefined && recent !== undefined && 'digest' in old && 'digest' in recent
-    if (isHeld && old.digest === recent.digest) {
+    const isRecorded = old !== undefined && recent !== undefined && 'digest' in old && 'digest' in recent
+    if (isRecorded && old.digest === recent.digest) {
       changes.unchanged++
       continue
     }
     const hasRoom = opened < MAX_ARCHIVES && changes.items.length < MAX_CHANGES
-    const listings = isHeld && hasRoom ? await listBoth(reads, reader, old, recent) : undefined
+    const listings = isRecorded && hasRoom ? await listBoth(reads, reader, old, recent) : undefined
     if (listings) {
       opened++
       await addEntries(changes, listings, [old?.path ?? '', recent?.path ?? ''], [from.label, to.label])
@@ -125,7 +125,7 @@ async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, t
 async function listBoth(
   { gate, open, contents }: ReadOptions,
   { repository, principal, signal, client }: Reader,
-  ...files: [HeldFile, HeldFile]
+  ...files: [RecordedFile, RecordedFile]
 ): Promise<[ArchiveListing, ArchiveListing] | undefined> {
   if (!contents || files.some(({ size }) => size > MAX_BYTES)) return undefined
   if (files.some(({ path }) => !gate.decide(principal, 'read', repository, path).allowed)) return undefined

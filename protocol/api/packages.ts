@@ -12,7 +12,7 @@ import { installsOf } from '../format/guide-text.js'
 import { siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import type { HeldFile, PackageFile } from '../records/files.js'
+import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
@@ -249,7 +249,7 @@ async function rowOf(
     id: record.version,
     tags: [...named],
     published_at: record.publishedAt || null,
-    bytes: files.every(isHeld) ? files.reduce((sum, { size }) => sum + size, 0) : null,
+    bytes: files.every(isRecorded) ? files.reduce((sum, { size }) => sum + size, 0) : null,
     deprecated,
     withdrawn,
     platforms: [...platforms],
@@ -303,7 +303,7 @@ function installs(view: CatalogueView, { record, label }: ShownVersion, target: 
   return format ? installsOf(format, { ...target, package: { name: record.package, version: label, files } }) : []
 }
 
-function isHeld(file: PackageFile): file is HeldFile {
+function isRecorded(file: PackageFile): file is RecordedFile {
   return !('offered' in file)
 }
 
@@ -313,12 +313,12 @@ async function publishedBy({ authorOf }: ReadOptions, { first }: VersionRecord) 
 }
 
 function fileJson(file: PackageFile, key: string, origin: string): z.input<typeof versionFileShape> {
-  const sums = isHeld(file) ? { sha256: file.digest, ...file.hashes } : (file.promised ?? {})
+  const sums = isRecorded(file) ? { sha256: file.digest, ...file.hashes } : (file.promised ?? {})
   return {
     path: file.path,
-    size: isHeld(file) ? file.size : null,
+    size: isRecorded(file) ? file.size : null,
     checksums: sums,
-    held: isHeld(file),
+    held: isRecorded(file),
     download_url: `${origin}/api/v1/repositories/${key}/download/${encodePath(file.path)}`,
   }
 }

@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import type { CatalogueView } from '../catalogue/view.js'
 import { RegistryError } from '../errors.js'
-import type { HeldFile, PackageFile } from '../records/files.js'
+import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { VersionRecord } from '../records/packages.js'
 import { collect } from '../runtime/chunks.js'
 import type { provenanceShape } from './shapes/packages.js'
@@ -18,7 +18,7 @@ export async function provenanceOf(
 ): Promise<z.input<typeof provenanceShape>> {
   const support = format?.provenance
   if (!support) return []
-  const held = files.filter((file): file is HeldFile => !('offered' in file))
+  const held = files.filter((file): file is RecordedFile => !('offered' in file))
   const found = held.flatMap((document) => {
     const subject = support.subjectOf(document.path)
     const file = held.find(({ path }) => path === subject)

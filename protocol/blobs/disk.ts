@@ -6,7 +6,7 @@
 
 import { LEAF_BYTES, leafCount, pieceLevel } from '../log/merkle.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../records/files.js'
 import { closeFile, openFile, readFully, type Sync } from './descriptor.js'
 import { openBytes, type Reading, readyBytes } from './disk-bytes.js'
 import { type BlobDamage, Healing, type Repair } from './healing.js'
@@ -86,14 +86,14 @@ export class DiskBlobs implements ContentStore {
     await this.#shelf.close()
   }
 
-  async open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes> {
+  async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     const bytes = await openBytes(this.#reading, file, scope)
     if (bytes.whole) this.#recent.add(file, bytes)
     return bytes
   }
 
   /** Bytes in memory were verified when they were read. Bytes of an open file are verified as usual. */
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     return this.#recent.get(file) ?? readyBytes(this.#reading, file, scope)
   }
 

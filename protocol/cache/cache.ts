@@ -13,7 +13,7 @@ import type { Repair } from '../blobs/healing.js'
 import type { PartialBlob } from '../blobs/partial.js'
 import { HASH_BYTES, leafCount } from '../log/merkle.js'
 import type { Bytes } from '../ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../records/files.js'
 import { InUse } from './in-use.js'
 import { spareRoom } from './spare-room.js'
 import { BlobUseOrder } from './use-order.js'
@@ -118,7 +118,7 @@ export class Cache {
   }
 
   /** Returns undefined if the blob is not here. Throws `corrupt` if it is damaged beyond repair; it has then left the cache. */
-  async open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes | undefined> {
+  async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes | undefined> {
     if (!this.has(file.digest)) return undefined
     this.#touch(file.digest)
     return this.#readers.during(file.digest, async () => {
@@ -132,7 +132,7 @@ export class Cache {
   }
 
   /** Like `open`, but synchronous, for blobs that were opened recently. */
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     if (!this.has(file.digest)) return undefined
     const bytes = this.disk.ready(file, scope)
     if (bytes) this.#touch(file.digest)

@@ -9,7 +9,7 @@ import type { Format } from '../format.js'
 import type { OfferedVersion } from '../kinds/listing.js'
 import type { Bytes, Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 import type { VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { describePackage } from './entry.js'
@@ -28,7 +28,7 @@ type FoundVersions = Map<string, string>
 export interface OfferedPackagesParts {
   metadata: Pick<Metadata, 'allVersions'>
   store: CatalogueStore
-  open: (record: RepositoryRecord, file: HeldFile) => Promise<Bytes>
+  open: (record: RepositoryRecord, file: RecordedFile) => Promise<Bytes>
 }
 
 export class OfferedPackages {
@@ -78,7 +78,7 @@ export class OfferedPackages {
 
   async #read(
     record: RepositoryRecord,
-    list: HeldFile,
+    list: RecordedFile,
     support: OfferSupport,
     found: FoundVersions,
     signal: AbortSignal,
@@ -125,8 +125,8 @@ export async function recordedLists(
   metadata: Pick<Metadata, 'allVersions'>,
   { scope }: RepositoryRecord,
   { isList }: OfferSupport,
-): Promise<HeldFile[]> {
-  const forms = new Map<string, HeldFile[]>()
+): Promise<RecordedFile[]> {
+  const forms = new Map<string, RecordedFile[]>()
   for await (const set of metadata.allVersions(scope)) {
     if (!isIndexSet(set.package)) continue
     for (const file of set.files) {

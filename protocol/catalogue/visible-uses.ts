@@ -3,7 +3,7 @@
  * kept for packages include the others.
  */
 import { readVisible } from '../api/artifacts.js'
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { PackageUses, SizeAndDownloads } from './list.js'
 import type { CatalogueView } from './view.js'
@@ -38,7 +38,7 @@ export async function visibleUse(view: CatalogueView, uses: PackageUses, name: s
     for await (const version of view.repository.versions(recorded))
       for (const file of version.files)
         if ('size' in file && view.mayLook(file.path))
-          files.push({ package: recorded, path: file.path, size: (file as HeldFile).size })
+          files.push({ package: recorded, path: file.path, size: (file as RecordedFile).size })
   const sums = new Map<string, SizeAndDownloads>()
   await add(view, uses, files, sums)
   return sums.get(name) ?? { bytes: 0, downloads: 0 }

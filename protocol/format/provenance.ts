@@ -2,7 +2,7 @@
  * How a file was built, as told by an attestation that was published with it. Cairn checks what can be checked without knowing which
  * authorities to trust; clients check the rest.
  */
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 
 export interface Provenance {
   /** The identity in the certificate: the address of a workflow, or an e-mail address. */
@@ -21,5 +21,8 @@ export interface ProvenanceSupport {
   /** The path of the file that an attestation at `path` is about. undefined: there is no attestation at such a path. */
   subjectOf(path: string): string | undefined
   /** Never throws, whatever the document contains. */
-  read(document: string, about: { file: HeldFile; package: string; version: string }): Provenance | Promise<Provenance>
+  read(
+    document: string,
+    about: { file: RecordedFile; package: string; version: string },
+  ): Provenance | Promise<Provenance>
 }

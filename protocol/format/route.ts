@@ -3,7 +3,7 @@ import type { RepositoryAudit } from '../advisories/audit.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Accounts, Principal } from '../ports.js'
-import type { Digest, HeldFile } from '../records/files.js'
+import type { Digest, RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Action } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -68,7 +68,7 @@ export interface RouteCall<P = Record<string, string>> {
   /** The repositories of a format that the principal may know of, for links to them. */
   readable(format: string): ReadableRepository[]
   /** A file with this digest in any repository of this format where the principal may read it. Only for write routes. */
-  copyOf(digest: Digest): Promise<HeldFile | undefined>
+  copyOf(digest: Digest): Promise<RecordedFile | undefined>
   /**
    * What advisories say about packages of this format. undefined: no source covers it, or this machine cannot read the list of one, so
    * nothing may be called free of them. `isRequested`: the client has asked for an audit, so an unreadable list throws `unavailable`.

@@ -2,7 +2,7 @@
  * Where a format keeps the signatures of a version, and which bytes they cover. The format verifies nothing and trusts nobody: that is
  * the job of the primary (primary/protection/signatures/), which knows no format.
  */
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 import type { Manifest } from '../records/packages.js'
 import { isAttachment } from './attachment.js'
 import type { DocumentRequest } from './upstream.js'
@@ -25,14 +25,14 @@ export interface SignatureSupport {
 }
 
 export interface SignedFile {
-  file: HeldFile
+  file: RecordedFile
   /** They are read one by one until a signature is good. */
   documents(): AsyncIterable<SignatureDocument> | Iterable<SignatureDocument>
 }
 
 export interface SignatureDocument {
   /** The stored file that has the signatures, where one has. */
-  file?: HeldFile | undefined
+  file?: RecordedFile | undefined
   /** Returns no signatures if there is no such document. Throws `invalid` with a sentence if it is malformed or about other bytes. */
   read(): Promise<Signature[]>
 }
@@ -77,9 +77,9 @@ export interface SignatureSource {
   /** Returns the same list each time. */
   versions(): Promise<readonly Manifest[]>
   tag(tag: string): Promise<string | undefined>
-  file(path: string): Promise<HeldFile | undefined>
+  file(path: string): Promise<RecordedFile | undefined>
   /** A chunk is valid only until the next one is requested. */
-  bytes(file: HeldFile, range?: { start: number; end: number }): AsyncIterable<Uint8Array>
+  bytes(file: RecordedFile, range?: { start: number; end: number }): AsyncIterable<Uint8Array>
   /** A small file, whole. In a remote repository it may come from the upstream. Throws `too_large`. */
   document(path: string): Promise<Buffer | undefined>
   /** Only in remote repositories: a small document of the upstream. `mayChange`: a stored copy may be outdated. */
@@ -87,8 +87,8 @@ export interface SignatureSource {
 }
 
 /** The files of a version whose bytes are stored, and whose paths pass a test. Attached bills of materials need no signature. */
-export function storedFilesWhere({ files }: Manifest, test: (path: string) => boolean): HeldFile[] {
-  return files.filter((file): file is HeldFile => !('offered' in file) && !isAttachment(file) && test(file.path))
+export function storedFilesWhere({ files }: Manifest, test: (path: string) => boolean): RecordedFile[] {
+  return files.filter((file): file is RecordedFile => !('offered' in file) && !isAttachment(file) && test(file.path))
 }
 
 /** The document at a path beside a file. */

@@ -8,7 +8,7 @@ import { easiestForm, unpackList } from '../catalogue/unpack-list.js'
 import { isListOfFiles, type OfferSupport } from '../format/index-set.js'
 import type { Bytes, Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import type { HeldFile, PromisedHashes } from '../records/files.js'
+import type { PromisedHashes, RecordedFile } from '../records/files.js'
 import type { Repository } from '../repository.js'
 import { hash32 } from '../runtime/hash32.js'
 
@@ -17,8 +17,8 @@ const REMEMBERED_BYTES = 16 * 1024 * 1024
 const LIST_BYTES = 1024
 
 /** The lists among the files of an index set that name files, each in the form that is unpacked with the least effort. */
-export function listsOfFiles(offers: OfferSupport, files: readonly HeldFile[]): HeldFile[] {
-  const forms = new Map<string, HeldFile[]>()
+export function listsOfFiles(offers: OfferSupport, files: readonly RecordedFile[]): RecordedFile[] {
+  const forms = new Map<string, RecordedFile[]>()
   for (const file of files) {
     if (!isListOfFiles(offers, file.path)) continue
     const name = file.path.replace(/\.(?:gz|xz|zst)$/, '')
@@ -58,7 +58,7 @@ export class ListedFiles {
   /** undefined: the repository holds no list of this index set. Does not ask the upstream. */
   async has(member: Repository, offers: OfferSupport, set: string, path: string): Promise<boolean | undefined> {
     const { files = [] } = (await this.#metadata.version(member.record.scope, set, '')) ?? {}
-    const held = files.filter((file): file is HeldFile => 'digest' in file)
+    const held = files.filter((file): file is RecordedFile => 'digest' in file)
     const lists = listsOfFiles(offers, held)
     for (const list of lists) {
       const read = async () => {

@@ -2,7 +2,7 @@
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { Blobs, Bytes, Metadata, PageRequest } from '../ports.js'
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget, SingleRepository } from '../repository.js'
@@ -89,11 +89,11 @@ export class RecordedRepository implements SingleRepository {
     return this.metadata.files(this.record.scope, page)
   }
 
-  async open(file: HeldFile): Promise<Bytes> {
+  async open(file: RecordedFile): Promise<Bytes> {
     return this.ready(file) ?? this.blobs.open(file, this.record.scope)
   }
 
-  ready(file: HeldFile): Bytes | undefined {
+  ready(file: RecordedFile): Bytes | undefined {
     return this.blobs.ready?.(file, this.record.scope)
   }
 

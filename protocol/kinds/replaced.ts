@@ -4,7 +4,7 @@
  */
 import { RegistryError } from '../errors.js'
 import type { Metadata } from '../ports.js'
-import type { Digest, HeldFile, PromisedHashes } from '../records/files.js'
+import type { Digest, PromisedHashes, RecordedFile } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 
 /** No package's name ends with a slash, and no index set's name begins with one. */
@@ -42,19 +42,19 @@ export class ReplacedNotes {
   }
 
   /** The sums that the file should have. undefined: no index contradicts it. */
-  async promisedFor(file: HeldFile): Promise<PromisedHashes | undefined> {
+  async promisedFor(file: RecordedFile): Promise<PromisedHashes | undefined> {
     const stamp = await this.#metadata.stamp(this.#scope, REPLACED_FILES)
     if (stamp !== this.#read.stamp) this.#read = { stamp, files: await readReplaced(this.#metadata, this.#scope) }
     return this.#noted(file)
   }
 
   /** Changes with the notes. undefined: the file is out of date, or that cannot be told without waiting. */
-  stampFor(file: HeldFile): number | undefined {
+  stampFor(file: RecordedFile): number | undefined {
     const { stamp } = this.#read
     return this.#metadata.stamp(this.#scope, REPLACED_FILES) === stamp && !this.#noted(file) ? stamp : undefined
   }
 
-  #noted({ path, digest }: HeldFile): PromisedHashes | undefined {
+  #noted({ path, digest }: RecordedFile): PromisedHashes | undefined {
     const noted = this.#read.files.get(path)
     return noted?.digest === digest ? noted.promised : undefined
   }

@@ -7,7 +7,7 @@ import { type RefusedVersion, RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Bytes, OriginCheck, PageRequest } from '../ports.js'
-import type { HeldFile, PackageFile } from '../records/files.js'
+import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget, SingleRepository, UpstreamFreshness } from '../repository.js'
@@ -191,11 +191,11 @@ export class ScreenedRepository implements SingleRepository {
     return new ScreenedRepository(this.#inner.held(), this.#reasons, this.#grammar, this.#nowMs)
   }
 
-  open(file: HeldFile): Promise<Bytes> {
+  open(file: RecordedFile): Promise<Bytes> {
     return this.#inner.open(file)
   }
 
-  ready(file: HeldFile): Bytes | undefined {
+  ready(file: RecordedFile): Bytes | undefined {
     return this.#inner.ready?.(file)
   }
 

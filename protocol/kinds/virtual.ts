@@ -8,7 +8,7 @@ import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Bytes, PageRequest } from '../ports.js'
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, UpstreamFreshness } from '../repository.js'
@@ -212,7 +212,7 @@ export class VirtualRepository implements Repository {
     return mergePages(page, pages, (entry) => entry.path)
   }
 
-  async open(file: HeldFile): Promise<Bytes> {
+  async open(file: RecordedFile): Promise<Bytes> {
     const found = this.#found.get(file) ?? (await this.#owner(file.path, (member) => member.file(file.path)))?.member
     const owner = found ?? this.#parts.members[0]
     if (!owner) throw new Error(`no member of ${this.key} holds ${file.path}`)

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import type { Change } from '../records/changes.js'
-import type { Digest, Hashes, HeldFile, PackageFile } from '../records/files.js'
+import type { Digest, Hashes, PackageFile, RecordedFile } from '../records/files.js'
 import type { VersionKey } from '../records/packages.js'
 import { type Checkpoint, verifyCheckpoint } from './checkpoint.js'
 import { decodeChange, type LogEntry, leafOf } from './entry.js'
@@ -84,7 +84,7 @@ export function provedBy(proof: {
   if (named.kind !== 'repository' || named.record === null || named.record.scope !== recorded.scope)
     throw broken('names another repository')
   const found = recordedIn(recorded)
-  const file = found?.files.find((one): one is HeldFile => one.path === path && !('offered' in one))
+  const file = found?.files.find((one): one is RecordedFile => one.path === path && !('offered' in one))
   if (!found || !file) throw broken(`records no ${path}`)
   const { digest, hashes, size } = file
   const { at, by } = recorded

@@ -8,7 +8,7 @@ import { isVoided, leaseOn, overlapping, refuseLeased } from '../leases/lease.js
 import type { Proposal } from '../ledger.js'
 import type { Metadata } from '../ports.js'
 import type { Change, Step } from '../records/changes.js'
-import type { HeldFile } from '../records/files.js'
+import type { RecordedFile } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { ChangeBatch } from './batch.js'
 import { changedPackage, type OverwriteRules } from './reduce.js'
@@ -109,7 +109,7 @@ export async function requiredFiles(
   scope: string,
   steps: readonly Step[],
   before: Pick<ChangeBatch, 'before'>,
-): Promise<HeldFile[]> {
+): Promise<RecordedFile[]> {
   const files = await Promise.all(
     steps.map(async (step) => {
       if (step.kind === 'publish') return step.manifest.files
@@ -118,7 +118,7 @@ export async function requiredFiles(
       return (await before.before(rowKey('version', scope, step.package, step.version)))?.files ?? []
     }),
   )
-  return files.flat().filter((file): file is HeldFile => !('offered' in file))
+  return files.flat().filter((file): file is RecordedFile => !('offered' in file))
 }
 
 /** Quotas that apply to writes to a repository: its own and its project's, each with the scopes that count towards it. */

@@ -6,7 +6,7 @@
  */
 import { RegistryError } from '../errors.js'
 import { type Change, FLEET } from '../records/changes.js'
-import type { HeldFile, PackageFile } from '../records/files.js'
+import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { Manifest, Package } from '../records/packages.js'
 import { matchesAny } from '../runtime/glob.js'
 import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from './rows.js'
@@ -188,7 +188,7 @@ class Reduction {
   }
 
   /** The version is part of an upstream's listing, which has no row of its own. */
-  async #hold(name: string, version: string, file: HeldFile): Promise<void> {
+  async #hold(name: string, version: string, file: RecordedFile): Promise<void> {
     const { at } = this.#change
     await this.#putFiles([file], { package: name, version, files: [], meta: '', publishedAt: at })
   }
@@ -232,7 +232,7 @@ class Reduction {
     }
     const { removedAt: _, ...live } = row
     this.#put(key, live)
-    for (const file of live.files) if (isHeld(file)) await this.#restoreFile(file, live)
+    for (const file of live.files) if (isRecorded(file)) await this.#restoreFile(file, live)
     await this.#touch(name, ({ versions }) => ({ versions: versions + 1 }))
   }
 
@@ -254,11 +254,11 @@ class Reduction {
   }
 
   async #putFiles(files: PackageFile[], owner: Manifest): Promise<void> {
-    for (const [i, file] of files.entries()) if (isHeld(file)) await this.#putFile(file, owner, i === 0)
+    for (const [i, file] of files.entries()) if (isRecorded(file)) await this.#putFile(file, owner, i === 0)
   }
 
   /** Files that accompany an artifact, such as a signature, may come back with other bytes after they were removed. */
-  async #putFile(file: HeldFile, owner: Manifest, isArtifact: boolean): Promise<void> {
+  async #putFile(file: RecordedFile, owner: Manifest, isArtifact: boolean): Promise<void> {
     const key = rowKey('file', this.#change.scope, file.path)
     const before = await this.#read(key)
     if (before && before.digest !== file.digest && (isArtifact || !before.removedAt)) {
@@ -274,7 +274,7 @@ class Reduction {
     this.#put(key, record(file, owner, this.#number))
   }
 
-  async #restoreFile(file: HeldFile, owner: Manifest): Promise<void> {
+  async #restoreFile(file: RecordedFile, owner: Manifest): Promise<void> {
     const key = rowKey('file', this.#change.scope, file.path)
     const { number } = (await this.#read(key)) ?? {}
     this.#put(key, record(file, owner, number))
@@ -326,11 +326,15 @@ export function immutableTag(name: string, tag: string): RegistryError {
   return new RegistryError('conflict', `The tag ${tag} of ${name} is immutable here`, { code: 'tag_immutable' })
 }
 
-function isHeld(file: PackageFile): file is HeldFile {
+function isRecorded(file: PackageFile): file is RecordedFile {
   return !('offered' in file)
 }
 
-function record(file: HeldFile, { package: name, version, publishedAt }: Manifest, number?: number): Tables['file'] {
+function record(
+  file: RecordedFile,
+  { package: name, version, publishedAt }: Manifest,
+  number?: number,
+): Tables['file'] {
   const row = { package: name, version, publishedAt, ...file }
   return number === undefined ? row : { number, ...row }
 }

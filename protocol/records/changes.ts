@@ -3,7 +3,7 @@
 import type { AdvisoryRecords, FindingsStep } from '../advisories/records.js'
 import type { ReleaseContentsStep, ReleaseRecords } from '../releases/records.js'
 import type { TrustRootRecord } from '../rules/signature-policy.js'
-import type { HeldFile, PackageFile, StoredBlob } from './files.js'
+import type { PackageFile, RecordedFile, StoredBlob } from './files.js'
 import type { LeaseRecord, NodeRecord } from './fleet.js'
 import type { Manifest, ReviewNote } from './packages.js'
 import type { GrantRecord, GroupRecord, ProjectRecord, RoleRecord, TokenRecord, UserRecord } from './people.js'
@@ -37,10 +37,10 @@ export type Step =
   | { kind: 'amend'; package: string; version: string | null; meta: string }
   | { kind: 'remove'; package: string; version: string }
   /** Removes one file of a version that has others. Only the same bytes may be stored under its path again. `freed`: files that may be used from now on. */
-  | { kind: 'withdraw'; package: string; version: string; path: string; note?: ReviewNote; freed?: HeldFile[] }
+  | { kind: 'withdraw'; package: string; version: string; path: string; note?: ReviewNote; freed?: RecordedFile[] }
   | { kind: 'restore'; package: string; version: string }
   | { kind: 'tag'; package: string; tag: string; version: string | null }
-  | { kind: 'hold'; package: string; version: string; file: HeldFile }
+  | { kind: 'hold'; package: string; version: string; file: RecordedFile }
   | { kind: 'listing'; package: string; blob: StoredBlob }
   /** Only in the scope `fleet`. `record: null` deletes the repository. */
   | { kind: 'repository'; key: string; record: RepositoryRecord | null }

@@ -22,7 +22,7 @@ export interface StoredBlob {
 }
 
 /** A path whose digest is recorded. Blobs knows where the bytes are. */
-export interface HeldFile extends StoredBlob {
+export interface RecordedFile extends StoredBlob {
   path: string
 }
 
@@ -36,4 +36,4 @@ export interface UpstreamFile {
   promised?: PromisedHashes
 }
 
-export type PackageFile = HeldFile | UpstreamFile
+export type PackageFile = RecordedFile | UpstreamFile

@@ -1,6 +1,6 @@
 /** Packages, their versions and their reviews. A version's index entry (`meta`) is kept as the format's JSON text, byte for byte. */
 
-import type { HeldFile, PackageFile } from './files.js'
+import type { PackageFile, RecordedFile } from './files.js'
 
 /** One version of one package. `version` is '' in ecosystems without versions (generic files). */
 export interface Manifest {
@@ -37,7 +37,7 @@ export interface VersionReview {
   /** The account that published the held version, or that decided about it. */
   by: string
   /** The files that nobody could download yet. A file of an upstream is recorded only here until it is admitted. */
-  arrived: HeldFile[]
+  arrived: RecordedFile[]
   /** Tags that will name the version when it is released. */
   tags?: string[]
   /** Held versions of the same package that this one consists of, such as the images of an index. They are released with it. */
@@ -63,7 +63,7 @@ export interface ReviewNote {
   shown: VersionKey
   reason: string
   tags: string[]
-  files: HeldFile[]
+  files: RecordedFile[]
 }
 
 /** A package, without its versions. */
@@ -81,7 +81,7 @@ export interface Package {
 }
 
 /** A file and the version that it belongs to. */
-export interface FileRecord extends HeldFile {
+export interface FileRecord extends RecordedFile {
   package: string
   version: string
   publishedAt: string

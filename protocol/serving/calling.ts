@@ -20,7 +20,7 @@ import type { Arrival } from '../kinds/arrival.js'
 import { isOutage } from '../kinds/checks.js'
 import { isPending, PENDING, PENDING_HEADER } from '../leases/lease.js'
 import type { Accounts, Metadata, Principal } from '../ports.js'
-import type { Digest, HeldFile } from '../records/files.js'
+import type { Digest, RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Action } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -157,7 +157,7 @@ export class RepositoryCall implements RouteCall {
       .map((record) => ({ record, mayRead: (path) => access.decide(this.principal, 'read', record, path).allowed }))
   }
 
-  async copyOf(digest: Digest): Promise<HeldFile | undefined> {
+  async copyOf(digest: Digest): Promise<RecordedFile | undefined> {
     const { metadata, holders } = this.#parts
     for (const { scope, path } of (await holders?.(digest)) ?? []) {
       const record = metadata.scope(scope)

@@ -11,7 +11,7 @@ import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import { checked } from '../reading/checked.js'
 import type { Step } from '../records/changes.js'
-import type { Digest, HeldFile } from '../records/files.js'
+import type { Digest, RecordedFile } from '../records/files.js'
 import type { TokenRecord } from '../records/people.js'
 import { jsonIn } from '../runtime/json-in.js'
 import { isSigned, type SignedJson, signed } from '../trust/signed.js'
@@ -32,7 +32,7 @@ export interface LeaseEntry {
   token?: Pick<TokenRecord, 'id' | 'expiresAt'>
   steps: Step[]
   /** Files that the proposal adds or restores. */
-  files: HeldFile[]
+  files: RecordedFile[]
 }
 
 /** In bytes. A change has at most half this size. */

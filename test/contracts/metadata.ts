@@ -5,7 +5,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Ledger } from '../../protocol/ledger.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
-import type { Digest, HeldFile } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile } from '../../protocol/records/files.js'
 import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 
@@ -63,13 +63,13 @@ export function metadataContract(name: string, make: () => Promise<Subject>): vo
       await commit(record, { kind: 'listing', package: 'far', blob: blob('one') })
       const { number } = await commit(record, { kind: 'listing', package: 'far', blob: blob('two') })
       assert.deepEqual((await metadata.listing(record.scope, 'far'))?.blob, blob('two'))
-      const file: HeldFile = { path: 'far/-/far-1.0.0.tgz', ...blob('file') }
+      const file: RecordedFile = { path: 'far/-/far-1.0.0.tgz', ...blob('file') }
       await commit(record, { kind: 'hold', package: 'far', version: '1.0.0', file })
       assert.equal(await metadata.stamp(record.scope, 'far'), number)
       assert.equal((await metadata.package(record.scope, 'far'))?.last, number)
       const held = await metadata.file(record.scope, file.path)
       assert.deepEqual([held?.digest, held?.package, held?.version], [file.digest, 'far', '1.0.0'])
-      const other: HeldFile = { ...file, digest: digestOf('other') }
+      const other: RecordedFile = { ...file, digest: digestOf('other') }
       await assert.rejects(
         commit(record, { kind: 'hold', package: 'far', version: '1.0.0', file: other }),
         isKind('conflict'),
@@ -430,7 +430,13 @@ export function repositoryRecord(key: string, settings: Partial<RepositoryRecord
 /** Each file has 100 bytes, and a digest derived from `bytes` and its path. */
 export function publish(name: string, version: string, paths: string[], tags: string[] = [], bytes = 'x'): Step {
   const files = paths.map(
-    (path): HeldFile => ({ path, digest: digestOf(`${bytes}:${path}`), size: 100, root: digestOf('root'), hashes: {} }),
+    (path): RecordedFile => ({
+      path,
+      digest: digestOf(`${bytes}:${path}`),
+      size: 100,
+      root: digestOf('root'),
+      hashes: {},
+    }),
   )
   return {
     kind: 'publish',

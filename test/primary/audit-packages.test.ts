@@ -10,7 +10,7 @@ import { AuditCheck } from '../../primary/people/accounts/audit-check.js'
 import { PackageHistory } from '../../primary/people/accounts/audit-packages.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
-import type { Digest, HeldFile } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile } from '../../protocol/records/files.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 
@@ -36,7 +36,7 @@ describe('the history of packages in the audit trail', () => {
   })
 
   const change = (by: string, ...steps: Step[]) => ledger.commit({ scope: maven.scope, steps, by })
-  const file = (path: string): HeldFile => {
+  const file = (path: string): RecordedFile => {
     const digest = Buffer.from(path).toString('hex').padEnd(64, '0').slice(0, 64) as Digest
     return { path, digest, size: 3, root: digest, hashes: {} }
   }

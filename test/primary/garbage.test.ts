@@ -11,7 +11,7 @@ import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { markOf } from '../../protocol/metadata/review-mark.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
-import type { Digest, HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
@@ -168,7 +168,7 @@ describe('a blob is deleted only when it is unreferenced, in no running transfer
 })
 
 function manifestOf(name: string, version: string, path: string, stored: StoredBlob): Manifest {
-  const files: HeldFile[] = [{ path, ...stored }]
+  const files: RecordedFile[] = [{ path, ...stored }]
   return { package: name, version, files, meta: '{}', publishedAt: '2026-01-01T00:00:00.000Z' }
 }
 

@@ -5,7 +5,7 @@ import type { OwnBlobs } from '../../node/disk/disk.js'
 import type { BlobPiece } from '../../protocol/blobs/piece.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Bytes, ListedBlob, WriteOptions } from '../../protocol/ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { MemoryBlobs } from '../support/memory-blobs.js'
 
@@ -52,7 +52,7 @@ export class KeptCache implements Store {
     return this.#kept.has(digest)
   }
 
-  async open(file: HeldFile | StoredBlob): Promise<Bytes | undefined> {
+  async open(file: RecordedFile | StoredBlob): Promise<Bytes | undefined> {
     return this.has(file.digest) ? this.#blobs.open(file) : undefined
   }
 

@@ -12,7 +12,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { rawPublicKey } from '../../protocol/log/checkpoint.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
-import type { HeldFile } from '../../protocol/records/files.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
 import type { MemoryLedger } from './memory-ledger.js'
 
@@ -121,7 +121,7 @@ export class LeasePeer {
   }
 }
 
-export function publishing(name: string, ...files: HeldFile[]): Step {
+export function publishing(name: string, ...files: RecordedFile[]): Step {
   const publishedAt = '2026-01-01T00:00:00.000Z'
   return { kind: 'publish', manifest: { package: name, version: '', files, meta: '', publishedAt } }
 }

@@ -12,7 +12,7 @@ import { marked, unmarked } from '../../../protocol/metadata/review-mark.js'
 import { rowKey, type Tables } from '../../../protocol/metadata/rows.js'
 import type { ContentStore, Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
-import type { HeldFile, PackageFile } from '../../../protocol/records/files.js'
+import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
@@ -192,7 +192,7 @@ class PackageRestore {
     const amended: Step[] =
       now?.meta === version.meta ? [] : [{ kind: 'amend', package: name, version: version.version, meta: version.meta }]
     if (isSame && !now.removedAt) return amended
-    const lost = await this.#fetchBytes(version.files.filter((file): file is HeldFile => !('offered' in file)))
+    const lost = await this.#fetchBytes(version.files.filter((file): file is RecordedFile => !('offered' in file)))
     if (lost.length > 0) {
       done.refused++
       this.#options.onRefused(`${label(version)}: neither the backup nor a node has ${lost.join(', ')}`)
@@ -218,7 +218,7 @@ class PackageRestore {
   }
 
   /** Returns the paths of files whose bytes nobody has. */
-  async #fetchBytes(files: readonly HeldFile[]): Promise<string[]> {
+  async #fetchBytes(files: readonly RecordedFile[]): Promise<string[]> {
     if (files.length === 0) return []
     const kept = await this.#keptDigests(files)
     const lost: string[] = []
@@ -227,7 +227,7 @@ class PackageRestore {
   }
 
   /** Garbage collection leaves blobs of visible files alone. It may be about to delete others, which are therefore written again. */
-  async #keptDigests(files: readonly HeldFile[]): Promise<Set<string>> {
+  async #keptDigests(files: readonly RecordedFile[]): Promise<Set<string>> {
     const scopes = this.#parts.metadata.repositories().map(({ scope }) => scope)
     const { rows } = await this.#parts.pool.query<{ digest: string }>(
       `select distinct digest from record where kind = 'file' and digest = any($1) and until is null
@@ -235,12 +235,12 @@ class PackageRestore {
       [files.map(({ digest }) => digest), scopes],
     )
     const found = await Promise.all(
-      rows.map(async ({ digest }) => ((await this.#parts.blobs.has(digest as HeldFile['digest'])) ? [digest] : [])),
+      rows.map(async ({ digest }) => ((await this.#parts.blobs.has(digest as RecordedFile['digest'])) ? [digest] : [])),
     )
     return new Set(found.flat())
   }
 
-  async #fetch(file: HeldFile): Promise<boolean> {
+  async #fetch(file: RecordedFile): Promise<boolean> {
     const { contents } = this.#options
     const { blobs, pieceRequests } = this.#parts
     const { digest, size, root, hashes } = file

@@ -23,7 +23,7 @@ export interface BuildFileParts {
   formats: readonly Format[]
 }
 
-type RecordedFile = VersionKey & Pick<BuildFile, 'path' | 'digest'>
+type VersionFile = VersionKey & Pick<BuildFile, 'path' | 'digest'>
 
 /** In the order of `columnsOf`. */
 export const FILE_COLUMNS = 'scope, package, version, name, label, key, path, digest'
@@ -32,7 +32,7 @@ export const FILE_COLUMNS = 'scope, package, version, name, label, key, path, di
 export async function buildFilesOf(
   { metadata, formats }: BuildFileParts,
   scope: string,
-  files: readonly RecordedFile[],
+  files: readonly VersionFile[],
 ): Promise<BuildFile[]> {
   const format = formats.find(({ name }) => name === metadata.scope(scope)?.format)
   if (!format) return []

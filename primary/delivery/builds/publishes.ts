@@ -5,7 +5,7 @@
 import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Position, Step } from '../../../protocol/records/changes.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { type BuildFileParts, buildFilesOf } from './build-file.js'
 import type { BuildTable } from './build-table.js'
@@ -32,7 +32,7 @@ export function linkingPublishes(parts: PublishLinkParts): Ledger {
 }
 
 async function commitAndLink(parts: PublishLinkParts, proposal: Proposal): Promise<Position> {
-  const added: (HeldFile & VersionKey)[] = []
+  const added: (RecordedFile & VersionKey)[] = []
   // A step may repeat the files that others have published.
   for (const file of proposal.steps.flatMap(filesIn))
     if ((await parts.metadata.file(proposal.scope, file.path))?.digest !== file.digest) added.push(file)
@@ -41,7 +41,7 @@ async function commitAndLink(parts: PublishLinkParts, proposal: Proposal): Promi
   return position
 }
 
-async function link(parts: PublishLinkParts, proposal: Proposal, added: (HeldFile & VersionKey)[]): Promise<void> {
+async function link(parts: PublishLinkParts, proposal: Proposal, added: (RecordedFile & VersionKey)[]): Promise<void> {
   const { metadata, table } = parts
   const { buildStep, scope } = proposal
   const user = metadata.access('user', proposal.by)
@@ -54,7 +54,7 @@ async function link(parts: PublishLinkParts, proposal: Proposal, added: (HeldFil
     await table.addPublished(headOf({ user, token }), files)
 }
 
-function filesIn(step: Step): (HeldFile & VersionKey)[] {
+function filesIn(step: Step): (RecordedFile & VersionKey)[] {
   if (step.kind !== 'publish' && step.kind !== 'add') return []
   const { package: name, version, files } = step.kind === 'publish' ? step.manifest : step
   return files.flatMap((file) => ('offered' in file ? [] : { ...file, package: name, version }))

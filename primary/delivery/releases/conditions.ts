@@ -3,7 +3,7 @@
 import { LRUCache } from 'lru-cache'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { StageRecord } from '../../../protocol/releases/records.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
@@ -100,7 +100,7 @@ export class Conditions {
         .filter(({ record }) => record.files.length > 0 && isAdmitted(format, record))
         .map(async ({ record: manifest, tags }) => {
           const notes = await recorded.package(manifest.package)
-          const draft = { repository, format, manifest, notes, arrived: heldFiles(manifest), tags, publisher: '' }
+          const draft = { repository, format, manifest, notes, arrived: recordedFiles(manifest), tags, publisher: '' }
           const { refusals, holds } = await this.#parts.validations.run(() => panel.ask(draft))
           const reasons = [...refusals, ...holds].map(({ reason }) => ({ reason }))
           return reasons.length === 0 ? [] : [`${labelOf(released.shown)}: ${reasonsOf({ reasons })}`]

@@ -2,10 +2,10 @@
 
 import { shownVersion } from '../../../protocol/catalogue/reader.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import type { ReleasedRecord, ReleasedVersion } from '../../../protocol/releases/records.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { includesFile } from '../../packages/admission/versions.js'
@@ -43,8 +43,8 @@ export async function releasedVersion(repository: StageRepository, record: Versi
 }
 
 /** Without attached bills of materials. Like signatures, they may be added later, and go with a release. */
-export function ownFiles(record: VersionRecord): HeldFile[] {
-  return heldFiles(record).filter((file) => !isAttachment(file))
+export function ownFiles(record: VersionRecord): RecordedFile[] {
+  return recordedFiles(record).filter((file) => !isAttachment(file))
 }
 
 export function recordsOf(version: ReleasedVersion): ReleasedRecord[] {

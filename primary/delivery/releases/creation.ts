@@ -2,7 +2,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { ReleasedVersion, StageRecord } from '../../../protocol/releases/records.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { fingerprintOf, recordsOf, releasedVersion } from './contents.js'
 import type { ReleaseContext } from './context.js'
@@ -45,7 +45,7 @@ export async function prepareRelease(
       const isSeen =
         repository &&
         record &&
-        heldFiles(record).every(({ path }) => context.gate.mayLook(principal, repository.record, path))
+        recordedFiles(record).every(({ path }) => context.gate.mayLook(principal, repository.record, path))
       if (!isSeen)
         throw new RegistryError('missing', `There is no ${reference} in the stage ${stage.id} that you may see`, {
           code: 'version_missing',

@@ -4,9 +4,9 @@
  */
 
 import type { Step } from '../../../protocol/records/changes.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
@@ -23,7 +23,7 @@ export interface PromotionInput {
   /** The notes that a package had when the release was created. */
   notesOf: (name: string) => string
   /** Why the target does not admit a version with these new files, or else its new tags. */
-  objections: (version: TaggedRecord, arrived: HeldFile[]) => Promise<string[]>
+  objections: (version: TaggedRecord, arrived: RecordedFile[]) => Promise<string[]>
 }
 
 export interface PromotionPlan extends RepositoryChange {
@@ -74,7 +74,7 @@ class PackagePromotion {
   async #bring({ record, tags }: TaggedRecord, present: VersionRecord | undefined): Promise<void> {
     const { target, admission } = this.#input
     const { package: name, version, meta } = record
-    const files = heldFiles(record)
+    const files = recordedFiles(record)
     const arrived = ownFiles(record).filter((file) => !includesFile(present?.files ?? [], file))
     if (!present) {
       const manifest = { package: name, version, files, meta, publishedAt: admission.now() }
@@ -101,7 +101,7 @@ class PackagePromotion {
     const { package: name, version, meta } = record
     if (isPart(target.format, name) && withholds(present.review))
       this.#steps.push(...(await freeingSteps(admission, [present])))
-    const files = heldFiles(record).filter((file) => !includesFile(present.files, file))
+    const files = recordedFiles(record).filter((file) => !includesFile(present.files, file))
     if (files.length > 0) this.#steps.push({ kind: 'add', package: name, version, files })
     // A record without files only describes others, so it follows them.
     if (meta !== present.meta && (isGrowing || record.files.length === 0))

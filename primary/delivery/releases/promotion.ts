@@ -4,7 +4,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { rowKey } from '../../../protocol/metadata/rows.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { StageRecord } from '../../../protocol/releases/records.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import type { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { CheckedVersion } from './checked.js'
@@ -88,7 +88,7 @@ export function requirePromoter(
   principal: Principal,
 ): void {
   for (const { source, target, records } of versions) {
-    const paths = records.flatMap(({ record }) => heldFiles(record).map(({ path }) => path))
+    const paths = records.flatMap(({ record }) => recordedFiles(record).map(({ path }) => path))
     rights.require(principal, 'read', source.record, paths)
     if (target) rights.require(principal, 'write', target.record, paths)
   }

@@ -6,7 +6,7 @@ import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { type RowKey, rowKey } from '../../../protocol/metadata/rows.js'
 import type { Change, Step } from '../../../protocol/records/changes.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
 import { includesFile, shownAs } from '../../packages/admission/versions.js'
@@ -150,7 +150,7 @@ class Rollback {
     if (this.#staying.has(keyText(present))) this.#remark(present, 'another release has it, too')
     else if (!before) this.#going.add(keyText(present))
     else {
-      const added = heldFiles(present).filter(
+      const added = recordedFiles(present).filter(
         (file) => includesFile(after.files, file) && !includesFile(before.files, file),
       )
       for (const { path } of added) this.#steps.push({ kind: 'withdraw', package: name, version, path })

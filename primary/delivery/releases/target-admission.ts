@@ -3,8 +3,8 @@
  * stops the promotion, since clients would otherwise see only a part of the release.
  */
 import { RegistryError } from '../../../protocol/errors.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'
 import type { ParallelQueue } from '../../../protocol/runtime/parallel.js'
@@ -31,7 +31,7 @@ export class TargetAdmission {
   }
 
   /** Sentences. `arrived`: the files that the repository does not have yet; without any, only the tags are new. */
-  async objections({ record: manifest, tags }: TaggedRecord, arrived: HeldFile[]): Promise<string[]> {
+  async objections({ record: manifest, tags }: TaggedRecord, arrived: RecordedFile[]): Promise<string[]> {
     const { context, notesOf, by: publisher, validations } = this.#parts
     const { repository, format, panel } = context
     if (arrived.length > 0 && repository.rules?.holdsNew)
@@ -64,7 +64,7 @@ export class TargetAdmission {
       },
       tag: async (tag) => own().find(({ tags }) => tags.includes(tag))?.record.version ?? present.tag(tag),
       file: async (path) =>
-        records.flatMap(({ record }) => heldFiles(record)).find((file) => file.path === path) ?? present.file(path),
+        records.flatMap(({ record }) => recordedFiles(record)).find((file) => file.path === path) ?? present.file(path),
     }
   }
 }

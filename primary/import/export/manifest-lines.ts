@@ -16,7 +16,7 @@ import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import { verifierKey } from '../../../protocol/log/checkpoint.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Package, VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
@@ -112,7 +112,7 @@ class RepositoryExport {
     for (const version of changes.versions) {
       if (!this.#mayRead(version) || this.#isBackdated(version)) continue
       if (version.removedAt !== undefined) {
-        const sha256 = heldFiles(version)[0]?.digest
+        const sha256 = recordedFiles(version)[0]?.digest
         if (since > 0) yield { kind: 'removed', ...of, version: version.version, sha256 }
       } else if (this.#repository.judge?.(version)) this.withheld++
       else {
@@ -136,7 +136,7 @@ class RepositoryExport {
     return {
       version: version.version,
       published_at: version.publishedAt,
-      files: heldFiles(version).map(({ path, size, digest, hashes }) => {
+      files: recordedFiles(version).map(({ path, size, digest, hashes }) => {
         const place = this.#format.layout?.place?.(path)
         return { path, place: place === path ? undefined : place, size, sha256: digest, hashes }
       }),
@@ -183,6 +183,6 @@ class RepositoryExport {
   }
 }
 
-function heldFiles({ files }: VersionRecord): HeldFile[] {
-  return files.filter((file): file is HeldFile => 'digest' in file)
+function recordedFiles({ files }: VersionRecord): RecordedFile[] {
+  return files.filter((file): file is RecordedFile => 'digest' in file)
 }

@@ -6,7 +6,7 @@ import { errorOf } from '../../../protocol/kinds/screened.js'
 import type { Proposal } from '../../../protocol/ledger.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Position, Step } from '../../../protocol/records/changes.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
 import { reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
@@ -14,7 +14,7 @@ import { AWAITS_RELEASE } from './panel.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
 
 interface ArrivedFile extends VersionKey {
-  file: HeldFile
+  file: RecordedFile
 }
 
 /** Throws `forbidden` if the version is held or rejected. */
@@ -69,7 +69,7 @@ async function manifestOf(
 async function judge(
   { repository, format, panel, recorded, now }: AdmissionContext,
   manifest: Manifest,
-  file: HeldFile,
+  file: RecordedFile,
   released: VersionReview | undefined,
 ): Promise<VersionReview | undefined> {
   if (released && includesFile(released.arrived, file)) return undefined

@@ -2,7 +2,7 @@
 import type { ArchiveFile, ArchiveReader } from '../../../protocol/api/contents.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Blobs } from '../../../protocol/ports.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, Package } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
@@ -21,13 +21,13 @@ export interface CandidateDraft {
   manifest: Manifest
   /** The notes on its package. */
   notes: Pick<Package, 'meta'> | undefined
-  arrived: readonly HeldFile[]
+  arrived: readonly RecordedFile[]
   tags: readonly string[]
   publisher: string
   /** Default: the package as it is recorded. */
   view?: PackageView | undefined
   /** Default: the files that have arrived. */
-  undecided?: readonly HeldFile[]
+  undecided?: readonly RecordedFile[]
 }
 
 /** Attestations that are read for one version. */
@@ -37,8 +37,8 @@ export async function candidateOf(draft: CandidateDraft, parts: CandidateParts):
   const { repository, format, manifest, notes, arrived, tags, publisher } = draft
   const files = storedFiles(manifest.files)
   const fileAt = (path: string) => files.find((file) => file.path === path)
-  const open = (file: HeldFile) => parts.blobs.open(file, repository.scope)
-  const archiveOf = (file: HeldFile): ArchiveFile => ({
+  const open = (file: RecordedFile) => parts.blobs.open(file, repository.scope)
+  const archiveOf = (file: RecordedFile): ArchiveFile => ({
     digest: file.digest,
     name: file.path.split('/').at(-1) ?? '',
     client: `validators of ${repository.key}`,

@@ -3,7 +3,7 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
 import type { Step } from '../../../protocol/records/changes.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { withholds } from '../../../protocol/rules/review.js'
@@ -145,7 +145,7 @@ async function current(
 async function filesWithParts(
   { metadata, repository }: AdmissionContext,
   version: ReviewedVersion,
-): Promise<HeldFile[]> {
+): Promise<RecordedFile[]> {
   const { parts = [] } = version.review
   const found = await Promise.all(parts.map((part) => metadata.version(repository.scope, part.package, part.version)))
   return [version, ...found].flatMap((one) => storedFiles(one?.files ?? []))
@@ -155,7 +155,7 @@ async function filesWithParts(
 async function requireBytes(
   { blobs, format }: AdmissionContext,
   version: ReviewedVersion,
-  files: readonly HeldFile[],
+  files: readonly RecordedFile[],
   consequence: string,
 ): Promise<void> {
   for (const { path, digest } of files) {

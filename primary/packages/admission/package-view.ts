@@ -2,7 +2,7 @@
 import type { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import { type RowKey, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import type { AdmissionContext } from './context.js'
 
@@ -10,7 +10,7 @@ export interface PackageView {
   /** They are read once. */
   versions(): Promise<readonly Manifest[]>
   tag(tag: string): Promise<string | undefined>
-  file(path: string): Promise<HeldFile | undefined>
+  file(path: string): Promise<RecordedFile | undefined>
 }
 
 export interface ProposedRows {

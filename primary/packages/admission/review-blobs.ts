@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import type { Digest, HeldFile } from '../../../protocol/records/files.js'
+import type { Digest, RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import { includesFile, storedFiles } from './versions.js'
 
@@ -13,7 +13,7 @@ type Queryable = Pick<pg.Pool, 'query'>
 const PAGE = 1000
 
 /** The files that only the review of a version names. */
-export function filesOfReview({ files, review }: VersionRecord): HeldFile[] {
+export function filesOfReview({ files, review }: VersionRecord): RecordedFile[] {
   if (review?.state !== 'held') return []
   return [...storedFiles(review.before?.files ?? []), ...review.arrived].filter((file) => !includesFile(files, file))
 }
@@ -26,7 +26,7 @@ export async function* blobsOfReviews(
   database: Queryable,
   scopes?: readonly string[],
   removedSince?: string,
-): AsyncGenerator<{ stored: HeldFile; scope: string }, void, undefined> {
+): AsyncGenerator<{ stored: RecordedFile; scope: string }, void, undefined> {
   const orRemoved = removedSince === undefined ? '' : `or substring(value from '"removedAt":"([^"]+)"') > $5`
   for (let after = ['', '', '']; ; ) {
     const { rows } = await database.query<Record<'scope' | 'name' | 'sub' | 'value', string>>(

@@ -1,5 +1,5 @@
 /** The versions that a repository has already, with the files that are stored of them. No upstream is asked. */
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { type CandidateParts, candidateOf } from './candidate.js'
 import type { AdmissionContext } from './context.js'
@@ -53,7 +53,7 @@ function isListed({ repository, format: { upstream } }: AdmissionContext): boole
 async function* fetchedVersions({ repository, metadata, recorded }: AdmissionContext): AsyncGenerator<Manifest> {
   for (let after: string | undefined; ; ) {
     const files = await metadata.files(repository.scope, { limit: PAGE, ...(after === undefined ? {} : { after }) })
-    const versions = new Map<string, Manifest & { files: HeldFile[] }>()
+    const versions = new Map<string, Manifest & { files: RecordedFile[] }>()
     for (const file of files) {
       const { package: name, version, publishedAt } = file
       const key = `${name}\0${version}`

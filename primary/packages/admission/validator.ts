@@ -5,7 +5,7 @@
 import type { ArchiveListing, EntryBeginning } from '../../../protocol/api/contents.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
 import type { Provenance } from '../../../protocol/format/provenance.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { PackageView } from './package-view.js'
@@ -59,7 +59,7 @@ export interface AdmissionCandidate {
     /** Its package after the proposal; undefined: as it is recorded. */
     view: PackageView | undefined
     /** The files that nobody could download from this version yet. */
-    undecided: readonly HeldFile[]
+    undecided: readonly RecordedFile[]
   }
   /** The first bytes of a file, at most `most` and at most `MAX_READ_BYTES`. undefined: the candidate has no such file. */
   read(path: string, most: number, signal: AbortSignal): Promise<EntryBeginning | undefined>

@@ -1,7 +1,7 @@
 /** Which records are versions that validators and reviewers decide about, and what people call them. */
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
-import type { HeldFile, PackageFile } from '../../../protocol/records/files.js'
+import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, ReviewNote, VersionKey, VersionReview } from '../../../protocol/records/packages.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'
 
@@ -17,13 +17,13 @@ export function shownAs({ grammar }: Format, record: Pick<Manifest, 'package' | 
   return grammar?.release?.(name) ?? { package: name, version: grammar?.version?.(meta) ?? version }
 }
 
-export function storedFiles(files: readonly PackageFile[]): HeldFile[] {
-  return files.filter((file): file is HeldFile => !('offered' in file))
+export function storedFiles(files: readonly PackageFile[]): RecordedFile[] {
+  return files.filter((file): file is RecordedFile => !('offered' in file))
 }
 
 export function includesFile(
   files: readonly PackageFile[],
-  { path, digest }: Pick<HeldFile, 'path' | 'digest'>,
+  { path, digest }: Pick<RecordedFile, 'path' | 'digest'>,
 ): boolean {
   return files.some((file) => file.path === path && 'digest' in file && file.digest === digest)
 }

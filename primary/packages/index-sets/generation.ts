@@ -3,7 +3,7 @@
  * generations: a client that read the documents of a set some time ago still finds the lists that they name.
  */
 import type { MemberNotes } from '../../../protocol/format/index-set.js'
-import type { HeldFile, PackageFile } from '../../../protocol/records/files.js'
+import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest } from '../../../protocol/records/packages.js'
 
 /** What a generation was made from. */
@@ -27,7 +27,7 @@ export interface Generation {
   set: string
   /** The generation before, if its lists stay readable. */
   recorded: { files: readonly PackageFile[]; meta: string } | undefined
-  files: readonly HeldFile[]
+  files: readonly RecordedFile[]
   /** Paths of the files that are named by their digests. */
   named: readonly string[]
   notes: GenerationNotes

@@ -13,7 +13,7 @@ import {
 import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { HashName, HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
@@ -233,7 +233,7 @@ export class RepositoryIndex {
     const lists = await contents.store()
     const at = laterSecond(now(), recorded?.publishedAt)
     const files = support.files(lists, { record, set, at, signer: keys.signer(at), upstreams: contents.upstreams })
-    const held: HeldFile[] = []
+    const held: RecordedFile[] = []
     for (const file of files) held.push(await this.#hold(file))
     const named = files.flatMap(({ path, isNamedByDigest }) => (isNamedByDigest ? [path] : []))
     const keepsEarlier = hasFormer === undefined ? this.#hasBuilt : !hasFormer
@@ -294,7 +294,7 @@ export class RepositoryIndex {
     return list.stored
   }
 
-  async #hold({ path, content }: IndexFile): Promise<HeldFile> {
+  async #hold({ path, content }: IndexFile): Promise<RecordedFile> {
     const isStored = typeof content !== 'string' && 'digest' in content
     const blob = isStored ? content : await this.#write(once(Buffer.from(content as string)))
     return { path, ...blob }

@@ -9,7 +9,7 @@ import {
 } from '../../../protocol/format/index-set.js'
 import { ignoreMissing } from '../../../protocol/kinds/checks.js'
 import type { Bytes, Metadata } from '../../../protocol/ports.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { WebPageError } from '../upstream/web-page.js'
@@ -47,7 +47,7 @@ export async function readUpstreamSet(
   }
   if (!recorded) return undefined
   const held = new Map(
-    recorded.files.flatMap((file): [string, HeldFile][] => ('digest' in file ? [[file.path, file]] : [])),
+    recorded.files.flatMap((file): [string, RecordedFile][] => ('digest' in file ? [[file.path, file]] : [])),
   )
   const documents = new Map<string, Uint8Array>()
   for (const path of paths) {
@@ -55,7 +55,7 @@ export async function readUpstreamSet(
     if (file) documents.set(path, await collect((await member.open(file)).read(), file.size))
   }
   const [lists = new Map<string, never>()] = [...documents].flatMap(([path, text]) => merging.lists(path, text) ?? [])
-  const isCurrent = (path: string, file: HeldFile | undefined): file is HeldFile => {
+  const isCurrent = (path: string, file: RecordedFile | undefined): file is RecordedFile => {
     const list = lists.get(path)
     return file !== undefined && list !== undefined && isNamedList(list, file)
   }

@@ -9,7 +9,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { Package, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
-import { heldFiles, type LabelledVersion, Retention, retainable } from '../../../protocol/retention.js'
+import { type LabelledVersion, Retention, recordedFiles, retainable } from '../../../protocol/retention.js'
 import { withholds } from '../../../protocol/rules/review.js'
 import { type FreedBytesParts, freedBytes } from '../../storage/usage/freed-bytes.js'
 import { lastTags } from './last-tags.js'
@@ -154,7 +154,7 @@ export class Victims {
         publishedAt: record.publishedAt,
         rule: rule.name,
         bytes: own.reduce((sum, step) => sum + (freed.get(step) ?? 0), 0),
-        path: heldFiles(record)[0]?.path ?? '',
+        path: recordedFiles(record)[0]?.path ?? '',
         steps: own,
       }
     })

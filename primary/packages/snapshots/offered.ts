@@ -11,7 +11,7 @@ import { isListOfFiles, type OfferSupport } from '../../../protocol/format/index
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 
@@ -95,7 +95,7 @@ export class OfferedFiles {
     return undefined
   }
 
-  async #read({ scope }: RepositoryRecord, support: OfferSupport, list: HeldFile): Promise<ListedFiles> {
+  async #read({ scope }: RepositoryRecord, support: OfferSupport, list: RecordedFile): Promise<ListedFiles> {
     const listed: ListedFiles = new Map()
     const text = unpackList(list.path, await this.#parts.blobs.open(list, scope))
     for await (const entries of entriesIn(text, support.entries))

@@ -9,7 +9,7 @@ import {
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
-import type { HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
@@ -133,7 +133,7 @@ export class UpstreamIndexSets {
       return true
     }
     if (!(await this.#isStillThere(set, documents))) return false
-    const files: HeldFile[] = []
+    const files: RecordedFile[] = []
     for (const [path, bytes] of documents) files.push({ path, ...(await this.#store(bytes)) })
     const lasting: string[] = []
     for (const path of Object.keys(notesOf(recorded?.meta).lists)) {
@@ -211,7 +211,7 @@ export class UpstreamIndexSets {
     const { support, name, repository } = set
     const files = (await this.#recorded(set))?.files ?? []
     for (const path of support.documents(name)) {
-      const file = files.find((one): one is HeldFile => one.path === path && 'digest' in one)
+      const file = files.find((one): one is RecordedFile => one.path === path && 'digest' in one)
       if (!file) continue
       const known = this.#named.get(file.digest)
       if (known) return known

@@ -19,7 +19,7 @@ import type {
   WriteOptions,
 } from '../../../protocol/ports.js'
 import type { Change } from '../../../protocol/records/changes.js'
-import type { Digest, HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { keptForReviews } from '../admission/review-blobs.js'
 import { isMutable } from './mutable.js'
@@ -87,7 +87,7 @@ export class RemoteBlobs implements Blobs {
     this.#evict()
   }
 
-  async open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes> {
+  async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     this.#touch(file.digest)
     try {
       return await this.#parts.store.open(file, scope)
@@ -100,7 +100,7 @@ export class RemoteBlobs implements Blobs {
     }
   }
 
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     this.#touch(file.digest)
     return this.#parts.store.ready?.(file, scope)
   }
@@ -125,7 +125,7 @@ export class RemoteBlobs implements Blobs {
     return this.#parts.store.leaves(stored)
   }
 
-  #again(record: RepositoryRecord, file: HeldFile, origin: Pick<RepositoryOrigin, 'fetch'>): Promise<Arrival> {
+  #again(record: RepositoryRecord, file: RecordedFile, origin: Pick<RepositoryOrigin, 'fetch'>): Promise<Arrival> {
     const running = this.#fetching.get(file.digest)
     if (running) return running
     const begun = this.#fetch(record, file, origin)
@@ -137,7 +137,7 @@ export class RemoteBlobs implements Blobs {
 
   async #fetch(
     record: RepositoryRecord,
-    { path, digest, size }: HeldFile,
+    { path, digest, size }: RecordedFile,
     origin: Pick<RepositoryOrigin, 'fetch'>,
   ): Promise<Arrival> {
     const recorded = await this.#parts.metadata.file(record.scope, path)

@@ -9,7 +9,7 @@ import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import { encodeReplaced, REPLACED_FILES, type ReplacedFile, readReplaced } from '../../../protocol/kinds/replaced.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Blobs, Metadata } from '../../../protocol/ports.js'
-import type { HeldFile, PromisedHashes, StoredBlob } from '../../../protocol/records/files.js'
+import type { PromisedHashes, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { lru } from '../../../protocol/runtime/lru.js'
@@ -69,14 +69,14 @@ export class ReplacedFiles {
   async compareLists(
     { scope }: RepositoryRecord,
     support: UpstreamIndexSupport,
-    files: readonly HeldFile[],
+    files: readonly RecordedFile[],
   ): Promise<void> {
-    const keyOf = ({ path }: HeldFile) => `${scope}\0${path}`
+    const keyOf = ({ path }: RecordedFile) => `${scope}\0${path}`
     const all = support.offers ? listsOfFiles(support.offers, files) : []
     const lists = all.filter((file) => this.#compared.get(keyOf(file)) !== file.digest)
     if (lists.length === 0) return
     const names = new Set<string>()
-    const digests = new Map<string, Pick<HeldFile, 'digest'>>()
+    const digests = new Map<string, Pick<RecordedFile, 'digest'>>()
     for await (const { package: name, path, digest } of this.#held(scope, '')) {
       names.add(name)
       digests.set(path, { digest })
@@ -95,7 +95,7 @@ export class ReplacedFiles {
   async *#offered(
     scope: string,
     { offers, merging }: UpstreamIndexSupport,
-    list: HeldFile,
+    list: RecordedFile,
     names: ReadonlySet<string>,
   ): AsyncGenerator<[string, PromisedHashes | undefined], void, undefined> {
     if (!offers) return
@@ -140,7 +140,7 @@ export class ReplacedFiles {
 
 /** Malformed sums say nothing, nor do those of a kind that was not computed for the file. */
 function contradiction(
-  { digest, hashes }: Pick<HeldFile, 'digest'> & Partial<Pick<HeldFile, 'hashes'>>,
+  { digest, hashes }: Pick<RecordedFile, 'digest'> & Partial<Pick<RecordedFile, 'hashes'>>,
   promised: PromisedHashes = {},
 ): ReplacedFile | undefined {
   const actual: Record<string, string | undefined> = { ...hashes, sha256: digest }

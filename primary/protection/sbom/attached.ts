@@ -12,7 +12,7 @@ import type { HttpRequest } from '../../../protocol/http/request.js'
 import { changePackage } from '../../../protocol/kinds/change-package.js'
 import type { Principal } from '../../../protocol/ports.js'
 import { clientOf } from '../../../protocol/reading/reader.js'
-import type { HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { PublishTarget } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
@@ -21,7 +21,7 @@ import { BILL_BYTES, readBill } from './uploaded.reader.js'
 
 export interface AttachedBill {
   kind: BillKind
-  file: HeldFile
+  file: RecordedFile
   /** The version that it is about. */
   subject: string
   /** The manifest that holds it; undefined: it is a file of the version. */

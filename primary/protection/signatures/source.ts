@@ -8,7 +8,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { SignatureSource } from '../../../protocol/format/signatures.js'
 import type { Blobs } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import type { PackageView } from '../../packages/admission/package-view.js'
@@ -35,7 +35,7 @@ export function signatureSource({ blobs, tables, origin }: SourceParts, request:
   const { scope } = repository
   const isRemote = repository.type === 'remote'
 
-  async function* bytes(file: HeldFile, range?: { start: number; end: number }): AsyncIterable<Uint8Array> {
+  async function* bytes(file: RecordedFile, range?: { start: number; end: number }): AsyncIterable<Uint8Array> {
     if (file.size > 0) yield* (await blobs.open(file, scope)).read(range)
   }
 

@@ -2,7 +2,7 @@
  * Signature policies as validators of the admission. A version without a good signature is refused if its signature had to come with it,
  * and held if one may still come. After each commit, the verdicts that it may have changed are stored, and their holds end.
  */
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { packageView } from '../../packages/admission/package-view.js'
@@ -76,7 +76,7 @@ function decision(candidate: AdmissionCandidate, { files }: SignatureVerdict, co
   return { verdict: comesLater && !bringsBad ? 'hold' : 'refuse', reason }
 }
 
-function hasDigest(files: readonly HeldFile[], sha256: string): boolean {
+function hasDigest(files: readonly RecordedFile[], sha256: string): boolean {
   return files.some(({ digest }) => digest === sha256)
 }
 

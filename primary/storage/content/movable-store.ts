@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/ports.js'
-import type { Digest, HashName, HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 
 export interface MoveOptions {
   /** Reads blobs that the new place has already, and replaces damaged ones. */
@@ -73,11 +73,11 @@ export class MovableStore implements ContentStore {
     await this.#store.probe?.()
   }
 
-  open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes> {
+  open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     return this.#store.open(file, scope)
   }
 
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     return this.#store.ready?.(file, scope)
   }
 

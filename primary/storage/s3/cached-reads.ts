@@ -8,7 +8,7 @@ import type { PartialBlob } from '../../../protocol/blobs/partial.js'
 import type { Cache } from '../../../protocol/cache/cache.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Bytes } from '../../../protocol/ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import { Download } from './download.js'
 import { partsOf } from './keys.js'
 import { PART_BYTES, type PartFiles } from './part-files.js'
@@ -47,7 +47,7 @@ export class CachedReads {
     await Promise.all([...this.#downloads.values()].map((download) => download.close()))
   }
 
-  async open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes> {
+  async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     const cached = await this.#cached(file, scope)
     if (cached) return cached
     const running = this.#opening.get(file.digest)
@@ -57,7 +57,7 @@ export class CachedReads {
     return opening
   }
 
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     return this.#parts.cache.ready(file, scope)
   }
 
@@ -195,7 +195,7 @@ export class CachedReads {
   }
 
   /** A blob that was damaged beyond repair has left the cache and is fetched again. */
-  async #cached(file: HeldFile | StoredBlob, scope: string): Promise<Bytes | undefined> {
+  async #cached(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes | undefined> {
     try {
       return await this.#parts.cache.open(file, scope)
     } catch (error) {

@@ -11,7 +11,7 @@ import { absent } from '../../../protocol/blobs/trees.js'
 import type { Cache } from '../../../protocol/cache/cache.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/ports.js'
-import type { Digest, HeldFile, StoredBlob } from '../../../protocol/records/files.js'
+import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import { BlobTable } from './blob-table.js'
 import type { S3Bucket } from './bucket.js'
@@ -118,11 +118,11 @@ export class BucketBlobs implements ContentStore {
     await this.#bucket.text(OWNER)
   }
 
-  async open(file: HeldFile | StoredBlob, scope: string): Promise<Bytes> {
+  async open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes> {
     return this.#reads.open(file, scope)
   }
 
-  ready(file: HeldFile | StoredBlob, scope: string): Bytes | undefined {
+  ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     return this.#reads.ready(file, scope)
   }
 

@@ -2,9 +2,9 @@
 import type pg from 'pg'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
-import type { Digest, HeldFile } from '../../../protocol/records/files.js'
+import type { Digest, RecordedFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { heldFiles } from '../../../protocol/retention.js'
+import { recordedFiles } from '../../../protocol/retention.js'
 
 export interface FreedBytesParts {
   pool: Pick<pg.Pool, 'query'>
@@ -19,12 +19,12 @@ export async function freedBytes(
   scope: string,
   steps: readonly Step[],
 ): Promise<Map<Step, number>> {
-  const files = new Map<Step, HeldFile[]>()
+  const files = new Map<Step, RecordedFile[]>()
   await Promise.all(
     steps.map(async (step) => {
       if (step.kind !== 'remove') return
       const version = await parts.metadata.version(scope, step.package, step.version)
-      files.set(step, version ? heldFiles(version) : [])
+      files.set(step, version ? recordedFiles(version) : [])
     }),
   )
   const going = new Map<Digest, number>()

@@ -10,7 +10,7 @@ import { parseLongJson } from '../../../formats/text/json.js'
 import { longJson } from '../../../formats/text/long-json.js'
 import { parseAnswer } from '../../../formats/text/upstream-answer.js'
 import { entryBytes } from '../../../primary/packages/index-sets/list-text.js'
-import type { HeldFile } from '../../../protocol/records/files.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { pausesOf } from '../../support/pauses.js'
@@ -91,7 +91,7 @@ it('large answers of upstreams are parsed one after another, and small ones do n
 })
 
 it("a chart's entry in index.yaml is read and written with a pause for each version", async () => {
-  const files = [{ path: 'a.tgz' } as HeldFile]
+  const files = [{ path: 'a.tgz' } as RecordedFile]
   const versions = Array.from({ length: 10 }, (_, first) => {
     const chart = { name: 'a', version: `1.0.${first}` }
     const meta = JSON.stringify({ chart, url: 'oci://charts.test/a' })
