@@ -55,7 +55,10 @@ export async function accountView(
     () => false,
   )
   return {
-    ...{ visitor, failed, nowMs: nowMs(), hasNewPassword: query === CHANGED },
+    visitor,
+    failed,
+    nowMs: nowMs(),
+    hasNewPassword: query === CHANGED,
     links: navigationOf({ gate }, visitor).find(({ isOwn }) => isOwn)?.links ?? [],
     notice: noticeIn(new URLSearchParams(query), visitor),
     sessions: await console.sessions(name),

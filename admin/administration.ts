@@ -180,7 +180,12 @@ async function handleForm(
   const question = page.needsFreshLogin?.includes(name) && (await questionBefore(form, { console, request, visitor }))
   if (question) return question
   return change({
-    ...{ rest, form, file, params, visitor, of: form.get('of') ?? '' },
+    rest,
+    form,
+    file,
+    params,
+    visitor,
+    of: form.get('of') ?? '',
     chosen: (work) => doEach(form.getAll('of'), work),
   })
 }
@@ -237,7 +242,11 @@ async function renderPage(
   const audits = isLoggedIn && source.gate.mayAudit(visitor.principal)
   try {
     const shown = await page.show({
-      ...{ ...context, visitor, forms, audits, site: siteUrl(request) },
+      ...context,
+      visitor,
+      forms,
+      audits,
+      site: siteUrl(request),
       client: clientOf(request, visitor.principal),
       manages: (key) => {
         const project = source.metadata.access('project', key)
@@ -257,7 +266,12 @@ async function renderPage(
     if ('download' in shown) return shown.download
     const isWaiting = isLoggedIn && page.tab !== undefined && (await hasHeldVersions(source, context))
     const { title, head, content } = headed(shown, {
-      ...{ page, params, areas, path: request.path, query: context.query, isRefused: forms.wasRefused('create') },
+      page,
+      params,
+      areas,
+      path: request.path,
+      query: context.query,
+      isRefused: forms.wasRefused('create'),
       formatOf: context.formatOf,
       // Auditors see how everything works.
       standingIn: (key) => ({

@@ -56,7 +56,9 @@ export async function openReadingSite(source: ReadingSiteSource): Promise<Readin
     const nobody = { principal: source.gate.anonymous, session: undefined }
     const content = html`<h1>${title}</h1>${problemAlert(`${error.message}.`)}${hint}`
     return repliesFor(request, nobody).page({
-      ...{ title, content, status: statusOf(error) },
+      title,
+      content,
+      status: statusOf(error),
       headers: errorHeaders(error),
     })
   }

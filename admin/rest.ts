@@ -102,7 +102,16 @@ export async function relay(
   const { id, headers, length, body, signal, remote, origin, prefix } = request
   const kept = ['origin', 'sec-fetch-site', 'user-agent', 'content-type']
   const inner = {
-    ...{ id, method, path, query: queryOf(query), length, body, signal, remote, origin, prefix },
+    id,
+    method,
+    path,
+    query: queryOf(query),
+    length,
+    body,
+    signal,
+    remote,
+    origin,
+    prefix,
     headers: new Map([...headers].filter(([name]) => kept.includes(name))),
   }
   const reply = await rest(inner, principal)

@@ -121,7 +121,13 @@ async function compose(
 
   // Validators and reviews, which stand between new versions and the ledger.
   const admission = new Admission({
-    ...{ metadata: state, rows: storage.rows, ledger: builds.ledger, blobs, formats, now, ending: life.ending },
+    metadata: state,
+    rows: storage.rows,
+    ledger: builds.ledger,
+    blobs,
+    formats,
+    now,
+    ending: life.ending,
     onError: (error) => log.warn(errorFields(error), 'a repository was not prepared for its validators'),
   })
 
@@ -159,18 +165,44 @@ async function compose(
 
   // Sources of advisories, and the versions that they affect.
   const advisories = await openAdvisories(settings, {
-    ...{ known: knownAdvisories, storage, upstreams, repositories, jobs, now, life },
+    known: knownAdvisories,
+    storage,
+    upstreams,
+    repositories,
+    jobs,
+    now,
+    life,
   })
 
   // Imports from other registries.
   const imports = openImports({
-    ...{ settings, pool, sealingKey: storage.sealingKey, metadata: state, blobs, ledger, formats, repositories },
-    ...{ credentials: upstreams.credentials, access, outside, jobs, log, nowMs: Date.now },
+    settings,
+    pool,
+    sealingKey: storage.sealingKey,
+    metadata: state,
+    blobs,
+    ledger,
+    formats,
+    repositories,
+    credentials: upstreams.credentials,
+    access,
+    outside,
+    jobs,
+    log,
+    nowMs: Date.now,
   })
 
   // Receivers of events.
   const webhooks = openWebhooks(settings, {
-    ...{ storage, access, repositories, outside, jobs, backups, expiring, log, life },
+    storage,
+    access,
+    repositories,
+    outside,
+    jobs,
+    backups,
+    expiring,
+    log,
+    life,
   })
   const subscriptions = await openMessages(settings, { storage, access, outside, log, life })
   const plugins = await openPlugins({ storage, repositories, jobs, outside, log, life })

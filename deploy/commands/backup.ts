@@ -99,7 +99,11 @@ async function create(
       const { keys, blobs: hasBlobs } = flags
       const made = await withDatabase(settings, (database) =>
         addBackup(vault, {
-          ...{ settings, database, version: programVersion(), isFull: flags.full === true, reason: 'request' },
+          settings,
+          database,
+          version: programVersion(),
+          isFull: flags.full === true,
+          reason: 'request',
           without: [...(keys ? [] : ['keys' as const]), ...(hasBlobs ? [] : ['blobs' as const])],
           ...(own && { sealing: publicHalves(own).sealing }),
           now: () => new Date(),

@@ -55,7 +55,12 @@ export async function restore(
     const claimed = empty ?? (await claim(settings.data, 'primary'))
     try {
       const report = await restoreFromVault(settings, {
-        ...{ vault, backup, target, recovery, opener, isInPlace: flags.inPlace === true },
+        vault,
+        backup,
+        target,
+        recovery,
+        opener,
+        isInPlace: flags.inPlace === true,
         keys: flags.keys === undefined ? undefined : resolve(terminal.folder, flags.keys),
         migrations: join(packageRoot(), 'migrations'),
         begin: async () => empty?.begin(),
@@ -84,7 +89,11 @@ async function backUpFirst(
   const { addBackup } = await import('../../primary/backups/create.js')
   try {
     const { id } = await addBackup(vault, {
-      ...{ settings, database, version: programVersion(), isFull: false, reason: 'restore' },
+      settings,
+      database,
+      version: programVersion(),
+      isFull: false,
+      reason: 'restore',
       sealing: publicHalves(opener).sealing,
       now: () => new Date(),
       onProgress: () => undefined,

@@ -65,14 +65,22 @@ function metadataOf(manifest: TomlTable, registries: ReadonlyMap<string, string>
         features: textsAt(table, 'features'),
         optional: table.get('optional') === true,
         default_features: (table.get('default-features') ?? table.get('default_features')) !== false,
-        ...{ target, kind, registry: registryOf(name, table) },
+        target,
+        kind,
+        registry: registryOf(name, table),
       }
     }),
     features: Object.fromEntries([...tableAt(manifest, 'features')].map(([name, values]) => [name, stringsIn(values)])),
-    ...{ authors: textsAt(about, 'authors'), keywords: textsAt(about, 'keywords') },
-    ...{ categories: textsAt(about, 'categories'), description: text('description'), license: text('license') },
-    ...{ documentation: text('documentation'), homepage: text('homepage'), repository: text('repository') },
-    ...{ links: text('links'), rust_version: text('rust-version') },
+    authors: textsAt(about, 'authors'),
+    keywords: textsAt(about, 'keywords'),
+    categories: textsAt(about, 'categories'),
+    description: text('description'),
+    license: text('license'),
+    documentation: text('documentation'),
+    homepage: text('homepage'),
+    repository: text('repository'),
+    links: text('links'),
+    rust_version: text('rust-version'),
   }
 }
 

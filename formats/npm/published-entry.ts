@@ -25,7 +25,11 @@ export function entryFor(published: JsonObject, inspected: Inspected): JsonObjec
   const hasFolderOfCommands = isObject(manifest.directories) && manifest.bin === undefined
   const entry: JsonObject = {
     ...published,
-    ...{ peerDependenciesMeta, engines, os, cpu, libc },
+    peerDependenciesMeta,
+    engines,
+    os,
+    cpu,
+    libc,
     dependencies: objectOf(dependenciesOf(manifest)),
     optionalDependencies: objectOf(optionalDependenciesOf(manifest)),
     peerDependencies: objectOf(peerDependenciesOf(manifest)),

@@ -96,7 +96,13 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
     const { added, absent, damaged } = blobs
     const leftOut = (base?.blobs.leftOut ?? 0) - retried.length + blobs.leftOut.length
     const id = await vault.add({
-      ...{ layout: 2, cairn, fleet, at, reason, ...database, keys: keys.digest },
+      layout: 2,
+      cairn,
+      fleet,
+      at,
+      reason,
+      ...database,
+      keys: keys.digest,
       blobs: {
         count: before.count + (base ? blobs.added : blobs.count),
         bytes: before.bytes + (base ? blobs.addedBytes : blobs.bytes),

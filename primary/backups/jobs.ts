@@ -142,7 +142,10 @@ export function defineVaultJobs(
       run: ({ full }, job) =>
         watch.use(async (vault, { keep }) => {
           const { damaged, lost, ...report } = await addBackup(vault, {
-            ...{ settings, database: urlOf(storage.pool), version, isFull: full },
+            settings,
+            database: urlOf(storage.pool),
+            version,
+            isFull: full,
             reason: job.by === 'schedule' ? 'schedule' : 'request',
             now: () => new Date(nowMs()),
             signal: job.signal,

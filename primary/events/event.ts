@@ -56,7 +56,13 @@ export function hashedId(text: string): string {
 /** `source`: URI of this registry. */
 export function cloudEvent({ id, type, time, subject, data }: RegistryEvent, source: string): string {
   return JSON.stringify({
-    ...{ specversion: '1.0', id, source, type, subject, time },
-    ...{ datacontenttype: 'application/json', data },
+    specversion: '1.0',
+    id,
+    source,
+    type,
+    subject,
+    time,
+    datacontenttype: 'application/json',
+    data,
   })
 }

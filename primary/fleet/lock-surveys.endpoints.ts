@@ -57,7 +57,10 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
         const sent = { ...query, format: repository.format, withFiles: true }
         const { locked, elsewhere, unchecked } = await readLockFile(request.body, sent, clientOf(request, principal))
         const question = {
-          ...{ repository: repository.key, user: principal.name, locked, isFetching: false },
+          repository: repository.key,
+          user: principal.name,
+          locked,
+          isFetching: false,
           ...(query.platform === undefined ? {} : { platform: query.platform }),
         }
         if (JSON.stringify(question).length > MAX_QUESTION)

@@ -63,7 +63,10 @@ function placesOf(members: readonly NodeView[]): Place[] {
         place,
         region: there.find(({ heartbeat }) => heartbeat?.region)?.heartbeat?.region ?? null,
         nodes: there.map(({ id, name, state, heartbeat }) => ({
-          ...{ id, name: name || id, status: state, is_hub: heartbeat?.hub === true },
+          id,
+          name: name || id,
+          status: state,
+          is_hub: heartbeat?.hub === true,
         })),
         online: online.length,
         lag: online.length === 0 ? null : Math.max(...online.map(({ lag }) => lag ?? 0)),

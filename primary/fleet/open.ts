@@ -142,7 +142,10 @@ export async function openFleet(
     nowMs: Date.now,
   })
   const copies: WhereaboutsOptions = {
-    ...{ pool, holdings, has: (digest) => blobs.has(digest), keyOf: (scope) => state.scope(scope)?.key },
+    pool,
+    holdings,
+    has: (digest) => blobs.has(digest),
+    keyOf: (scope) => state.scope(scope)?.key,
   }
   return {
     nodes,

@@ -47,7 +47,10 @@ export function overviewEndpoint(parts: OverviewParts): ApiEndpoint {
         return overviewRepository.parse({ ...known, ...snippetOf(record, formats, origin) })
       })
       return {
-        ...{ version, fleet, changes: metadata.head.number, started_at: new Date(startedAtMs).toISOString() },
+        version,
+        fleet,
+        changes: metadata.head.number,
+        started_at: new Date(startedAtMs).toISOString(),
         nodes:
           members
             ?.filter(({ state }) => state !== 'revoked' && state !== 'key')

@@ -32,7 +32,10 @@ export async function* surveyLocks(
   if (!lock) throw new RegistryError('invalid', `There are no lock files of the format ${record.format}`)
   const repository = open(record, { name, user: metadata.access('user', name), token: undefined })
   const context = {
-    ...{ lock, blobs, signal, platform: platform === undefined ? undefined : parsePlatform(platform) },
+    lock,
+    blobs,
+    signal,
+    platform: platform === undefined ? undefined : parsePlatform(platform),
     repository: isFetching ? repository : repository.held(),
   }
   const report: LockReport = { done: 0, held: 0, fetchedBytes: 0, missing: [], isComplete: false }

@@ -200,7 +200,13 @@ function grantOf({ who, not, does, where, below = '' }: Sentence, index: number,
 async function issue(fleet: MemoryFleet, of: string, more: Partial<TokenRecord> = {}) {
   const { value, id, hash } = newToken()
   const record: TokenRecord = {
-    ...{ id, hash, name: 'matrix', user: of, scopes: ['*'], createdAt: fleet.now(), use: 'api' },
+    id,
+    hash,
+    name: 'matrix',
+    user: of,
+    scopes: ['*'],
+    createdAt: fleet.now(),
+    use: 'api',
     ...more,
   }
   await fleet.configure([{ kind: 'access', subject: 'token', id, record }])

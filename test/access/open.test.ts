@@ -86,7 +86,11 @@ describe('what is shown without a repository', () => {
   it("on the console's pages is what the visitor sees", async () => {
     const site = await openConsoleSite(
       over({
-        ...{ metadata: fleet.ledger.state, gate: fleet.gate, formats, nowMs: () => 0, secure: false },
+        metadata: fleet.ledger.state,
+        gate: fleet.gate,
+        formats,
+        nowMs: () => 0,
+        secure: false,
         rest: listRest({ metadata: fleet.ledger.state, gate: fleet.gate, formats }),
         console: over({ providerLogin: () => undefined, providers: () => [] }),
       }) as ConsoleSiteSource,

@@ -22,7 +22,9 @@ const NAME = 'absent'
 const ALL: Action[] = ['read', 'write', 'delete']
 const IMAGE = 'application/vnd.oci.image.manifest.v1+json'
 const EMPTY_IMAGE = JSON.stringify({
-  ...{ schemaVersion: 2, mediaType: IMAGE, layers: [] },
+  schemaVersion: 2,
+  mediaType: IMAGE,
+  layers: [],
   config: { mediaType: 'application/x-other', digest: digestOf(layerOf(NAME)), size: layerOf(NAME).length },
 })
 
@@ -51,7 +53,10 @@ for (const format of formats)
     const stored = async (key: string) =>
       (await fleet.ledger.state.files(`scope-of-${key}`, { limit: 100 })).filter(({ path }) => path.includes(NAME))
     const deny = (path: string, denied: Action[]): Partial<GrantRecord> => ({
-      ...{ path, effect: 'deny', actions: [], denied },
+      path,
+      effect: 'deny',
+      actions: [],
+      denied,
       ...(path.endsWith('/') ? {} : { exact: true }),
     })
 

@@ -175,7 +175,12 @@ const EMPTY = new Set([
 export function requestsFor(format: Format): Asked[] {
   const { match } = compileRoutes(format.routes)
   const file: Asked = {
-    ...{ name: `${format.name} GET a file`, method: 'GET', need: 'read', body: undefined, writes: false, empty: false },
+    name: `${format.name} GET a file`,
+    method: 'GET',
+    need: 'read',
+    body: undefined,
+    writes: false,
+    empty: false,
     path: (flower) => pathOfFile(format, flower),
     subject: (flower) => below(format.name, flower),
   }

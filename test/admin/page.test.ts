@@ -178,17 +178,28 @@ const NOW = Date.parse('2026-03-01T12:00:00Z')
 
 function node(text: string, url: string | null = null): NonNullable<Overview['nodes']>[number] {
   return {
-    ...{ name: text, status: 'offline', url, version: text, lag: 7 },
+    name: text,
+    status: 'offline',
+    url,
+    version: text,
+    lag: 7,
     last_heartbeat: new Date(NOW - 125_000).toISOString(),
-    ...{ cache_used_bytes: 1024, cache_limit_bytes: 2048 },
+    cache_used_bytes: 1024,
+    cache_limit_bytes: 2048,
   }
 }
 
 /** The part of the page that changes, from REST that knows the overview alone. */
 async function figures(overview: Partial<Overview>, text = 'x'): Promise<string> {
   const known: Overview = {
-    ...{ version: text, fleet: text, changes: 12, started_at: new Date(NOW - 5000).toISOString() },
-    ...{ nodes: [node(text)], repositories: [], more_repositories: 0, ...overview },
+    version: text,
+    fleet: text,
+    changes: 12,
+    started_at: new Date(NOW - 5000).toISOString(),
+    nodes: [node(text)],
+    repositories: [],
+    more_repositories: 0,
+    ...overview,
   }
   const refuse = () => Promise.reject(new RegistryError('forbidden', 'Not here'))
   const get = async <T>(path: string, schema: z.ZodType<T>) =>

@@ -16,7 +16,11 @@ it('a node lists packages of which it knows only the name', async (t) => {
   await fleet.catalogue.texts.replace(scope, new Map([['left-pad', writeEntry(unknownEntry('left-pad'))]]))
   const { api, gate } = apisOver(fleet).node
   const site = await openReadingSite({
-    ...{ rest: api, gate, metadata: fleet.ledger.state, formats, nowMs: () => 0 },
+    rest: api,
+    gate,
+    metadata: fleet.ledger.state,
+    formats,
+    nowMs: () => 0,
     node: () => ({ name: 'office', ageMs: 0 }),
     authenticate: () => gate.anonymous,
   })

@@ -25,7 +25,12 @@ for (const httpEngine of ['node', 'uws'] as const)
 
     const create = (key: string, description = '') =>
       fleet.api('POST', '/api/v1/repositories', {
-        ...{ key, name: key, format: 'npm', repo_type: 'local', is_public: true, description },
+        key,
+        name: key,
+        format: 'npm',
+        repo_type: 'local',
+        is_public: true,
+        description,
       })
     const link = (page: Page, name: string) => page.locator('main').getByRole('link', { name, exact: true })
 

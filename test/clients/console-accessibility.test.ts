@@ -60,7 +60,11 @@ describe('every page of the console', missing(CHROMIUM), () => {
     await api('POST', '/api/v1/edge-nodes', { name: 'shed' })
     await api('POST', '/api/v1/repositories', { key: 'web', name: 'web', format: 'npm', repo_type: 'local' })
     await api('POST', '/api/v1/repositories', {
-      ...{ key: 'world', name: 'world', format: 'npm', repo_type: 'remote', upstream_url: 'https://registry.example/' },
+      key: 'world',
+      name: 'world',
+      format: 'npm',
+      repo_type: 'remote',
+      upstream_url: 'https://registry.example/',
     })
     for (const version of ['1.0.0', '1.1.0'])
       await api('PUT', '/repository/web/gate', publishDocument({ name: 'gate', version, license: 'MIT' }))
@@ -72,7 +76,10 @@ describe('every page of the console', missing(CHROMIUM), () => {
     await api('POST', '/api/v1/releases', { name: 'gate-1', versions: ['web/gate@1.0.0'] })
     const gate = { repository: 'web', package: 'gate' }
     await api('POST', '/api/v1/builds', {
-      ...{ name: 'garden/gate', number: '1', url: 'https://ci.example/garden/gate/runs/1', commit: 'c0ffee'.repeat(7) },
+      name: 'garden/gate',
+      number: '1',
+      url: 'https://ci.example/garden/gate/runs/1',
+      commit: 'c0ffee'.repeat(7),
       inputs: [{ ...gate, version: '1.0.0' }],
       outputs: [{ ...gate, version: '1.1.0' }],
     })

@@ -102,7 +102,9 @@ for (const helm of HELMS)
       assert.ok(Math.abs(packedAt.getTime() - (await stat(archive)).mtimeMs) < 60_000)
       await utimes(archive, packedAt, packedAt)
       const output = await succeeds(helm, ['push', archive, oci('charts'), '--plain-http'], {
-        ...{ cwd: home, home, variables: { TZ: 'UTC' } },
+        cwd: home,
+        home,
+        variables: { TZ: 'UTC' },
       })
       const pushed = await fetch(`${url('charts')}/v2/same/manifests/1.0.0`)
       assert.equal(pushed.headers.get('docker-content-digest'), manifest.headers.get('docker-content-digest'), output)

@@ -24,8 +24,13 @@ describe('sign-on with Keycloak', { skip: KEYCLOAK === '' && 'CAIRN_TEST_KEYCLOA
     await keycloak('', { realm, enabled: true })
     await keycloak(`/${realm}/groups`, { name: 'größe' })
     await keycloak(`/${realm}/users`, {
-      ...{ username: 'ann', email: 'ann@corp.test', firstName: 'Ann', lastName: 'Smith', enabled: true },
-      ...{ groups: ['größe'], credentials: [{ type: 'password', value: PASSWORD }] },
+      username: 'ann',
+      email: 'ann@corp.test',
+      firstName: 'Ann',
+      lastName: 'Smith',
+      enabled: true,
+      groups: ['größe'],
+      credentials: [{ type: 'password', value: PASSWORD }],
     })
   })
   after(async () => {
@@ -43,11 +48,15 @@ describe('sign-on with Keycloak', { skip: KEYCLOAK === '' && 'CAIRN_TEST_KEYCLOA
 
   it('OpenID Connect tells the groups, notices a wrong secret, and logs out without a question', async () => {
     await keycloak(`/${realm}/clients`, {
-      ...{ clientId: 'cairn', secret: SECRET, redirectUris: [`${base}/kc/callback`] },
+      clientId: 'cairn',
+      secret: SECRET,
+      redirectUris: [`${base}/kc/callback`],
       attributes: { 'post.logout.redirect.uris': base },
       protocolMappers: [
         {
-          ...{ name: 'groups', protocol: 'openid-connect', protocolMapper: 'oidc-group-membership-mapper' },
+          name: 'groups',
+          protocol: 'openid-connect',
+          protocolMapper: 'oidc-group-membership-mapper',
           config: { 'claim.name': 'groups', 'full.path': 'false', 'id.token.claim': 'true' },
         },
       ],

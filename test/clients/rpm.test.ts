@@ -70,7 +70,12 @@ describe('dnf', { skip: skip ?? false }, () => {
       await fleet.api('POST', '/api/v1/repositories', { key, name: key, format: 'rpm', repo_type: 'local', is_public })
     const members = Object.keys(REPOSITORIES)
     await fleet.api('POST', '/api/v1/repositories', {
-      ...{ key: 'all', name: 'all', format: 'rpm', repo_type: 'virtual', is_public: false, members },
+      key: 'all',
+      name: 'all',
+      format: 'rpm',
+      repo_type: 'virtual',
+      is_public: false,
+      members,
     })
     for (const key of [...Object.keys(REPOSITORIES), 'all'] as Key[])
       await until(async () => (await repomd(0, key)).startsWith('<?xml'))

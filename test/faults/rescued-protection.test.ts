@@ -73,7 +73,11 @@ describe('a registry with advisories, held versions, snapshots and retention rul
   }
   const remote = (key: string) =>
     api('POST', 'repositories', {
-      ...{ key, format: 'npm', is_public: true, repo_type: 'remote', upstream_url: `${upstream.url}${key}/` },
+      key,
+      format: 'npm',
+      is_public: true,
+      repo_type: 'remote',
+      upstream_url: `${upstream.url}${key}/`,
     })
 
   before(async () => {

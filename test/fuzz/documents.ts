@@ -61,14 +61,12 @@ const CARGO_TOML = manifestOf(
   `authors = ["A"]\n[features]\na = ["moss/b"]\n[dependencies.moss]\nversion = "1"\noptional = true\n[target."cfg(unix)".dev-dependencies]\nfern = "2"`,
 )
 const CRATE = {
-  ...{
-    name: 'leaf',
-    vers: '1.0.0',
-    features: { a: ['dep:moss'] },
-    authors: ['A'],
-    license: 'MIT',
-    rust_version: '1.70',
-  },
+  name: 'leaf',
+  vers: '1.0.0',
+  features: { a: ['dep:moss'] },
+  authors: ['A'],
+  license: 'MIT',
+  rust_version: '1.70',
   deps: [
     { name: 'moss', version_req: '^1.2, <2', features: [], optional: true, default_features: true, kind: 'normal' },
   ],

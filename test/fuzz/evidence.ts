@@ -22,7 +22,11 @@ const base64 = (content: string | Buffer): string => Buffer.from(content).toStri
 const CYCLONEDX = { bomFormat: 'CycloneDX', specVersion: '1.5', components: [{ name: 'leaf', version: '1' }] }
 const SPDX = { spdxVersion: 'SPDX-2.3', SPDXID: 'SPDXRef-DOCUMENT', packages: [{ name: 'leaf' }] }
 const BUILD_INFO = {
-  ...{ name: 'shop', number: 7, started: '2026-01-01T00:00:00.000+0000', durationMillis: 5, agent: { name: 'ci' } },
+  name: 'shop',
+  number: 7,
+  started: '2026-01-01T00:00:00.000+0000',
+  durationMillis: 5,
+  agent: { name: 'ci' },
   vcs: [{ url: 'https://git.example/shop', revision: 'abc', branch: 'main' }],
   modules: [{ artifacts: [{ path: 'a/b.jar', sha1: SUM.slice(24) }], dependencies: [{ sha256: SUM }] }],
 }
@@ -63,8 +67,13 @@ const JWS = JSON.stringify({ ...JSON.parse(await jwsEnvelope(NOTARY, `sha256:${S
 
 const SAML = { issuer: 'idp', audience: 'cairn', recipient: 'https://cairn.example/acs', nowMs: Date.UTC(2026, 0) }
 const RESPONSE = responseOf({
-  ...{ ...SAML, destination: SAML.recipient, inResponseTo: '_1', issuedMs: SAML.nowMs, id: '_2' },
-  ...{ nameId: 'ann', attributes: { groups: ['a', 'b'] } },
+  ...SAML,
+  destination: SAML.recipient,
+  inResponseTo: '_1',
+  issuedMs: SAML.nowMs,
+  id: '_2',
+  nameId: 'ann',
+  attributes: { groups: ['a', 'b'] },
 }).replace(/ ID="[^"]*"/, ' ID="_3"')
 
 async function readAssertion(input: Buffer): Promise<unknown> {

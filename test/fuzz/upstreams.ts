@@ -57,17 +57,26 @@ function listing(format: string, name: string, ...samples: (string | object)[]):
 }
 
 const NPM = {
-  ...{ name: 'leaf', version: '1.0.0', description: 'd', license: { type: 'MIT' }, keywords: ['a'], deprecated: 'old' },
-  ...{
-    author: { name: 'A' },
-    repository: { url: 'git+https://git.test/a' },
-    dependencies: { moss: '^1' },
-    scripts: { install: 'a' },
-  },
+  name: 'leaf',
+  version: '1.0.0',
+  description: 'd',
+  license: { type: 'MIT' },
+  keywords: ['a'],
+  deprecated: 'old',
+  author: { name: 'A' },
+  repository: { url: 'git+https://git.test/a' },
+  dependencies: { moss: '^1' },
+  scripts: { install: 'a' },
   dist: { tarball: `${BASE}leaf/-/leaf-1.0.0.tgz`, shasum: SUM.slice(24), integrity: `sha512-${'A'.repeat(86)}==` },
 }
 const NUGET = {
-  ...{ id: 'Leaf', version: '1.0.0', published: AT, listed: true, authors: 'A', tags: ['a'], licenseExpression: 'MIT' },
+  id: 'Leaf',
+  version: '1.0.0',
+  published: AT,
+  listed: true,
+  authors: 'A',
+  tags: ['a'],
+  licenseExpression: 'MIT',
   dependencyGroups: [{ targetFramework: 'net8.0', dependencies: [{ id: 'Moss', range: '[1.0.0, )' }] }],
   deprecation: { reasons: ['Legacy'], alternatePackage: { id: 'Fern' } },
 }
@@ -94,15 +103,13 @@ const RPM_ENTRY = `<package type="rpm"><name>leaf</name><arch>noarch</arch><vers
 <checksum type="sha256">${SUM}</checksum><time file="1700000000"/><location href="leaf.rpm"/><format><rpm:license>MIT</rpm:license>
 <rpm:requires><rpm:entry name="moss" flags="GE" ver="1"/></rpm:requires><file>/a</file></format></package>`
 const OSV = {
-  ...{
-    id: 'TEST-1',
-    schema_version: '1.6.0',
-    modified: AT,
-    published: AT,
-    aliases: ['CVE-2026-1'],
-    summary: 's',
-    details: 'd',
-  },
+  id: 'TEST-1',
+  schema_version: '1.6.0',
+  modified: AT,
+  published: AT,
+  aliases: ['CVE-2026-1'],
+  summary: 's',
+  details: 'd',
   severity: [{ type: 'CVSS_V3', score: 'CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H' }],
   references: [{ type: 'ADVISORY', url: `${BASE}a` }],
   database_specific: { severity: 'HIGH' },

@@ -101,8 +101,13 @@ describe('a gossip message', () => {
     const { privateKey, publicKey } = generateKeyPairSync('ed25519')
     const key = rawPublicKey(publicKey)
     const member: NodeRecord = {
-      ...{ id: 'n1', name: 'n1', peer: peerIdOf(key), publicKey: Buffer.from(key).toString('base64url') },
-      ...{ repositories: ['*'], revoked: false, createdAt: record.createdAt },
+      id: 'n1',
+      name: 'n1',
+      peer: peerIdOf(key),
+      publicKey: Buffer.from(key).toString('base64url'),
+      repositories: ['*'],
+      revoked: false,
+      createdAt: record.createdAt,
     }
     await ledger.commit({
       scope: FLEET,

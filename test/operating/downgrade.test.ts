@@ -35,7 +35,10 @@ describe('a downgrade', () => {
   const startNext = () => startPrimary(settings, { root: next, version: 'next' })
   const back = (recovery?: RecoveryKey) =>
     downgrade(settings, {
-      ...{ migrations: join(next, 'migrations'), recovery, isDryRun: false, shareKeys: undefined },
+      migrations: join(next, 'migrations'),
+      recovery,
+      isDryRun: false,
+      shareKeys: undefined,
       onEpoch: async () => undefined,
       now: () => new Date().toISOString(),
     })

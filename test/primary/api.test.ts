@@ -788,7 +788,10 @@ async function build({ pool }: TestDatabase) {
       metadata: state,
       keys,
     }),
-    ...{ version: '0.1.0', fleet: 'f', startedAtMs: 0, isOpen: true },
+    version: '0.1.0',
+    fleet: 'f',
+    startedAtMs: 0,
+    isOpen: true,
     nowMs: () => Date.now() + clock.ahead,
   } satisfies Parameters<typeof primaryApi>[0]
   const api = primaryApi(options)

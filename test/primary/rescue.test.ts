@@ -191,8 +191,12 @@ describe('rescuing a primary', () => {
   it('retention counts every file as downloaded at the time of a rescue, which loses the counts', async () => {
     const { items, note } = log.batch()
     const uses = new Uses({
-      ...{ pool: database.pool, metadata: { repositories: () => [] }, downloads: { flush: async () => undefined } },
-      ...{ nodes: async () => [], members: () => [], nowMs: Date.now },
+      pool: database.pool,
+      metadata: { repositories: () => [] },
+      downloads: { flush: async () => undefined },
+      nodes: async () => [],
+      members: () => [],
+      nowMs: Date.now,
     })
     assert.equal((await uses.lastDownloads(record, ['one'])).size, 0)
     const beforeMs = Date.now()

@@ -7,8 +7,16 @@ import { Syslog } from '../../primary/people/accounts/syslog.js'
 import { until } from '../support/fleet.js'
 
 const row = (id: number, outcome = 'ok') => ({
-  ...{ id, at: '2026-01-01T00:00:00.000Z', who: 'ann', action: 'users.create', subject: '/ü', outcome },
-  ...{ requestId: 'r', remote: '192.0.2.1', detail: { n: 1 }, hash: 'ab' },
+  id,
+  at: '2026-01-01T00:00:00.000Z',
+  who: 'ann',
+  action: 'users.create',
+  subject: '/ü',
+  outcome,
+  requestId: 'r',
+  remote: '192.0.2.1',
+  detail: { n: 1 },
+  hash: 'ab',
 })
 const HEAD = /^<(\d+)>1 2026-01-01T00:00:00\.000Z \S+ cairn \d+ users\.create - (\{.*\})$/
 

@@ -247,7 +247,10 @@ describe('webhooks', () => {
     const types: WebhookSettings['types'] = ['version.published']
     await webhooks.create({ name: 'ci', url: receiver.url, isEnabled: true, types, mayBlock: false })
     await webhooks.create({
-      ...{ name: 'watch', url: `${receiver.url}/watch`, isEnabled: true, mayBlock: false },
+      name: 'watch',
+      url: `${receiver.url}/watch`,
+      isEnabled: true,
+      mayBlock: false,
       types: ['webhook.paused'],
     })
     await publish('gone', '1.0.0')
@@ -418,7 +421,11 @@ describe('webhooks', () => {
     const { webhooks } = await open()
     await webhooks.create({ name: 'pager', url: receiver.url, isEnabled: true, ...ALL })
     const due = ['Token CI – Produktion', 'Token Köln', 'Token \r\nwebhook-id: 1', 'Token \0'].map((credential) => ({
-      ...{ credential, of: 'robot', from: undefined, until: '2026-03-09T00:00:00.000Z', state: 'due' as const },
+      credential,
+      of: 'robot',
+      from: undefined,
+      until: '2026-03-09T00:00:00.000Z',
+      state: 'due' as const,
     }))
     const stored = `credential.robot.${due[0]?.credential}.${due[0]?.until}`
     await webhooks.report({ id: stored, type: 'credential.expiring', subject: 'robot', data: {} })

@@ -328,7 +328,10 @@ describe('build records', () => {
     const inputs = ['a', 'b'].map((name) => ({ ...input(name), path: null, digest: null }))
     const add = (number: string, key = 'step') =>
       table.add(headOf({ user, token: undefined }, { name: 'old', number }), {
-        ...{ step: { key }, inputs, outputs: [], leftOut: 0 },
+        step: { key },
+        inputs,
+        outputs: [],
+        leftOut: 0,
       })
     for (const number of ['1', '2', '3']) assert.equal((await add(number)).leftOut, 1)
     await assert.rejects(add('3', 'another step'), /at most 1 steps/)

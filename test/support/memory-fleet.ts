@@ -116,7 +116,12 @@ export class MemoryFleet {
     this.nodeGate = new Gate(ledger.state, passwords, { nowMs, stale, formats })
     this.accounts = memoryAccounts(this)
     this.admission = new Admission({
-      ...{ metadata: ledger.state, rows: ledger.rows, ledger, blobs: this.blobs, formats, now: () => this.now() },
+      metadata: ledger.state,
+      rows: ledger.rows,
+      ledger,
+      blobs: this.blobs,
+      formats,
+      now: () => this.now(),
       ending: new AbortController().signal,
       onError: (error) => void this.failures.push(error),
     })

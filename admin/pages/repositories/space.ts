@@ -33,7 +33,9 @@ const repository: AdminPage = {
     const order = chosen(PACKAGE_ORDERS, query)
     const after = query.get('after')
     const found = await rest.get(api`/repositories/${key}/usage`, packageUsageList, {
-      ...{ order, after: after ?? undefined, limit: PER_PAGE },
+      order,
+      after: after ?? undefined,
+      limit: PER_PAGE,
     })
     const known = await repositoryOf(rest, params)
     const isPlain = await holdsPlainFiles(rest, known)
@@ -79,7 +81,9 @@ const version: AdminPage = {
   show: async ({ rest, params, query, path, nowMs }) => {
     const [key, name, after] = [params.repository ?? '', query.get('package') ?? '', query.get('after')]
     const found = await rest.get(api`/repositories/${key}/usage/versions`, versionUsageList, {
-      ...{ package: name, after: after ?? undefined, limit: VERSIONS_PER_PAGE },
+      package: name,
+      after: after ?? undefined,
+      limit: VERSIONS_PER_PAGE,
     })
     const size = sizeCells(found.items)
     const rows = found.items.map((one) =>

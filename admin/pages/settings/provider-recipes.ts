@@ -47,7 +47,9 @@ const METADATA: readonly ProviderField[] = [
 
 export const RECIPES: readonly ProviderRecipe[] = [
   {
-    ...{ id: 'entra', title: 'Entra ID', kind: 'oidc' },
+    id: 'entra',
+    title: 'Entra ID',
+    kind: 'oidc',
     steps: [
       'App registrations, New registration: a Web redirect URI with the address below.',
       'Certificates & secrets: make a client secret, and note when it expires.',
@@ -66,7 +68,9 @@ export const RECIPES: readonly ProviderRecipe[] = [
     settings: { subject_claim: 'oid' },
   },
   {
-    ...{ id: 'okta', title: 'Okta', kind: 'oidc' },
+    id: 'okta',
+    title: 'Okta',
+    kind: 'oidc',
     steps: [
       'Applications, Create App Integration: OIDC, Web Application, grant types Authorization Code and Refresh Token, with the redirect URI below, and the address after log-out as sign-out redirect URI.',
       'Sign On, OpenID Connect ID Token: groups claim type Filter, groups, Matches regex, .*',
@@ -75,7 +79,9 @@ export const RECIPES: readonly ProviderRecipe[] = [
     settings: { scopes: ['openid', 'profile', 'email', 'groups'] },
   },
   {
-    ...{ id: 'keycloak', title: 'Keycloak', kind: 'oidc' },
+    id: 'keycloak',
+    title: 'Keycloak',
+    kind: 'oidc',
     steps: [
       'Clients, Create client: OpenID Connect, Client authentication on, Standard flow, with the redirect URI below, and the address after log-out as post logout redirect URI.',
       'Client scopes, CLIENT-dedicated, Add mapper, By configuration, Group Membership: token claim name groups, Full group path off.',
@@ -85,13 +91,17 @@ export const RECIPES: readonly ProviderRecipe[] = [
     settings: {},
   },
   {
-    ...{ id: 'oidc', title: 'Another OpenID provider', kind: 'oidc' },
+    id: 'oidc',
+    title: 'Another OpenID provider',
+    kind: 'oidc',
     steps: ['Register an application with the redirect URI below.'],
     fields: [{ name: 'issuer', label: 'Issuer' }, ...CLIENT, ...GROUPS],
     settings: {},
   },
   {
-    ...{ id: 'github', title: 'GitHub', kind: 'oauth2' },
+    id: 'github',
+    title: 'GitHub',
+    kind: 'oauth2',
     steps: [
       'Settings of the organisation, Developer settings, OAuth Apps, New: callback URL as below.',
       'Approve the application there if the organisation restricts third-party access.',
@@ -105,13 +115,17 @@ export const RECIPES: readonly ProviderRecipe[] = [
     settings: { preset: 'github' },
   },
   {
-    ...{ id: 'gitlab', title: 'GitLab', kind: 'oauth2' },
+    id: 'gitlab',
+    title: 'GitLab',
+    kind: 'oauth2',
     steps: ['Applications, Add new application: redirect URI as below, Confidential, scope read_api.'],
     fields: [{ name: 'url', label: 'Address' }, ...CLIENT, ...GROUPS],
     settings: { preset: 'gitlab' },
   },
   {
-    ...{ id: 'active-directory', title: 'Active Directory', kind: 'ldap' },
+    id: 'active-directory',
+    title: 'Active Directory',
+    kind: 'ldap',
     steps: [
       'Make an account that may read users and groups, and add it to Windows Authorization Access Group.',
       'Give the domain controllers certificates, and export that of their authority as PEM.',
@@ -128,7 +142,9 @@ export const RECIPES: readonly ProviderRecipe[] = [
     settings: { preset: 'active-directory' },
   },
   {
-    ...{ id: 'ldap', title: 'Another LDAP directory', kind: 'ldap' },
+    id: 'ldap',
+    title: 'Another LDAP directory',
+    kind: 'ldap',
     steps: ['Make an account that may read users and groups, unless everybody may.'],
     fields: [
       { name: 'urls', label: 'Servers', hint: 'Such as ldaps://ldap.example, separated by commas' },
@@ -142,7 +158,9 @@ export const RECIPES: readonly ProviderRecipe[] = [
     settings: { preset: 'openldap' },
   },
   {
-    ...{ id: 'saml', title: 'SAML: Google Workspace, ADFS and others', kind: 'saml' },
+    id: 'saml',
+    title: 'SAML: Google Workspace, ADFS and others',
+    kind: 'saml',
     steps: [
       'Add an application with the addresses below, and let it send a user name, an e-mail address and the groups.',
       'If it wants to read our metadata, do this after the provider was added here. Before, the address has none.',

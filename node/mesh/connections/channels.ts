@@ -10,7 +10,14 @@
 
 import { createPublicKey, type KeyObject, type X509Certificate } from 'node:crypto'
 import type { AddressInfo } from 'node:net'
-import { connect, createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls'
+import {
+  type ConnectionOptions,
+  connect,
+  createServer,
+  type SecureContextOptions,
+  type Server,
+  type TLSSocket,
+} from 'node:tls'
 import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
 import { rawPublicKey } from '../../../protocol/log/checkpoint.js'
@@ -172,7 +179,8 @@ export class BulkChannels {
     if (host === undefined) throw new RegistryError('unavailable', 'The peer is not connected')
     return new Promise((resolve, reject) => {
       const options = { ...this.#tls, rejectUnauthorized: false, ALPNProtocols: [PROTOCOL] }
-      const framed = new FramedSocket((onread) => connect({ ...options, ...{ host, port, onread } }))
+      // Node takes `onread` here too, but its types lack it.
+      const framed = new FramedSocket((onread) => connect({ ...options, host, port, onread } as ConnectionOptions))
       const { socket } = framed
       const fail = (cause?: unknown): void => {
         clearTimeout(timer)

@@ -44,7 +44,16 @@ export class EarlierCopy implements BackupContents {
     this.#copy = copy
     const { cairn, fleet, at, changes: number, checkpoint, migrations, tables, keys, blobs } = copy
     this.manifest = {
-      ...{ layout: 2, cairn, fleet, key: '', at, fullAt: at, reason: 'request', migrations, number, leaf: '' },
+      layout: 2,
+      cairn,
+      fleet,
+      key: '',
+      at,
+      fullAt: at,
+      reason: 'request',
+      migrations,
+      number,
+      leaf: '',
       without: [...(keys ? [] : (['keys'] as const)), ...(blobs ? [] : (['blobs'] as const))],
       epoch: parseNote(checkpoint)?.epoch ?? 1,
       reached: { checkpoint: { epoch: 0, number: 0 }, audit: 0 },

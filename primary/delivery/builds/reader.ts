@@ -107,7 +107,17 @@ export class BuildReader {
     const codes = steps.flatMap(({ exitCode }) => exitCode ?? [])
     const { system = null, name = null, number = null, url = null, source = null, commit = null, ref = null } = facts
     return {
-      ...{ id, system, name, number, url, source, commit, ref, verified, issuer, owner },
+      id,
+      system,
+      name,
+      number,
+      url,
+      source,
+      commit,
+      ref,
+      verified,
+      issuer,
+      owner,
       started_at: steps.flatMap(({ startedAt }) => startedAt ?? []).sort()[0] ?? createdAt.toISOString(),
       ended_at:
         steps

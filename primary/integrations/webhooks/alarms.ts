@@ -31,7 +31,9 @@ export class Alarms {
   async #failedJobs(): Promise<Omit<RegistryEvent, 'time'>[]> {
     const failed = await this.#parts.jobs.list({ state: 'failed', limit: NEWEST_JOBS })
     return failed.map(({ id, kind, error, endedAt }) => ({
-      ...{ id: `job.${id}.${endedAt}`, type: 'job.failed', subject: kind },
+      id: `job.${id}.${endedAt}`,
+      type: 'job.failed',
+      subject: kind,
       data: { job: id, kind, error, ended_at: endedAt },
     }))
   }
@@ -44,7 +46,9 @@ export class Alarms {
 
   #credentials(): Omit<RegistryEvent, 'time'>[] {
     return this.#parts.expiring.due.map(({ credential, of, until }) => ({
-      ...{ id: hashedId(`credential.${of}.${credential}.${until}`), type: 'credential.expiring', subject: of },
+      id: hashedId(`credential.${of}.${credential}.${until}`),
+      type: 'credential.expiring',
+      subject: of,
       data: { credential, of, until },
     }))
   }

@@ -70,8 +70,14 @@ export async function post(
 ): Promise<Sent> {
   const startMs = nowMs()
   const done = (sent: Partial<Sent>): Sent => ({
-    ...{ at: new Date(startMs).toISOString(), tookMs: nowMs() - startMs, status: undefined, reply: '' },
-    ...{ error: undefined, whole: undefined, retryAfterMs: undefined, mostAttempts: undefined },
+    at: new Date(startMs).toISOString(),
+    tookMs: nowMs() - startMs,
+    status: undefined,
+    reply: '',
+    error: undefined,
+    whole: undefined,
+    retryAfterMs: undefined,
+    mostAttempts: undefined,
     ...sent,
   })
   try {

@@ -103,8 +103,13 @@ async function changeBlock(
     by,
   )
   await parts.audit({
-    ...{ who: by, action: blocks ? 'webhooks.block' : 'webhooks.allow', subject: `/api/v1/repositories/${record.key}` },
-    ...{ outcome: 'ok', requestId: '', remote: '', detail: { package: data.package, version: data.version, reason } },
+    who: by,
+    action: blocks ? 'webhooks.block' : 'webhooks.allow',
+    subject: `/api/v1/repositories/${record.key}`,
+    outcome: 'ok',
+    requestId: '',
+    remote: '',
+    detail: { package: data.package, version: data.version, reason },
   })
 }
 

@@ -257,7 +257,13 @@ function deliveryOf(row: DeliveryRow): Delivery {
     error: row.error ?? undefined,
   }
   return {
-    ...{ id, webhook, event, type, body, state, attempts },
+    id,
+    webhook,
+    event,
+    type,
+    body,
+    state,
+    attempts,
     createdAt: row.created_at.toISOString(),
     dueAt: row.due_at.toISOString(),
     last: last ?? undefined,

@@ -50,7 +50,12 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
       merging:
         remote.length > 0 && merging && upstream?.indexSets
           ? {
-              ...{ ...common, members: remote, support, upstream: upstream.indexSets, merging, merges },
+              ...common,
+              members: remote,
+              support,
+              upstream: upstream.indexSets,
+              merging,
+              merges,
               onFault: (error) => options.onError(error, record),
             }
           : undefined,

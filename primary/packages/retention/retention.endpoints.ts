@@ -77,7 +77,11 @@ export function retentionEndpoints({
           (given) => given && (policyOf(given) ?? { keepTags: [], keepPackages: [], rules: [] }),
         )
         const { items, next, silentNodes } = await retentions.preview(repository, {
-          ...{ policy, projectPolicy, after: from, limit: most, seen: seenBy(principal, seeing) },
+          policy,
+          projectPolicy,
+          after: from,
+          limit: most,
+          seen: seenBy(principal, seeing),
         })
         return {
           items: items.map(({ package: name, label, tags, publishedAt, rule, bytes, path }) => {

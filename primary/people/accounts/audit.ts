@@ -252,7 +252,15 @@ export class Audit {
 function exportedRow({ id, at, who, hash, ...row }: Row, previous: string): ExportedAuditRow {
   const { action, subject, outcome, request_id, remote, detail } = row
   return {
-    ...{ id: Number(id), at: at.toISOString(), username: who, action, subject, outcome, request_id, remote, detail },
+    id: Number(id),
+    at: at.toISOString(),
+    username: who,
+    action,
+    subject,
+    outcome,
+    request_id,
+    remote,
+    detail,
     ...(hash === null ? { previous: null, hash: null } : { previous, hash: hash.toString('hex') }),
   }
 }

@@ -116,7 +116,10 @@ function consoleEndpoints({ consoleSessions }: PrimaryAccounts): ApiEndpoint[] {
         const sessions = await consoleSessions.list(principal.name)
         return {
           items: sessions.map(({ id, method, createdAt, seenAt, remote, agent }) => ({
-            ...{ id, method, remote, agent },
+            id,
+            method,
+            remote,
+            agent,
             created_at: createdAt,
             seen_at: seenAt,
           })),

@@ -101,8 +101,17 @@ export class AdvisorySources {
     const delivery = await AdvisoryDelivery.read(body, { folder, formats, signal })
     const { advisories: read, foreign, unreadable, problems } = delivery
     const report: ImportReport = {
-      ...{ read, foreign, unreadable, problems, added: 0, changed: 0, removed: 0 },
-      ...{ affected: 0, blocked: 0, blockedLocal: [], matchMs: 0 },
+      read,
+      foreign,
+      unreadable,
+      problems,
+      added: 0,
+      changed: 0,
+      removed: 0,
+      affected: 0,
+      blocked: 0,
+      blockedLocal: [],
+      matchMs: 0,
     }
     let stopCounting = () => {}
     let matchingSinceMs = 0

@@ -78,7 +78,10 @@ function packageSuspect(format: Format, name: string, versions: string | undefin
   const includes = versions === undefined ? () => true : parseRange(versions, format.grammar ?? {})
   const isRange = /[<>*]/.test(versions ?? '')
   return {
-    ...{ format, name, key: packageKey(format.name, name), versions },
+    format,
+    name,
+    key: packageKey(format.name, name),
+    versions,
     named: isRange ? [] : (versions?.split(/[\s,=]+/).filter(Boolean) ?? []),
     extent: versions === undefined ? 'all' : isRange ? 'range' : 'named',
     verdict: (version) => (includes(version) ? 'affected' : 'clear'),

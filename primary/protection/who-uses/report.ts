@@ -97,7 +97,9 @@ export async function reportUses(
     unread_images: unread,
     dependents: found.needs.map((use) => ({
       ...versionJson(use),
-      ...{ needs: use.suspect.name, range: use.wanted, kind: use.details.place ?? '' },
+      needs: use.suspect.name,
+      range: use.wanted,
+      kind: use.details.place ?? '',
     })),
     indirect_dependents: indirect.found.map((use) => ({
       ...versionJson(use),

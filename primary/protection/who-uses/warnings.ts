@@ -117,7 +117,9 @@ export class UserWarnings {
         const findings = page.map(
           ({ details, suspect }): AffectedNote => ({
             ...details.shown,
-            ...{ advisories: [{ id, severity, summary }], isBlocked: false, through: suspect.name },
+            advisories: [{ id, severity, summary }],
+            isBlocked: false,
+            through: suspect.name,
           }),
         )
         const step = { kind: 'access', subject: 'finding', id: '', record: null, findings } as const

@@ -59,8 +59,11 @@ export class FleetTraffic {
       values: [from],
     })
     return rows.map(({ hour, part, source, files, bytes }) => ({
-      ...{ hour: hour.toISOString(), part, source },
-      ...{ files: Number(files), bytes: Number(bytes) },
+      hour: hour.toISOString(),
+      part,
+      source,
+      files: Number(files),
+      bytes: Number(bytes),
     }))
   }
 

@@ -4,14 +4,26 @@ import { repositoryShape, time } from '../shapes.js'
 import { nodeShape } from './nodes.js'
 
 export const overviewNode = nodeShape.pick({
-  ...{ name: true, status: true, url: true, version: true, lag: true, last_heartbeat: true },
-  ...{ cache_used_bytes: true, cache_limit_bytes: true },
+  name: true,
+  status: true,
+  url: true,
+  version: true,
+  lag: true,
+  last_heartbeat: true,
+  cache_used_bytes: true,
+  cache_limit_bytes: true,
 })
 
 export const overviewRepository = repositoryShape
   .pick({
-    ...{ key: true, format: true, repo_type: true, is_public: true, description: true, url: true },
-    ...{ used_bytes: true, quota_bytes: true },
+    key: true,
+    format: true,
+    repo_type: true,
+    is_public: true,
+    description: true,
+    url: true,
+    used_bytes: true,
+    quota_bytes: true,
   })
   .extend({ snippet: z.string().meta({ description: 'Lines that point a client at the repository' }) })
 

@@ -736,7 +736,9 @@ describe('rights for npm packages', () => {
     const rules = { cooldownDays: 0, cooldownExceptions: [], reservedNames: [], mergedNames: [] }
     const blocked = [{ name: 'moss-evil', reason: 'it steals' }]
     await fleet.repository('both', 'npm', {
-      ...{ type: 'virtual', members: ['first', 'second'], rules: { ...rules, blocked } },
+      type: 'virtual',
+      members: ['first', 'second'],
+      rules: { ...rules, blocked },
     })
     for (const [key, name] of [
       ['first', 'moss'],

@@ -141,7 +141,11 @@ describe('filters of version 2', () => {
     dependencyGroups: [],
   }
   const version: FeedVersion = {
-    ...{ key: '1.10.0', entry, size: 5, isLatest: true, isAbsoluteLatest: false },
+    key: '1.10.0',
+    entry,
+    size: 5,
+    isLatest: true,
+    isAbsoluteLatest: false,
     publishedAt: '2026-01-02T03:04:05.000Z',
   }
   const rows: [filter: string, matches: boolean, id?: string][] = [

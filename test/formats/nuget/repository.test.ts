@@ -131,7 +131,10 @@ describe('NuGet repositories', () => {
       type: 'remote',
       upstream: `${upstream.url}v3/index.json`,
       rules: {
-        ...{ cooldownDays: 7, cooldownExceptions: [], reservedNames: [], mergedNames: [] },
+        cooldownDays: 7,
+        cooldownExceptions: [],
+        reservedNames: [],
+        mergedNames: [],
         blocked: [{ name: 'MOSS', licence: 'X', reason: 'nobody knows it' }],
       },
     })

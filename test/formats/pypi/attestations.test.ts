@@ -53,7 +53,8 @@ describe('attestations of Python packages', () => {
   it('its certificate tells who signed, and only for the file that it is about', async () => {
     const document = JSON.stringify(parse(REAL))
     const about = (digest: string) => ({
-      ...{ package: 'rfc8785', version: '0.1.2' },
+      package: 'rfc8785',
+      version: '0.1.2',
       file: { path: `rfc8785/0.1.2/${FILE}`, digest: digest as Digest, size: 1, root: '', hashes: {} },
     })
     assert.deepEqual(await provenance.read(document, about(DIGEST)), {

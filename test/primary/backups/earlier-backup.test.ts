@@ -40,7 +40,11 @@ async function restored(name: string, recovery: RecoveryKey | undefined, changes
   const data = join(dir, `${name}-data`)
   const settings = { data, databaseUrl: database.url, storage, reverifySeconds: 3600 } as unknown as PrimarySettings
   const report = await restoreFromVault(settings, {
-    ...{ vault, backup, target: undefined, recovery, isInPlace: false },
+    vault,
+    backup,
+    target: undefined,
+    recovery,
+    isInPlace: false,
     begin: async () => void (await mkdir(settings.data)),
     migrations: join(packageRoot(), 'migrations'),
     log: logger('primary', 'silent'),
@@ -91,7 +95,11 @@ it('an unencrypted copy of an earlier release is verified, restored, and replace
   const vault = await Vault.open(join(dir, 'copy'), [])
   const own = (await ownKey(vault)) ?? assert.fail()
   const { added, absent } = await addBackup(vault, {
-    ...{ settings, database: database.url, version: '1', isFull: false, sealing: publicHalves(own).sealing },
+    settings,
+    database: database.url,
+    version: '1',
+    isFull: false,
+    sealing: publicHalves(own).sealing,
     now: () => new Date(),
     onProgress: () => undefined,
   })

@@ -146,19 +146,20 @@ describe('of several backups', () => {
   it('a backup of an earlier release, which does not say why it was made, outlasts a scheduled one of the same day', () => {
     const at = '2026-03-02T09:00:00.000Z'
     const manifest = {
-      ...{
-        layout: 2,
-        cairn: '0.1.0',
-        fleet: 'fleet',
-        key: '0'.repeat(16),
-        at,
-        fullAt: at,
-        epoch: 1,
-        number: 0,
-        leaf: '',
-      },
-      ...{ reached: { checkpoint: { epoch: 1, number: 0 }, audit: 0 }, migrations: [], tables: [] },
-      ...{ keys: '0'.repeat(64), blobs: { count: 0, bytes: 0, lists: [] } },
+      layout: 2,
+      cairn: '0.1.0',
+      fleet: 'fleet',
+      key: '0'.repeat(16),
+      at,
+      fullAt: at,
+      epoch: 1,
+      number: 0,
+      leaf: '',
+      reached: { checkpoint: { epoch: 1, number: 0 }, audit: 0 },
+      migrations: [],
+      tables: [],
+      keys: '0'.repeat(64),
+      blobs: { count: 0, bytes: 0, lists: [] },
     }
     const sha256 = createHash('sha256').update(JSON.stringify(manifest)).digest('hex')
     const earlier = parseManifest(JSON.stringify({ sha256, manifest }), 'manifest')

@@ -83,8 +83,13 @@ describe('comparing versions by REST', () => {
       )
       assert.deepEqual(items[0].from, { path: 'open/-/open-1.0.0.tgz', entry: 'package/code.js', size: 3 })
       assert.deepEqual(about, {
-        ...{ repository: 'own', package: 'open', from: '1.0.0', to: '1.1.0' },
-        ...{ unchanged: 2, is_complete: true, next: null },
+        repository: 'own',
+        package: 'open',
+        from: '1.0.0',
+        to: '1.1.0',
+        unchanged: 2,
+        is_complete: true,
+        next: null,
       })
       const first = await get(`${path}&limit=3`, { side, as: 'bob' })
       const second = await get(`${path}&limit=3&after=${first.next}`, { side, as: 'bob' })

@@ -67,7 +67,11 @@ describe('a source of reasons that no other code knows', () => {
   async function rest(path: string): Promise<unknown> {
     const { primary, gate, blobs, catalogue } = fleet
     const parts = {
-      ...{ metadata: fleet.ledger.state, gate, formats, blobs, catalogue },
+      metadata: fleet.ledger.state,
+      gate,
+      formats,
+      blobs,
+      catalogue,
       members: (record: Parameters<typeof primary.members>[0]) => primary.members(record),
       nowMs: () => fleet.nowMs,
     }
@@ -80,7 +84,9 @@ describe('a source of reasons that no other code knows', () => {
     })
     const api = serveApi([...endpoints, withheldEndpoint(parts)], parts)
     const reply = await api(requestOf('GET', `/api/v1/repositories/${path}`), {
-      ...{ name: 'root', user: { ...user('root'), admin: true }, token: undefined },
+      name: 'root',
+      user: { ...user('root'), admin: true },
+      token: undefined,
     })
     assert.equal(reply?.status, 200)
     return JSON.parse((await bodyOf(reply)).toString())
@@ -134,7 +140,10 @@ describe('a source of reasons that no other code knows', () => {
     const explained = (await rest('all/explain?package=left')) as Record<string, unknown>
     assert.equal(explained.allowed, true)
     assert.deepEqual(explained.newest_refused, {
-      ...{ version: '1.1.0', rule: 'blocked', reason: '1.1.0 waits for a review', until: null },
+      version: '1.1.0',
+      rule: 'blocked',
+      reason: '1.1.0 waits for a review',
+      until: null,
     })
     const withheld = async () =>
       ((await rest('far/withheld')) as { items: { version: string }[] }).items.map(({ version }) => version)
