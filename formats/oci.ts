@@ -90,7 +90,7 @@ export const oci: Format = {
   parts,
   promotion,
   facts,
-  images: async () => (await import('./oci/bills.js')).images,
+  images: async () => (await import('./oci/sboms.js')).images,
   // The type has no namespaces.
   purl: { name: (image) => image.slice(image.lastIndexOf('/') + 1) },
   isVersion: ({ package: name }) => !isBlobs(name),

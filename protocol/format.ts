@@ -107,7 +107,7 @@ export interface Format {
   facts?(version: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts
   /** The files by which installed packages are found in images. Default: they are not found. */
   readonly installed?: readonly (InstalledFile | InstalledProgram)[]
-  /** Loads what bills of materials need to know about images. Default: its versions are no images. */
+  /** Loads what SBOMs need to know about images. Default: its versions are no images. */
   images?(): Promise<ImageSupport>
   /** How packages are written in package URLs. Default: like everywhere, with the name of the format. */
   readonly purl?: PackageUrlRules

@@ -5,13 +5,13 @@
 import { RegistryError } from './errors.js'
 
 const SHAPE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:[.,]\d{1,9})?)?) ?(?:Z|([+-]\d\d)(?::?(\d\d))?)?)?$/i
-export const TAKES = 'a time such as 2026-12-22T14:30:00Z'
+export const EXPECTED_TIME = 'a time such as 2026-12-22T14:30:00Z'
 
 /** Returns ISO 8601 in UTC. Throws `invalid`. `name`: what the time was given for, such as `--to-time`. */
 export function readMoment(text: string, name: string): string {
   const moment = momentIn(text)
   if (moment !== undefined) return moment
-  throw new RegistryError('invalid', `${name} takes ${TAKES}, not ${text}`, { code: 'usage' })
+  throw new RegistryError('invalid', `${name} takes ${EXPECTED_TIME}, not ${text}`, { code: 'usage' })
 }
 
 /** Returns ISO 8601 in UTC. undefined: it is no time. */

@@ -89,7 +89,7 @@ export function applicationImage(name: string, packages: number): UseRequest[] {
   return image(name, [status, ...many((packages * 3) / 4, manifest)], /pkg:npm\/package-7@/)
 }
 
-/** Pushes an image with one layer, and asks for its bill of materials. */
+/** Pushes an image with one layer, and asks for its SBOM. */
 function image(name: string, files: Entry[], says: RegExp, mentions = 1): UseRequest[] {
   // A layer is read only once, so each image gets its own.
   const layer = tgz([{ name: 'name', content: name }, ...files])

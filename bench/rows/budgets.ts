@@ -14,8 +14,8 @@ import {
   packageLock,
   prepareCostlyRequests,
   sendCostly,
-  TEN_TIMES_BILL,
   TEN_TIMES_LOCK_FILE,
+  TEN_TIMES_SBOM,
 } from '../../test/support/costly-requests.js'
 import type { Bench, Context, Row } from '../bench.js'
 import { applicationImage, COSTLY_USES, sendUse } from '../load/costly-uses.js'
@@ -80,7 +80,7 @@ async function run({ rig, say }: Context): Promise<Row[]> {
     worst('time until a request past a limit is refused', limits, 'ms', 2000),
     worst('time until an invalid request within the limits is refused', otherRefusals, 'ms'),
     await requestGrowth(cairn, TEN_TIMES_LOCK_FILE, packageLock(2000)),
-    await requestGrowth(cairn, TEN_TIMES_BILL, cycloneDx(2500)),
+    await requestGrowth(cairn, TEN_TIMES_SBOM, cycloneDx(2500)),
     await growth('an image with 18,000 packages', async (round, isLarge) => {
       const requests = applicationImage(`application-${round}-${isLarge}`, isLarge ? 18_000 : 1800)
       const startMs = performance.now()

@@ -1,5 +1,5 @@
 /**
- * How soon the bill of materials of an image is there: while its layers have to be read, and afterwards. The first time is mostly that of
+ * How soon the SBOM of an image is there: while its layers have to be read, and afterwards. The first time is mostly that of
  * unpacking, so it grows with the bytes of an image and not with its packages.
  */
 import { execFile } from 'node:child_process'
@@ -37,7 +37,7 @@ async function run({ rig, quick }: Context): Promise<Row[]> {
   for (let i = 0; i < (quick ? 1 : 5); i++) {
     const image = imageOf(layers, i)
     await push(cairn, image, `v${i}`)
-    for (const times of [ms.first, ms.again]) times.push(await timed(() => billOf(cairn, `v${i}`)))
+    for (const times of [ms.first, ms.again]) times.push(await timed(() => sbomOf(cairn, `v${i}`)))
     if (syft) ms.syft.push(await timeSyft(syft, image, cairn.dir))
   }
   const what = `the bill of an image with ${PACKAGES} packages`
@@ -113,7 +113,7 @@ async function push({ rest }: Cairn, { manifest, blobs }: BenchImage, tag: strin
   await rest.send('PUT', `/v2/oci-local/app/manifests/${tag}`, manifest, IMAGE)
 }
 
-async function billOf({ primary, rest: { authorization } }: Cairn, tag: string): Promise<string> {
+async function sbomOf({ primary, rest: { authorization } }: Cairn, tag: string): Promise<string> {
   const url = `${primary}/api/v1/repositories/oci-local/version/sbom?package=app&version=${tag}`
   return String((await get(url, { authorization })).body)
 }
@@ -134,10 +134,10 @@ async function timeSyft(syft: string, { manifest, blobs }: BenchImage, dir: stri
   return ms
 }
 
-/** Throws unless the bill has all packages. */
-async function timed(bill: () => Promise<string>): Promise<number> {
+/** Throws unless the SBOM has all packages. */
+async function timed(sbom: () => Promise<string>): Promise<number> {
   const startMs = performance.now()
-  const text = await bill()
+  const text = await sbom()
   const ms = performance.now() - startMs
   const found = text.match(/"purl":"pkg:(?:deb|npm)\//g)?.length
   if (found !== PACKAGES) throw new Error(`a bill has ${found} of ${PACKAGES} packages`)

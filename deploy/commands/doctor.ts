@@ -1,6 +1,6 @@
 /** `cairn doctor`: checks a primary or node, and says what to do. */
 import { Command, Option } from 'commander'
-import type { DoctorFlags } from '../doctor/visit.js'
+import type { DoctorFlags } from '../doctor/run.js'
 import type { Terminal } from '../terminal.js'
 import { addSettings, clientCommand } from './options.js'
 
@@ -23,7 +23,7 @@ export function doctorCommand(terminal: Terminal, ended: (code: number) => void)
     for (const option of addSettings(new Command(), part).options)
       if (!command.options.some(({ long }) => long === option.long)) command.addOption(option.hideHelp())
   return command.action(async (flags: DoctorFlags) => {
-    const { visit } = await import('../doctor/visit.js')
-    ended(await visit(flags, terminal))
+    const { runDoctor } = await import('../doctor/run.js')
+    ended(await runDoctor(flags, terminal))
   })
 }

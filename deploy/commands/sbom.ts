@@ -1,4 +1,4 @@
-/** `cairn sbom …`: downloads bills of materials, and keeps those of other tools with versions. */
+/** `cairn sbom …`: downloads SBOMs, and keeps those of other tools with versions. */
 import { createReadStream, createWriteStream } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
@@ -39,7 +39,7 @@ export function sbomCommand(terminal: Terminal): Command {
       .addOption(new Option('--id <id>', 'an uploaded bill from `cairn sbom list`').conflicts('format'))
       .option('--contents', 'in the bill of a repository, list the packages of each image, too')
       .action((key, name, version, flags: GetFlags) =>
-        download(addressOfBill([key, name, version], flags), flags, terminal),
+        download(addressOfSbom([key, name, version], flags), flags, terminal),
       ),
     release.action((name: string, flags: GetFlags) =>
       download(`/api/v1/releases/${encodeURIComponent(name)}/sbom?format=${flags.format}`, flags, terminal),
@@ -78,7 +78,7 @@ function addressOf([key, name = '', version]: VersionWords, rest: string, { plat
   return `/api/v1/repositories/${encodeURIComponent(key)}/version/${rest}?${query}`
 }
 
-function addressOfBill(words: VersionWords, flags: GetFlags): string {
+function addressOfSbom(words: VersionWords, flags: GetFlags): string {
   const [key, name] = words
   const { id, format, platform, contents = false } = flags
   if (name === undefined) {
@@ -132,8 +132,8 @@ async function attach(file: string, words: VersionWords, flags: VersionFlags, te
   )
   const client = await connect(flags, terminal)
   const reply = await client.raw('POST', addressOf(words, 'sboms', flags), { body })
-  const bill = record(JSON.parse(await readText(reply, 64 * 1024)))
-  print(terminal, flags, bill, () => `Attached ${bill.id} to ${`${bill.package} ${bill.version}`.trim()}`)
+  const sbom = record(JSON.parse(await readText(reply, 64 * 1024)))
+  print(terminal, flags, sbom, () => `Attached ${sbom.id} to ${`${sbom.package} ${sbom.version}`.trim()}`)
 }
 
 async function detach(id: string, words: VersionWords, flags: VersionFlags, terminal: Terminal): Promise<void> {

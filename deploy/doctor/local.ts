@@ -28,7 +28,7 @@ export async function examineLocal(local: LocalPart, terminal: Terminal): Promis
     certificates: () => checkCertificate(settings, Date.now()),
   }
   if ((await runningOn(settings.data)) !== undefined) return examineRunning(await clientOf(settings, terminal), machine)
-  const start = `Mend the other failures, and start it. If there are none, the last line that \`cairn ${part}\` prints says why it ends`
+  const start = `Fix the other failures, and start it. If there are none, the last line that \`cairn ${part}\` prints says why it ends`
   const findings = await examine({
     process: () => [failure(`No ${part} runs on ${settings.data}`, start)],
     data: () =>

@@ -62,7 +62,7 @@ export async function examineRunning(client: Client, machine?: DoctorChecks): Pr
   }
 }
 
-/** The thorough visit is for administrators, and is written to the audit trail first, which needs the database. */
+/** The thorough check is for administrators, and is written to the audit trail first, which needs the database. */
 async function report(client: Client, isPrimary: boolean) {
   const thorough = isPrimary ? await client.json('POST', PATH).catch(() => undefined) : undefined
   const found = doctorShape.parse(thorough ?? (await client.json('GET', PATH)))

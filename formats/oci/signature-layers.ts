@@ -13,7 +13,7 @@ export function isSignatureLayer(mediaType: string): boolean {
   return [CLAIM, ENVELOPE, JWS, COSE].includes(mediaType) || BUNDLE.test(mediaType)
 }
 
-/** Bills of materials and reports of scanners are large, and say nothing about who made an image, so they are not read. */
+/** SBOMs and reports of scanners are large, and say nothing about who made an image, so they are not read. */
 export function mayVouch(manifest: JsonObject, layer: JsonObject): boolean {
   const type = notesOf(layer).predicateType ?? notesOf(manifest)['dev.sigstore.bundle.predicateType']
   return isSignatureLayer(stringIn(layer.mediaType)) && !/spdx|cyclonedx|vuln|openvex/.test(stringIn(type))

@@ -28,7 +28,7 @@ import { questions, referrersReference } from './upstream.js'
 
 const IMAGE_CONFIG = /^application\/vnd\.(?:oci\.image\.config|docker\.container\.image|docker\.plugin)\./
 const FILE_SYSTEM = /^application\/vnd\.(?:oci\.image\.layer|docker\.image\.rootfs)\.|tar\b/
-/** Layers of attestations and bills of materials that cosign and BuildKit store without a subject. */
+/** Layers of attestations and SBOMs that cosign and BuildKit store without a subject. */
 const STATEMENT = /in-toto|spdx|cyclonedx|syft/
 /** The types of referrers that may be signatures. Some registries list the type of the empty configuration instead. */
 const SIGNING = /sigstore|cosign|notary|dsse|vnd\.oci\.(?:empty|image\.config)\./

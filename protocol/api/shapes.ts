@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import type { TokenUse } from '../access/uses.js'
-import { momentIn, TAKES } from '../moment.js'
+import { EXPECTED_TIME, momentIn } from '../moment.js'
 import type { FileRecord } from '../records/packages.js'
 import type { TokenRecord, UserRecord } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -18,7 +18,7 @@ export const typedMoment = z
   .meta({ format: 'date-time', description: 'ISO 8601; UTC if it names no zone' })
   .transform((text, context) => {
     const moment = momentIn(text)
-    if (moment === undefined) context.addIssue({ code: 'custom', message: `must be ${TAKES}` })
+    if (moment === undefined) context.addIssue({ code: 'custom', message: `must be ${EXPECTED_TIME}` })
     return moment ?? z.NEVER
   })
 

@@ -29,7 +29,7 @@ export function orOk(problems: Diagnosis[], text: string): Diagnosis[] {
 export async function examine(checks: DoctorChecks, withinMs = CHECK_MS): Promise<DoctorFinding[]> {
   const found = Object.entries(checks).map(async ([check, run]) => {
     const diagnoses = await abortable(Promise.resolve().then(run), deadline(withinMs)).catch((error: unknown) => [
-      warning(`The check of ${check} was not finished: ${reasonOf(error)}`, 'Mend the failures, and check again'),
+      warning(`The check of ${check} was not finished: ${reasonOf(error)}`, 'Fix the failures, and check again'),
     ])
     return shortened(gravestFirst(diagnoses)).map((diagnosis) => ({ check, ...diagnosis }))
   })

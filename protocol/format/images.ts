@@ -1,16 +1,16 @@
-/** What bills of materials need of a format whose versions are images: their parts, and the documents that refer to them. */
+/** What SBOMs need of a format whose versions are images: their parts, and the documents that refer to them. */
 import type { FileRecord, VersionRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
-import type { BillKind } from './attachment.js'
+import type { SbomKind } from './attachment.js'
 import type { ClientRequest } from './bare-file.js'
 
 export interface ImageSupport {
   /** Throws `invalid`, and `unavailable` if the manifest is not here. */
   partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts>
-  /** The bills that clients have pushed for an image, and for the images of an index. */
-  billsOf(repository: Repository, image: VersionRecord): Promise<ReferringBill[]>
-  /** The requests with which a client would push a bill. The same document leads to the same manifest. */
-  attach(image: VersionRecord, document: Uint8Array, kind: BillKind): ClientRequest[]
+  /** The SBOMs that clients have pushed for an image, and for the images of an index. */
+  sbomsOf(repository: Repository, image: VersionRecord): Promise<ReferringSbom[]>
+  /** The requests with which a client would push an SBOM. The same document leads to the same manifest. */
+  attach(image: VersionRecord, document: Uint8Array, kind: SbomKind): ClientRequest[]
 }
 
 export interface ImageParts {
@@ -20,12 +20,12 @@ export interface ImageParts {
   images: { version: string; platform: string | undefined }[]
 }
 
-export interface ReferringBill {
-  kind: BillKind
+export interface ReferringSbom {
+  kind: SbomKind
   file: FileRecord
-  /** The version that the bill is about. */
+  /** The version that the SBOM is about. */
   subject: string
-  /** The version that holds the bill. */
+  /** The version that holds the SBOM. */
   referrer: string
   /** The file is an in-toto statement about the image, perhaps with a signature around it. */
   isAttestation: boolean

@@ -1,5 +1,5 @@
 /**
- * Package URLs (purl): names of packages that scanners and software bills of materials understand, in all ecosystems. A format says how its
+ * Package URLs (purl): names of packages that scanners and software SBOMs understand, in all ecosystems. A format says how its
  * names are written there.
  */
 import type { Format } from '../format.js'

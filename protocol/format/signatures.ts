@@ -86,7 +86,7 @@ export interface SignatureSource {
   upstream: ((request: DocumentRequest, mayChange: boolean) => Promise<Buffer | undefined>) | undefined
 }
 
-/** The files of a version whose bytes are stored, and whose paths pass a test. Attached bills of materials need no signature. */
+/** The files of a version whose bytes are stored, and whose paths pass a test. Attached SBOMs need no signature. */
 export function storedFilesWhere({ files }: Manifest, test: (path: string) => boolean): RecordedFile[] {
   return files.filter((file): file is RecordedFile => !('offered' in file) && !isAttachment(file) && test(file.path))
 }

@@ -41,7 +41,7 @@ const ASKS: Record<string, Asks> = {
   'contents.get': { repository: 'read' },
   'lock_files.save': { repository: 'see' },
   'sbom.attach': { repository: 'publish' },
-  // The handler demands the right to delete the bill's file.
+  // The handler demands the right to delete the SBOM's file.
   'sbom.detach': { repository: 'see' },
   'places.find': { repository: 'see' },
   'copies.get': { repository: 'look' },

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type pg from 'pg'
 import { openPool } from '../../primary/database/postgres/pool.js'
-import { occurrencesOf, readIngredients } from '../../primary/protection/who-uses/dependency-table.js'
+import { occurrencesOf, readDependencies } from '../../primary/protection/who-uses/dependency-table.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -91,7 +91,7 @@ describe('indirect dependents', () => {
       await db.query(preparation)
       const start = await entriesRead()
       const occurring = await occurrencesOf(db, ['npm popular'], 'needs')
-      assert.deepEqual([occurring.length, (await readIngredients(db, occurring, 201)).length], [3, 201])
+      assert.deepEqual([occurring.length, (await readDependencies(db, occurring, 201)).length], [3, 201])
       const read = (await entriesRead()) - start
       assert.ok(read >= 201 && read < 300, `${read} entries of indexes were read`)
     }

@@ -1,11 +1,11 @@
-/** What says where a package or a person comes from: bills, build-info, signatures, SAML assertions, and the plans of imports. */
+/** What says where a package or a person comes from: SBOMs, build-info, signatures, SAML assertions, and the plans of imports. */
 import { createPrivateKey, createPublicKey, sign } from 'node:crypto'
 import { parseJson } from '../../formats/text/json.js'
 import { readBuildInfo } from '../../primary/delivery/builds/build-info.reader.js'
 import { readPlan } from '../../primary/import/plan.reader.js'
 import { validateAssertion } from '../../primary/people/identity/saml/response.js'
 import { ASSERTION, onlyChild, parseXml } from '../../primary/people/identity/saml/xml.js'
-import { readAttestedBill, readBill } from '../../primary/protection/sbom/uploaded.reader.js'
+import { readAttestedSbom, readSbom } from '../../primary/protection/sbom/uploaded.reader.js'
 import { readEnvelope } from '../../primary/protection/signatures/notation-envelope.js'
 import { verifySigstore } from '../../primary/protection/signatures/sigstore.js'
 import { readClaim, readStatement } from '../../primary/protection/signatures/statement.js'
@@ -92,8 +92,8 @@ function ofReader(
 }
 
 export const EVIDENCE: FuzzTarget[] = [
-  ofReader('uploaded bills', readBill, CYCLONEDX, SPDX),
-  ofReader('attested bills', readAttestedBill, { predicate: CYCLONEDX }, BUNDLE),
+  ofReader('uploaded bills', readSbom, CYCLONEDX, SPDX),
+  ofReader('attested bills', readAttestedSbom, { predicate: CYCLONEDX }, BUNDLE),
   ofReader('build-info', readBuildInfo, BUILD_INFO),
   ofReader('the plans of imports', readPlan, PLAN),
   ofBytes('in-toto statements', (input) => readStatement(IN_TOTO, input), STATEMENT),

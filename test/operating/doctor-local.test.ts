@@ -67,7 +67,7 @@ describe('the doctor of a part that does not run', () => {
 
   it('prints the gravest findings first, each with what to do', async () => {
     const { out } = await cairn(['doctor', '--data', 'new'], { folder, environment: ports })
-    assert.match(out, /^FAILURE +process +No primary runs on .*\n +-> Mend .*\n[\s\S]*^ok +database +The programs/m)
+    assert.match(out, /^FAILURE +process +No primary runs on .*\n +-> Fix .*\n[\s\S]*^ok +database +The programs/m)
   })
 
   it('reports a wrong setting', async () => {

@@ -1,4 +1,4 @@
-/** Bills of materials in a fleet: of all formats, of images and of repositories, as syft reads them; and those that others upload. */
+/** SBOMs in a fleet: of all formats, of images and of repositories, as syft reads them; and those that others upload. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'

@@ -83,7 +83,7 @@ export const TEN_TIMES_LOCK_FILE: CostlyRequest = {
   says: /"versions":20000/,
 }
 
-export const TEN_TIMES_BILL: CostlyRequest = {
+export const TEN_TIMES_SBOM: CostlyRequest = {
   what: 'a bill with 25,000 components',
   ...bill,
   body: () => cycloneDx(25_000),
@@ -93,7 +93,7 @@ export const TEN_TIMES_BILL: CostlyRequest = {
 
 export const COSTLY_REQUESTS: readonly CostlyRequest[] = [
   TEN_TIMES_LOCK_FILE,
-  TEN_TIMES_BILL,
+  TEN_TIMES_SBOM,
   {
     what: 'a uv.lock with 3,000 packages and 60,000 wheels',
     ...lockFile('pypi', 'uv.lock'),

@@ -19,7 +19,7 @@ import { recentHistory } from './history.js'
 import { imageSections } from './image.js'
 import { pluginFacts } from './plugin-facts.js'
 import { readmeOf } from './readme.js'
-import { versionBills } from './sbom.js'
+import { versionSboms } from './sbom.js'
 import { linked, readVerdict, verdictSection } from './signatures.js'
 import { clipped, isImage, type PackageVersion, stateOf } from './version.js'
 
@@ -38,7 +38,7 @@ export async function overviewTab(context: PageContext, open: OpenPackage): Prom
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
   return html`${warning(version)}${await glance(context, open, verdict)}<div class="package">
 <div>${installs(version)}${story}</div>
-<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${verdict && verdictSection(verdict)}${verdict?.state !== 'verified' && provenance(version)}${await buildsOfVersion(context, version)}${await versionBills(context, version)}${await pluginFacts(context, version)}</div>
+<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${verdict && verdictSection(verdict)}${verdict?.state !== 'verified' && provenance(version)}${await buildsOfVersion(context, version)}${await versionSboms(context, version)}${await pluginFacts(context, version)}</div>
 </div>`
 }
 

@@ -1,4 +1,4 @@
-/** Links to the bills of materials of versions, repositories and releases, and the pages that send one. Only the primary makes them. */
+/** Links to the SBOMs of versions, repositories and releases, and the pages that send one. Only the primary makes them. */
 import { sbomList } from '../../../protocol/api/shapes/sbom.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestQuery } from '../../rest.js'
@@ -33,15 +33,15 @@ export const sbomPages: readonly AdminPage[] = [
   },
 ]
 
-export function repositoryBills({ hasAccounts }: PageContext, key: string): Content {
+export function repositorySboms({ hasAccounts }: PageContext, key: string): Content {
   return hasAccounts && html`<p class="note">Bill of materials: ${generated(address.repository(key), {})}</p>`
 }
 
-export function releaseBills(name: string): Html {
+export function releaseSboms(name: string): Html {
   return generated(adminPath`/releases/${name}`, {})
 }
 
-export async function versionBills({ rest, hasAccounts }: PageContext, version: PackageVersion): Promise<Content> {
+export async function versionSboms({ rest, hasAccounts }: PageContext, version: PackageVersion): Promise<Content> {
   if (!hasAccounts) return undefined
   const { repository: key, parts } = version
   const page = address.repository(key)
@@ -52,8 +52,8 @@ export async function versionBills({ rest, hasAccounts }: PageContext, version: 
     platform === undefined ? [] : [[platform, generated(page, { ...asked, version: id })]],
   )
   const uploaded = Object.entries(ORIGINS).flatMap(([origin, label]): [string, Content][] => {
-    const bills = found.items.filter((bill) => bill.origin === origin).slice(-MOST_SHOWN)
-    const links = bills.map(({ id, format, subject, bytes: size }) => {
+    const sboms = found.items.filter((sbom) => sbom.origin === origin).slice(-MOST_SHOWN)
+    const links = sboms.map(({ id, format, subject, bytes: size }) => {
       const platform = parts.find((part) => part.id === subject)?.platforms[0]
       return html`<div>${link(page, { ...asked, id: id ?? '' }, STANDARDS[format])} <small>${platform && `${platform}, `}${bytes(size ?? 0)}</small></div>`
     })

@@ -7,7 +7,7 @@ import { api } from '../../rest.js'
 import { moment, numbers, properties, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { address } from '../address.js'
-import { releaseBills } from '../packages/sbom.js'
+import { releaseSboms } from '../packages/sbom.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
 
 type ShownRelease = z.output<typeof releaseShape>
@@ -40,7 +40,7 @@ const one: AdminPage = {
     )
     return {
       title: `Release ${release.name}`,
-      content: html`${properties(['Stages', release.stages.join(' → ')], ['Contents', `${count(release.version_count, 'version')}, ${bytes(release.bytes)}`], ['Bill of materials', releaseBills(release.name)])}
+      content: html`${properties(['Stages', release.stages.join(' → ')], ['Contents', `${count(release.version_count, 'version')}, ${bytes(release.bytes)}`], ['Bill of materials', releaseSboms(release.name)])}
 ${release.next.map((next) => nextSection(next, context))}
 <section><h2>Contents</h2>${contents(release, context)}</section>
 <section><h2>History</h2>${table(['What', 'Who', 'When'], history, '')}${rollbacks}</section>`,

@@ -9,7 +9,7 @@ import { api, queryOf } from '../../rest.js'
 import { ago, type Column, listing, numbers, pager, row, table } from '../../table.js'
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
-import { repositoryBills } from '../packages/sbom.js'
+import { repositorySboms } from '../packages/sbom.js'
 import { nameOf, unlessRefused } from '../packages/version.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { tellMeWhen } from '../people/notification-link.js'
@@ -67,7 +67,7 @@ export const repositoryPages: readonly AdminPage[] = [
 <p>${tellMeWhen(context, { repository: known.key })}</p>
 ${filter}
 ${listing(isTree ? await folderContent(context, '') : await packages(known, isPlain, wanted, context))}
-${repositoryBills(context, known.key)}`,
+${repositorySboms(context, known.key)}`,
       }
     },
   },

@@ -1,4 +1,4 @@
-/** A file that a build took in or gave out, with the version that it belongs to. Indexes, and layers of images, are no such files. */
+/** An input or output of a build, with the version that it belongs to. Indexes, and layers of images, are no such files. */
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'

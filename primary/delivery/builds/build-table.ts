@@ -151,7 +151,7 @@ export class BuildTable {
   }
 
   /** The files that another record has as outputs. */
-  async takenFrom({ identity }: BuildHead, files: readonly BuildFile[]): Promise<Set<BuildFile>> {
+  async outputsOfOtherBuilds({ identity }: BuildHead, files: readonly BuildFile[]): Promise<Set<BuildFile>> {
     const { rows } = await this.#pool.query<Pick<BuildFile, 'scope' | 'path' | 'digest'>>(
       `select scope, path, digest from build_output join build on build.id = build
        where digest = any($1) and identity <> $2`,

@@ -1,6 +1,6 @@
 /**
  * Reads build records as far as one principal may see them. A record is seen by its owner, by the project of a service account, by
- * auditors, and by whoever sees one of its outputs, if only in a later stage. Seeing an input is not enough, since everybody sees public
+ * auditors, and by everybody who sees one of its outputs, if only in a later stage. Seeing an input is not enough, since everybody sees public
  * packages. Each file passes the gate on its own. A token that cannot read every repository has the view of an owner or a project only for
  * records that were reported with its scopes.
  */
@@ -36,14 +36,14 @@ export interface SeenBuild {
   createdAt: Date
   /** The principal would see the record without any of its outputs. */
   isOwn: boolean
-  /** The ids among `BuildFilter.inputs` that the build took in. */
-  took: string[]
+  /** The ids among `BuildFilter.inputs` that are inputs of this build. */
+  matchingInputs: string[]
   outputs: StoredOutput[]
 }
 
 export interface BuildFilter {
   ids?: readonly string[]
-  /** Builds that took in one of these. */
+  /** Only builds that have one of these inputs. */
   inputs?: readonly string[]
   /** A part of the name, in any case. */
   name?: string | undefined
@@ -153,19 +153,19 @@ export class BuildReader {
       hasScopes(principal, ['read']) ? null : scopesOf(principal),
     ]
     const parameter = (value: unknown) => `$${values.push(value)}`
-    const took = inputs && `${parameter(inputs)}::bigint[]`
+    const wantedInputs = inputs && `${parameter(inputs)}::bigint[]`
     // Plans do not depend on values here, so a filter that is not given must not be in the query.
     const conditions = [
       `(${IS_OWN} or exists (select from build_output where build = build.id and scope = any(${parameter(scopes)}) offset 0))`,
       ids && `id = any(${parameter(ids)})`,
-      took && `id = any(array(select id from build where inputs && ${took}))`,
+      wantedInputs && `id = any(array(select id from build where inputs && ${wantedInputs}))`,
       name && `strpos(lower(facts ->> 'name'), lower(${parameter(name)})) > 0`,
       commit && `starts_with(facts ->> 'commit', ${parameter(commit)})`,
       after && `id < ${parameter(after)}`,
     ]
     const { rows } = await pool.query<Omit<SeenBuild, 'outputs'>>(
       `select id, owner, facts, verified, issuer, steps, left_out as "leftOut", created_at as "createdAt", ${IS_OWN} as "isOwn",
-         ${took ? `array(select unnest(inputs) intersect select unnest(${took}))` : 'array[]::bigint[]'} as took
+         ${wantedInputs ? `array(select unnest(inputs) intersect select unnest(${wantedInputs}))` : 'array[]::bigint[]'} as "matchingInputs"
        from build where ${conditions.filter(Boolean).join(' and ')} order by id desc limit ${parameter(limit)}`,
       values,
     )

@@ -28,7 +28,7 @@ export interface BuildReport {
 const LONGEST_KEY_BYTES = 2000
 
 /**
- * Throws `forbidden` for a version that the sender has not published, and `conflict` for one that another build has given out. Such an
+ * Throws `forbidden` for a version that the sender has not published, and `conflict` for one that is an output of another build. Such an
  * output that is named without its repository is left out instead, since build tools list files that they never publish.
  */
 export async function recordBuild(
@@ -54,7 +54,7 @@ export async function recordBuild(
   const head = !standing || mayAdd(parts, sender, standing, brought) ? wanted : separated(wanted)
   for (const [i, named] of report.outputs.entries()) {
     const own = owned[i]
-    const taken = own && (await parts.table.takenFrom(head, own))
+    const taken = own && (await parts.table.outputsOfOtherBuilds(head, own))
     const free = own?.filter((file) => !taken?.has(file))
     if (free && (free.length > 0 || taken?.size === 0)) outputs.push(...free)
     else if (!('repository' in named)) leftOut++

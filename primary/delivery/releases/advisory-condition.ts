@@ -15,7 +15,7 @@ import { pace } from '../../../protocol/reading/pace.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { StageConditions } from '../../../protocol/releases/records.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import type { IngredientDetails } from '../../protection/who-uses/dependency-table.js'
+import type { DependencyRowDetails } from '../../protection/who-uses/dependency-table.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
 import { recordsOf } from './contents.js'
 
@@ -139,7 +139,7 @@ async function packagesIn(
   )
   const packages = rows.flatMap(({ kind, key, wanted, details }) => {
     const format = kind === 'contains' ? formats.find(({ name }) => key.startsWith(`${name} `)) : undefined
-    const { releases, isUnadvised } = format ? (JSON.parse(details) as IngredientDetails) : {}
+    const { releases, isUnadvised } = format ? (JSON.parse(details) as DependencyRowDetails) : {}
     if (!format || isUnadvised) return []
     const known = { package: key.slice(format.name.length + 1), version: wanted }
     const subject = { knownAs: [known], releases }

@@ -42,7 +42,7 @@ export async function releasedVersion(repository: StageRepository, record: Versi
   return { ...own, format: format.name, shown, parts: await Promise.all(parts.map(describe)) }
 }
 
-/** Without attached bills of materials. Like signatures, they may be added later, and go with a release. */
+/** Without attached SBOMs. Like signatures, they may be added later, and go with a release. */
 export function ownFiles(record: VersionRecord): RecordedFile[] {
   return recordedFiles(record).filter((file) => !isAttachment(file))
 }

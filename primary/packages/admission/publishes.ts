@@ -108,7 +108,7 @@ class PublishAdmission {
     if (after.files.length === 0) return
     const before = await metadata.version(repository.scope, key.package, key.version)
     const isReplaced = this.#steps.some((step) => step.kind === 'publish' && isAbout(step, key))
-    // A bill of materials changes nothing that clients install, so it must not take a released version from them.
+    // An SBOM changes nothing that clients install, so it must not take a released version from them.
     const arrived = storedFiles(after.files).filter(
       (file) => !includesFile(before?.files ?? [], file) && (isReplaced || !isAttachment(file)),
     )

@@ -1,4 +1,4 @@
-/** Keeps uploaded bills with their versions: as referrers of an image, and as files of any other version (protocol/format/attachment.ts). */
+/** Keeps uploaded SBOMs with their versions: as referrers of an image, and as files of any other version (protocol/format/attachment.ts). */
 
 import type { Gate } from '../../../protocol/access/gate.js'
 import { requireAccess } from '../../../protocol/access/refusal.js'
@@ -6,7 +6,7 @@ import { encodePath } from '../../../protocol/api/shapes.js'
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
 import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { attachedKind, attachmentPath, type BillKind, isAttachment } from '../../../protocol/format/attachment.js'
+import { attachedKind, attachmentPath, isAttachment, type SbomKind } from '../../../protocol/format/attachment.js'
 import { parsePath } from '../../../protocol/http/path.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import { changePackage } from '../../../protocol/kinds/change-package.js'
@@ -17,10 +17,10 @@ import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { PublishTarget } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { asRequest, type BareFilesOptions, refuseFailure } from '../../packages/repositories/bare-files.js'
-import { BILL_BYTES, readBill } from './uploaded.reader.js'
+import { readSbom, SBOM_BYTES } from './uploaded.reader.js'
 
-export interface AttachedBill {
-  kind: BillKind
+export interface AttachedSbom {
+  kind: SbomKind
   file: RecordedFile
   /** The version that it is about. */
   subject: string
@@ -29,8 +29,8 @@ export interface AttachedBill {
   isAttestation: boolean
 }
 
-/** A change to the bills of a version. `view` has the versions that are held for review, too. */
-export interface BillChange extends Pick<BareFilesOptions, 'handleFor'> {
+/** A change to the SBOMs of a version. `view` has the versions that are held for review, too. */
+export interface SbomChange extends Pick<BareFilesOptions, 'handleFor'> {
   gate: Gate
   view: CatalogueView
   version: ShownVersion
@@ -40,15 +40,15 @@ export interface BillChange extends Pick<BareFilesOptions, 'handleFor'> {
 
 const MOST_PER_VERSION = 20
 
-export function idOfBill({ digest }: { digest: string }): string {
+export function idOfSbom({ digest }: { digest: string }): string {
   return digest.slice(0, 32)
 }
 
-/** The bills that the reader may see, the oldest first. */
-export async function attachedBills(view: CatalogueView, version: ShownVersion): Promise<AttachedBill[]> {
+/** The SBOMs that the reader may see, the oldest first. */
+export async function attachedSboms(view: CatalogueView, version: ShownVersion): Promise<AttachedSbom[]> {
   const images = await view.format?.images?.()
   const found = images
-    ? ((await images.billsOf(view.repository.held(), version.record).catch(ignoreRefusal)) ?? [])
+    ? ((await images.sbomsOf(view.repository.held(), version.record).catch(ignoreRefusal)) ?? [])
     : (await holdersOf(view, version)).flatMap(({ files }) =>
         files.flatMap((file) => {
           const kind = attachedKind(file)
@@ -75,7 +75,7 @@ async function holdersOf(
 }
 
 /** Keeps the body of the request. The same document again changes nothing. */
-export async function attachBill(change: BillChange): Promise<{ id: string; kind: BillKind }> {
+export async function attachSbom(change: SbomChange): Promise<{ id: string; kind: SbomKind }> {
   const { gate, view, version, principal, request } = change
   const { record: repository } = view.repository
   const target = targetOf(view)
@@ -85,10 +85,10 @@ export async function attachBill(change: BillChange): Promise<{ id: string; kind
     throw new RegistryError('conflict', 'The version has no file that a bill could be kept with')
   requireAccess(gate, principal, 'write', repository, artifact.path)
   const { signal } = request
-  // A document that turns out to be no bill gets no name, and the garbage collector removes it.
-  const stored = await target.receive(request.body, { limit: BILL_BYTES, signal })
+  // A document that turns out to be no SBOM gets no name, and the garbage collector removes it.
+  const stored = await target.receive(request.body, { limit: SBOM_BYTES, signal })
   const bytes = await view.repository.open({ ...stored, path: artifact.path })
-  const kind = await readBill(bytes.read(undefined, signal), undefined, clientOf(request, principal))
+  const kind = await readSbom(bytes.read(undefined, signal), undefined, clientOf(request, principal))
   const { digest } = stored
   const images = await view.format?.images?.()
   if (images)
@@ -97,11 +97,11 @@ export async function attachBill(change: BillChange): Promise<{ id: string; kind
         await change.handleFor(principal, asRequest(request, `/repository/${repository.key}`, sent, undefined)),
       )
   else await addFile(change, target, holder, attachmentPath(artifact.path, digest, kind), stored)
-  return { id: idOfBill({ digest }), kind }
+  return { id: idOfSbom({ digest }), kind }
 }
 
 async function addFile(
-  { gate, view: { repository }, principal }: BillChange,
+  { gate, view: { repository }, principal }: SbomChange,
   target: PublishTarget,
   { package: name, version }: VersionRecord,
   path: string,
@@ -119,15 +119,15 @@ async function addFile(
   })
 }
 
-export async function detachBill({ gate, view, version, principal }: BillChange, bill: AttachedBill): Promise<void> {
+export async function detachSbom({ gate, view, version, principal }: SbomChange, sbom: AttachedSbom): Promise<void> {
   const target = targetOf(view)
-  const { path } = bill.file
+  const { path } = sbom.file
   requireAccess(gate, principal, 'delete', view.repository.record, path)
   const holder = (await holdersOf(view, version)).find(({ files }) => files.some((file) => file.path === path))
   if (!holder)
     throw new RegistryError(
       'conflict',
-      `This bill is in the manifest ${bill.referrer}; delete that with a client for images`,
+      `This bill is in the manifest ${sbom.referrer}; delete that with a client for images`,
     )
   await target.commit([{ kind: 'withdraw', package: holder.package, version: holder.version, path }], principal)
 }

@@ -1,8 +1,8 @@
-/** Writes a bill as CycloneDX 1.6 in JSON. Components are referred to by their numbers; the subject has 0. */
+/** Writes an SBOM as CycloneDX 1.6 in JSON. Components are referred to by their numbers; the subject has 0. */
 
 import { hashesIn, identified, listField, partyIn, plainUrl, timestampOf, unlessEmpty } from './document.js'
 import { allOf, spdxExpression } from './licence.js'
-import { type Bill, type BillComponent, gapSentences } from './sbom.js'
+import { gapSentences, type Sbom, type SbomComponent } from './sbom.js'
 
 const SCOPES = {
   runtime: 'required',
@@ -13,8 +13,8 @@ const SCOPES = {
 }
 
 /** `version`: that of Cairn. */
-export function cyclonedxOf(bill: Bill, version: string): AsyncIterable<Uint8Array> {
-  return identified(new CycloneDxWriter().texts(bill, version), 'serialNumber')
+export function cyclonedxOf(sbom: Sbom, version: string): AsyncIterable<Uint8Array> {
+  return identified(new CycloneDxWriter().texts(sbom, version), 'serialNumber')
 }
 
 class CycloneDxWriter {
@@ -22,7 +22,7 @@ class CycloneDxWriter {
   /** The numbers of the packages that a component contains or needs, by its own. */
   readonly #dependencies = new Map<number, number[]>()
 
-  async *texts({ subject, components, remarks }: Bill, version: string): AsyncIterable<string> {
+  async *texts({ subject, components, remarks }: Sbom, version: string): AsyncIterable<string> {
     const component = [...this.#component(subject)].join('')
     yield '{"bomFormat":"CycloneDX","specVersion":"1.6","version":1'
     yield ',\n"components":['
@@ -47,7 +47,7 @@ class CycloneDxWriter {
   }
 
   /** Yields the JSON of a component in pieces, since an image has many parts. */
-  *#component(one: BillComponent, parent?: number): Iterable<string> {
+  *#component(one: SbomComponent, parent?: number): Iterable<string> {
     const { parts = [] } = one
     const number = this.#count++
     const own = JSON.stringify(this.#fieldsOf(one, number, parent))
@@ -59,7 +59,7 @@ class CycloneDxWriter {
     if (parts.length > 0) yield ']}'
   }
 
-  #fieldsOf(one: BillComponent, number: number, parent: number | undefined): object {
+  #fieldsOf(one: SbomComponent, number: number, parent: number | undefined): object {
     const { kind, name, version, purl, description, requirement, path, places = [] } = one
     if (parent !== undefined && kind !== 'file') {
       if (!this.#dependencies.has(parent)) this.#dependencies.set(parent, [])

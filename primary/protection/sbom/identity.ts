@@ -3,14 +3,14 @@ import type { InstalledPackage } from '../../../protocol/format/installed.js'
 import { packageUrl } from '../../../protocol/format/purl.js'
 import type { Format } from '../../../protocol/format.js'
 import type { ImageSystem } from '../who-uses/system.js'
-import type { BillComponent } from './sbom.js'
+import type { SbomComponent } from './sbom.js'
 
 /** `system`: where the package is installed. */
 export function identityOf(
   format: Pick<Format, 'name' | 'purl'>,
   { package: name, version: recorded, meta = '', architecture, isUnidentified }: InstalledPackage,
   system?: ImageSystem,
-): Pick<BillComponent, 'name' | 'version' | 'purl'> {
+): Pick<SbomComponent, 'name' | 'version' | 'purl'> {
   const details = format.purl?.details?.({ package: name, version: recorded, meta })
   const { version = recorded, vendor } = details ?? {}
   const qualifiers = { ...details?.qualifiers }

@@ -13,8 +13,8 @@ import { inventoryOf } from '../who-uses/image-inventory.js'
 import type { LayerStore } from '../who-uses/layer-store.js'
 import type { LayerContents } from '../who-uses/layers.js'
 import { identityOf } from './identity.js'
-import type { LargeBillTurn } from './large-sboms.js'
-import type { BillComponent } from './sbom.js'
+import type { LargeSbomTurn } from './large-sboms.js'
+import type { SbomComponent } from './sbom.js'
 
 export interface ImageContentsParts {
   view: CatalogueView
@@ -24,13 +24,13 @@ export interface ImageContentsParts {
   ecosystems: readonly Format[]
   /** Gets a sentence for everything that could not be read. */
   gaps: string[]
-  turn: LargeBillTurn
+  turn: LargeSbomTurn
   signal: AbortSignal
 }
 
 /** Indexes may list each other many times over. */
 const MOST_IMAGES = 100
-/** Layers with more characters of names and paths than this make a large bill. That is about 5,000 packages. */
+/** Layers with more characters of names and paths than this make a large SBOM. That is about 5,000 packages. */
 const LARGE = 1_500_000
 
 export class ImageContents {
@@ -46,7 +46,7 @@ export class ImageContents {
     this.#held = parts.view.repository.held()
   }
 
-  async of(image: VersionRecord): Promise<BillComponent[]> {
+  async of(image: VersionRecord): Promise<SbomComponent[]> {
     const parts = await this.#orGap(`The manifest ${image.version}`, this.#parts.images.partsOf(this.#held, image))
     if (!parts) return []
     const components = await this.#installed(parts.layers)
@@ -60,7 +60,7 @@ export class ImageContents {
     return components
   }
 
-  async #part(name: string, { version, platform }: ImageParts['images'][number]): Promise<BillComponent> {
+  async #part(name: string, { version, platform }: ImageParts['images'][number]): Promise<SbomComponent> {
     const { view, format, gaps } = this.#parts
     const component = { ...containerOf(format, name, version, platform), description: platform }
     const record = await this.#held.version(name, version).catch(ignoreRefusal)
@@ -69,7 +69,7 @@ export class ImageContents {
     return component
   }
 
-  async #installed(named: ImageParts['layers']): Promise<BillComponent[]> {
+  async #installed(named: ImageParts['layers']): Promise<SbomComponent[]> {
     const { gaps, ecosystems } = this.#parts
     const paths = new Map(named.map(({ digest, path }) => [digest, path]))
     const layerOf = (digest: string) => this.#orGap(`The layer ${digest}`, this.#layerInTurn(paths.get(digest) ?? ''))
@@ -79,7 +79,7 @@ export class ImageContents {
       this.#budget,
     )
     for (const gap of found.gaps) gaps.push(gap)
-    const components = new Map<string, BillComponent>()
+    const components = new Map<string, SbomComponent>()
     for (const one of found.packages) {
       if (pace.isDue) await pace.rest()
       const identity = identityOf(
@@ -100,7 +100,7 @@ export class ImageContents {
     ]
   }
 
-  /** The layer that makes the bill large is loaded twice, so that a request holds little memory while it waits. */
+  /** The layer that makes the SBOM large is loaded twice, so that a request holds little memory while it waits. */
   async #layerInTurn(path: string): Promise<LayerContents> {
     if (this.#characters > LARGE) return this.#layer(path)
     const small = await this.#layer(path).then((layer) => {
@@ -133,7 +133,7 @@ export class ImageContents {
 }
 
 /** `digest`: with its algorithm. `platform`: `os/architecture`, perhaps with a variant. */
-export function containerOf(format: Format, name: string, digest: string, platform: string | undefined): BillComponent {
+export function containerOf(format: Format, name: string, digest: string, platform: string | undefined): SbomComponent {
   const [algorithm = '', value = ''] = digest.split(':')
   const purl = packageUrl(format, { package: name, version: digest }, { qualifiers: { arch: platform?.split('/')[1] } })
   return { kind: 'container', name, version: digest, purl, hashes: { [algorithm]: value } }

@@ -1,22 +1,22 @@
-/** The bill of a very large image takes about 100 MiB until it is sent, so such bills are made one after another. */
+/** The SBOM of a very large image takes about 100 MiB until it is sent, so such SBOMs are made one after another. */
 import { type ReservedTurn, SerialQueue } from '../../../protocol/runtime/turn.js'
 
-/** A client that reads slowly, or not at all, keeps the next bill waiting for this long. */
+/** A client that reads slowly, or not at all, keeps the next SBOM waiting for this long. */
 const TURN_MS = 60_000
-const largeBills = new SerialQueue()
+const largeSboms = new SerialQueue()
 
 /** The place of one request in that line. It takes none unless `wait` is called. */
-export class LargeBillTurn {
+export class LargeSbomTurn {
   #turn: ReservedTurn | undefined
   #timer: NodeJS.Timeout | undefined
 
   async wait(): Promise<void> {
-    this.#turn ??= largeBills.reserve()
+    this.#turn ??= largeSboms.reserve()
     await this.#turn.begun
     this.#timer ??= setTimeout(() => this.#end(), TURN_MS).unref()
   }
 
-  /** Ends the turn if the bill cannot be made. */
+  /** Ends the turn if the SBOM cannot be made. */
   whileMaking<T>(making: Promise<T>): Promise<T> {
     return making.catch((error: unknown) => {
       this.#end()

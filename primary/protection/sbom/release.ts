@@ -1,35 +1,35 @@
 /**
- * The bill of a release: its versions, and the packages in its images. A version is described by a stage that still has the released bytes
+ * The SBOM of a release: its versions, and the packages in its images. A version is described by a stage that still has the released bytes
  * and shows them to the reader. Without one, the release itself tells name and hashes.
  */
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { ReleasedVersion } from '../../../protocol/releases/records.js'
 import { placesOf, type Release } from '../../delivery/releases/history.js'
-import type { Bill, BillComponent } from './sbom.js'
-import { type BillSource, componentOf, contentsOf, ownFiles } from './version.js'
+import type { Sbom, SbomComponent } from './sbom.js'
+import { componentOf, contentsOf, ownFiles, type SbomSource } from './version.js'
 
 /** undefined: the repository is gone, or the reader does not see it. */
-type SourceOf = (scope: string) => BillSource | undefined
+type SourceOf = (scope: string) => SbomSource | undefined
 
 /** Components that stay in memory until they are written. The versions after them are read a second time. */
 const MOST_KEPT = 10_000
 
-export async function releaseBill(release: Release, sourceOf: SourceOf): Promise<Bill> {
+export async function releaseSbom(release: Release, sourceOf: SourceOf): Promise<Sbom> {
   const gaps: string[] = []
   const described = (version: ReleasedVersion) => {
     const sources = placesOf(release).flatMap(({ scopes }) => sourceOf(scopes[version.format] ?? '') ?? [])
     return describe(version, sources.toReversed(), gaps)
   }
   // The reply says in a header whether there are gaps, so every version is read before the first is written.
-  const kept: BillComponent[] = []
+  const kept: SbomComponent[] = []
   let count = 0
   for (const version of release.versions) {
     const component = await described(version)
     count += countOf(component)
     if (count <= MOST_KEPT) kept.push(component)
   }
-  async function* components(): AsyncIterable<BillComponent> {
+  async function* components(): AsyncIterable<SbomComponent> {
     for (const [i, version] of release.versions.entries()) yield kept[i] ?? (await described(version))
   }
   return {
@@ -39,11 +39,11 @@ export async function releaseBill(release: Release, sourceOf: SourceOf): Promise
   }
 }
 
-function countOf({ parts = [] }: BillComponent): number {
+function countOf({ parts = [] }: SbomComponent): number {
   return parts.reduce((sum, part) => sum + countOf(part), 1)
 }
 
-async function describe(released: ReleasedVersion, sources: BillSource[], gaps: string[]): Promise<BillComponent> {
+async function describe(released: ReleasedVersion, sources: SbomSource[], gaps: string[]): Promise<SbomComponent> {
   for (const source of sources) {
     const version = await versionIn(source, released)
     if (!version) continue
@@ -61,12 +61,12 @@ async function describe(released: ReleasedVersion, sources: BillSource[], gaps: 
   const { package: name, version } = released.shown
   gaps.push(`${name} ${version} was removed, changed or refused in its stages, so only its files are named`)
   const parts = released.files.map(
-    ({ path, digest }): BillComponent => ({ kind: 'file', name: path, hashes: { sha256: digest } }),
+    ({ path, digest }): SbomComponent => ({ kind: 'file', name: path, hashes: { sha256: digest } }),
   )
   return { kind: 'library', name, version: version || undefined, parts }
 }
 
-function versionIn({ view, format }: BillSource, released: ReleasedVersion): Promise<ShownVersion | undefined> {
+function versionIn({ view, format }: SbomSource, released: ReleasedVersion): Promise<ShownVersion | undefined> {
   const { package: name, version } = format.grammar?.release?.(released.package) ?? released
   return view.version(name, version).catch(ignoreRefusal)
 }

@@ -1,4 +1,4 @@
-/** Answers the requests for bills. The endpoints load this file when the first one arrives. */
+/** Answers the requests for SBOMs. The endpoints load this file when the first one arrives. */
 import type { z } from 'zod'
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { refuseStale, requireAccess } from '../../../protocol/access/refusal.js'
@@ -7,7 +7,7 @@ import type { attachedSbomShape, sbomList } from '../../../protocol/api/shapes/s
 import { type ShownVersion, shownVersion } from '../../../protocol/catalogue/reader.js'
 import { CatalogueView, type ViewParts } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { BillKind } from '../../../protocol/format/attachment.js'
+import type { SbomKind } from '../../../protocol/format/attachment.js'
 import { formatMissingError } from '../../../protocol/format.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
@@ -18,24 +18,24 @@ import type { OpenReleases } from '../../delivery/releases/open.js'
 import type { BareFilesOptions } from '../../packages/repositories/bare-files.js'
 import type { LayerStore } from '../who-uses/layer-store.js'
 import {
-  type AttachedBill,
-  attachBill,
-  attachedBills,
-  type BillChange,
-  detachBill,
-  idOfBill,
+  type AttachedSbom,
+  attachedSboms,
+  attachSbom,
+  detachSbom,
+  idOfSbom,
+  type SbomChange,
   targetOf,
 } from './attached.js'
 import { cyclonedxOf } from './cyclonedx.js'
-import { LargeBillTurn } from './large-sboms.js'
-import { releaseBill } from './release.js'
-import { repositoryBill } from './repository.js'
-import type { Bill } from './sbom.js'
+import { LargeSbomTurn } from './large-sboms.js'
+import { releaseSbom } from './release.js'
+import { repositorySbom } from './repository.js'
+import type { Sbom } from './sbom.js'
 import { spdxOf } from './spdx.js'
-import { readAttestedBill } from './uploaded.reader.js'
-import { type BillSource, versionBill } from './version.js'
+import { readAttestedSbom } from './uploaded.reader.js'
+import { type SbomSource, versionSbom } from './version.js'
 
-export interface BillParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
+export interface SbomParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
   whoUses: { layers: Pick<LayerStore, 'contentsOf'> }
   releases: Pick<OpenReleases, 'load'>
   metadata: Pick<Metadata, 'scope'>
@@ -43,7 +43,7 @@ export interface BillParts extends ViewParts, Pick<BareFilesOptions, 'registry' 
   version: string
 }
 
-export interface BillCall {
+export interface SbomCall {
   repository: RepositoryRecord
   principal: Principal
   request: HttpRequest
@@ -62,33 +62,33 @@ const STANDARDS = {
   spdx: { write: spdxOf, mediaType: 'application/spdx+json', ending: 'spdx.json' },
 }
 
-export class BillReplies {
-  readonly #parts: BillParts
-  readonly #call: BillCall
+export class SbomReplies {
+  readonly #parts: SbomParts
+  readonly #call: SbomCall
 
-  constructor(parts: BillParts, call: BillCall) {
+  constructor(parts: SbomParts, call: SbomCall) {
     refuseStale(parts.gate, call.repository)
     this.#parts = parts
     this.#call = call
   }
 
-  ofRepository(kind: BillKind, withContents: boolean): Reply {
+  ofRepository(kind: SbomKind, withContents: boolean): Reply {
     const { repository, principal, request } = this.#call
     const view = CatalogueView.ofHeld(this.#parts, repository, principal)
-    const turn = new LargeBillTurn()
-    const bill = repositoryBill(sourceOf(this.#parts, view, request, turn), withContents)
+    const turn = new LargeSbomTurn()
+    const sbom = repositorySbom(sourceOf(this.#parts, view, request, turn), withContents)
     return {
       status: 200,
       headers: headersOf(kind, repository.key),
-      body: turn.whileSending(STANDARDS[kind].write(bill, this.#parts.version)),
+      body: turn.whileSending(STANDARDS[kind].write(sbom, this.#parts.version)),
     }
   }
 
-  async ofVersion(query: VersionQuery, kind: BillKind): Promise<Reply> {
+  async ofVersion(query: VersionQuery, kind: SbomKind): Promise<Reply> {
     const view = this.#readerView()
     const version = await this.#find(view, query)
-    const billIn = (turn: LargeBillTurn) => versionBill(sourceOf(this.#parts, view, this.#call.request, turn), version)
-    return wholeReply(this.#parts, billIn, kind, nameOf(version))
+    const sbomIn = (turn: LargeSbomTurn) => versionSbom(sourceOf(this.#parts, view, this.#call.request, turn), version)
+    return wholeReply(this.#parts, sbomIn, kind, nameOf(version))
   }
 
   async list(query: VersionQuery): Promise<z.input<typeof sbomList>> {
@@ -101,14 +101,14 @@ export class BillReplies {
       const download_url = `${base}/sbom?${asked}&format=${format}`
       return { id: null, origin: 'generated' as const, format, subject, referrer: null, bytes: null, download_url }
     })
-    const attached = (await attachedBills(view, version)).map((bill) => ({
-      id: idOfBill(bill.file),
-      origin: bill.isAttestation ? ('attestation' as const) : ('attached' as const),
-      format: bill.kind,
-      subject: bill.subject,
-      referrer: bill.referrer ?? null,
-      bytes: bill.file.size,
-      download_url: `${base}/sboms/${idOfBill(bill.file)}?${asked}`,
+    const attached = (await attachedSboms(view, version)).map((sbom) => ({
+      id: idOfSbom(sbom.file),
+      origin: sbom.isAttestation ? ('attestation' as const) : ('attached' as const),
+      format: sbom.kind,
+      subject: sbom.subject,
+      referrer: sbom.referrer ?? null,
+      bytes: sbom.file.size,
+      download_url: `${base}/sboms/${idOfSbom(sbom.file)}?${asked}`,
     }))
     return { items: [...generated, ...attached] }
   }
@@ -117,27 +117,27 @@ export class BillReplies {
     const { repository, principal, request } = this.#call
     const view = this.#readerView()
     const version = await this.#find(view, query)
-    const { kind, file, isAttestation } = await requireBill(view, version, id)
+    const { kind, file, isAttestation } = await requireSbom(view, version, id)
     requireAccess(this.#parts.gate, principal, 'read', repository, file.path)
     const bytes = await view.repository.open(file)
     const body = isAttestation
-      ? await readAttestedBill(bytes.read(undefined, request.signal), undefined, clientOf(request, principal))
+      ? await readAttestedSbom(bytes.read(undefined, request.signal), undefined, clientOf(request, principal))
       : bytes
     return { status: 200, headers: headersOf(kind, `${nameOf(version)}-${id.slice(0, 8)}`), body }
   }
 
   async attach(query: VersionQuery): Promise<z.input<typeof attachedSbomShape>> {
     const change = await this.#change(query)
-    const { id, kind } = await attachBill(change)
+    const { id, kind } = await attachSbom(change)
     return { id, format: kind, package: change.version.record.package, version: change.version.label }
   }
 
   async detach(query: VersionQuery, id: string): Promise<void> {
     const change = await this.#change(query)
-    await detachBill(change, await requireBill(change.view, change.version, id))
+    await detachSbom(change, await requireSbom(change.view, change.version, id))
   }
 
-  async #change(query: VersionQuery): Promise<BillChange> {
+  async #change(query: VersionQuery): Promise<SbomChange> {
     const { gate, registry, handleFor } = this.#parts
     const { repository, principal, request } = this.#call
     const view = new CatalogueView(this.#parts, registry.writable(repository, principal), principal)
@@ -161,43 +161,43 @@ export class BillReplies {
 }
 
 export async function releaseReply(
-  parts: BillParts,
-  { principal, request }: Omit<BillCall, 'repository'>,
+  parts: SbomParts,
+  { principal, request }: Omit<SbomCall, 'repository'>,
   name: string,
-  kind: BillKind,
+  kind: SbomKind,
 ): Promise<Reply> {
   const release = await (await parts.releases.load()).get(name, principal)
-  const billIn = (turn: LargeBillTurn) =>
-    releaseBill(release, (scope) => {
+  const sbomIn = (turn: LargeSbomTurn) =>
+    releaseSbom(release, (scope) => {
       const record = parts.metadata.scope(scope)
       if (!record || !parts.gate.sees(principal, record)) return undefined
       return sourceOf(parts, CatalogueView.ofHeld(parts, record, principal), request, turn)
     })
-  return wholeReply(parts, billIn, kind, release.name)
+  return wholeReply(parts, sbomIn, kind, release.name)
 }
 
 function sourceOf(
-  { whoUses, formats }: BillParts,
+  { whoUses, formats }: SbomParts,
   view: CatalogueView,
   { signal }: HttpRequest,
-  turn: LargeBillTurn,
-): BillSource {
+  turn: LargeSbomTurn,
+): SbomSource {
   const { format } = view
   if (!format) throw formatMissingError(view.repository.record)
   return { view, format, layers: whoUses.layers, ecosystems: ecosystemsOf(formats), turn, signal }
 }
 
-/** For a bill whose components are all read, so that its gaps are known. */
+/** For an SBOM whose components are all read, so that its gaps are known. */
 async function wholeReply(
-  { version }: BillParts,
-  billIn: (turn: LargeBillTurn) => Promise<Bill>,
-  kind: BillKind,
+  { version }: SbomParts,
+  sbomIn: (turn: LargeSbomTurn) => Promise<Sbom>,
+  kind: SbomKind,
   name: string,
 ): Promise<Reply> {
-  const turn = new LargeBillTurn()
-  const bill = await turn.whileMaking(billIn(turn))
-  const headers = { ...headersOf(kind, name), 'x-cairn-complete': String(bill.remarks.gaps.length === 0) }
-  return { status: 200, headers, body: turn.whileSending(STANDARDS[kind].write(bill, version)) }
+  const turn = new LargeSbomTurn()
+  const sbom = await turn.whileMaking(sbomIn(turn))
+  const headers = { ...headersOf(kind, name), 'x-cairn-complete': String(sbom.remarks.gaps.length === 0) }
+  return { status: 200, headers, body: turn.whileSending(STANDARDS[kind].write(sbom, version)) }
 }
 
 /** `linux/arm64` also finds `linux/arm64/v8`. */
@@ -211,17 +211,17 @@ async function imageFor(view: CatalogueView, whole: ShownVersion, platform: stri
   return record?.files.every(({ path }) => view.mayLook(path)) ? shownVersion(format, record, whole.tags) : undefined
 }
 
-async function requireBill(view: CatalogueView, version: ShownVersion, id: string): Promise<AttachedBill> {
-  const bill = (await attachedBills(view, version)).find(({ file }) => idOfBill(file) === id)
-  if (!bill) throw new RegistryError('missing', `The version has no bill ${id}`, { code: 'sbom_missing' })
-  return bill
+async function requireSbom(view: CatalogueView, version: ShownVersion, id: string): Promise<AttachedSbom> {
+  const sbom = (await attachedSboms(view, version)).find(({ file }) => idOfSbom(file) === id)
+  if (!sbom) throw new RegistryError('missing', `The version has no bill ${id}`, { code: 'sbom_missing' })
+  return sbom
 }
 
 function nameOf({ record, label }: ShownVersion): string {
   return label === '' ? record.package : `${record.package}-${label}`
 }
 
-function headersOf(kind: BillKind, name: string): Record<string, string> {
+function headersOf(kind: SbomKind, name: string): Record<string, string> {
   const { mediaType, ending } = STANDARDS[kind]
   return {
     'content-type': mediaType,

@@ -1,5 +1,5 @@
 /**
- * The bill of a repository: each version of which it holds a file that the reader may see and use. It follows the files a page at a time,
+ * The SBOM of a repository: each version of which it holds a file that the reader may see and use. It follows the files a page at a time,
  * because only they tell what a remote repository holds. No upstream is asked. Declared dependencies are left out, since the repository
  * need not have them.
  */
@@ -10,8 +10,8 @@ import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
-import type { Bill, BillComponent, BillRemarks } from './sbom.js'
-import { type BillSource, componentOf, contentsOf, ownFiles, unlistedFiles } from './version.js'
+import type { Sbom, SbomComponent, SbomRemarks } from './sbom.js'
+import { componentOf, contentsOf, ownFiles, type SbomSource, unlistedFiles } from './version.js'
 
 /** Packages that are read at the same time, so that other requests still get connections to the database. */
 const AT_ONCE = 4
@@ -21,22 +21,22 @@ type FilePage = Map<string, Map<string, FileRecord[]>>
 
 interface HeldVersion {
   version: ShownVersion
-  component: BillComponent
+  component: SbomComponent
 }
 
 /** `source.view` is limited to what is held. `withContents`: images have their packages as parts. */
-export function repositoryBill(source: BillSource, withContents: boolean): Bill {
+export function repositorySbom(source: SbomSource, withContents: boolean): Sbom {
   const { key, description, createdAt } = source.view.repository.record
   const remarks = { at: createdAt, gaps: [] }
-  const subject: BillComponent = { kind: 'collection', name: key, description: description || undefined }
+  const subject: SbomComponent = { kind: 'collection', name: key, description: description || undefined }
   return { subject, components: componentsOf(source, withContents, remarks), remarks }
 }
 
 async function* componentsOf(
-  source: BillSource,
+  source: SbomSource,
   withContents: boolean,
-  remarks: BillRemarks,
-): AsyncIterable<BillComponent> {
+  remarks: SbomRemarks,
+): AsyncIterable<SbomComponent> {
   const queue = new ParallelQueue(AT_ONCE)
   for await (const page of pagesOf(source)) {
     const found = await Promise.all(
@@ -52,7 +52,7 @@ async function* componentsOf(
 }
 
 /** Each version is in one page, with the files that follow its first one. Only the names of earlier versions stay in memory. */
-async function* pagesOf({ view, format, signal }: BillSource): AsyncIterable<FilePage> {
+async function* pagesOf({ view, format, signal }: SbomSource): AsyncIterable<FilePage> {
   const seen = new Set<string>()
   let page: FilePage = new Map()
   const request = { allowedPrefixes: view.allowedPrefixes, signal }
@@ -80,7 +80,7 @@ async function* pagesOf({ view, format, signal }: BillSource): AsyncIterable<Fil
 }
 
 async function heldVersions(
-  source: BillSource,
+  source: SbomSource,
   name: string,
   files: Map<string, FileRecord[]>,
 ): Promise<HeldVersion[]> {
@@ -101,7 +101,7 @@ async function heldVersions(
 
 /** Clients may fetch a file from an upstream without its list. Other files without a version are parts of images, or hidden by a member. */
 async function unlistedVersion(
-  { view, format }: BillSource,
+  { view, format }: SbomSource,
   name: string,
   version: string,
   [file]: FileRecord[],

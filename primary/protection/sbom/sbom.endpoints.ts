@@ -1,9 +1,9 @@
-/** REST endpoints for bills of materials: those that Cairn makes, and those that are attached to versions. */
+/** REST endpoints for SBOMs: those that Cairn makes, and those that are attached to versions. */
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API } from '../../../protocol/api/reads.js'
 import { attachedSbomShape, sbomFormat, sbomList } from '../../../protocol/api/shapes/sbom.js'
-import type { BillCall, BillParts } from './replies.js'
+import type { SbomCall, SbomParts } from './replies.js'
 
 const format = sbomFormat.default('cyclonedx').meta({ description: 'CycloneDX 1.6 or SPDX 2.3, as JSON' })
 const ofVersion = z.strictObject({
@@ -12,9 +12,9 @@ const ofVersion = z.strictObject({
   platform: z.string().min(1).max(100).optional().meta({ description: 'One image of an index, such as linux/arm64' }),
 })
 
-export function sbomEndpoints(parts: BillParts): ApiEndpoint[] {
+export function sbomEndpoints(parts: SbomParts): ApiEndpoint[] {
   const load = () => import('./replies.js')
-  const replies = async (call: BillCall) => new (await load()).BillReplies(parts, call)
+  const replies = async (call: SbomCall) => new (await load()).SbomReplies(parts, call)
   return [
     endpoint({
       name: 'sbom.of_repository',

@@ -1,12 +1,12 @@
 /**
- * A bill of materials before it is written in one of the standards. Nothing in it depends on the time of the request, on the address of the
+ * An SBOM before it is written in one of the standards. Nothing in it depends on the time of the request, on the address of the
  * registry or on tags, so the same input gives the same bytes.
  */
 import type { VersionDependency } from '../../../protocol/format/facts.js'
 import type { PromisedHashes } from '../../../protocol/records/files.js'
 
 /** Texts are those of publishers, and may contain anything. */
-export interface BillComponent {
+export interface SbomComponent {
   kind: 'library' | 'container' | 'operating-system' | 'file' | 'collection'
   name: string
   version?: string | undefined
@@ -24,26 +24,26 @@ export interface BillComponent {
   places?: string[]
   /** The subject only asks for it, so it has no version. Absent: it is contained. */
   requirement?: Omit<VersionDependency, 'name'>
-  parts?: readonly BillComponent[]
+  parts?: readonly SbomComponent[]
 }
 
-export interface Bill {
-  subject: BillComponent
+export interface Sbom {
+  subject: SbomComponent
   /** Can be read once. */
-  components: AsyncIterable<BillComponent> | Iterable<BillComponent>
+  components: AsyncIterable<SbomComponent> | Iterable<SbomComponent>
   /** Final when all components are read. */
-  remarks: BillRemarks
+  remarks: SbomRemarks
 }
 
-export interface BillRemarks {
-  /** ISO 8601: when the newest thing in the bill was published. */
+export interface SbomRemarks {
+  /** ISO 8601: when the newest thing in the SBOM was published. */
   at: string
   /** Why something may be missing, a sentence each. */
   gaps: string[]
 }
 
 /** The sentences that a document has about its gaps. */
-export function gapSentences({ gaps }: BillRemarks): string[] {
+export function gapSentences({ gaps }: SbomRemarks): string[] {
   const all = [...new Set(gaps)].sort()
   return all.length <= MOST_GAPS ? all : [...all.slice(0, MOST_GAPS), `There are ${all.length - MOST_GAPS} more gaps`]
 }

@@ -1,11 +1,11 @@
 /**
- * Writes a bill as SPDX 2.3 in JSON. Elements are referred to by their numbers; the subject has 0. Files are written as packages, because
+ * Writes an SBOM as SPDX 2.3 in JSON. Elements are referred to by their numbers; the subject has 0. Files are written as packages, because
  * an element of the type file needs a SHA-1, which most formats do not compute.
  */
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { hashesIn, identified, listField, partyIn, plainUrl, timestampOf, unlessEmpty } from './document.js'
 import { allOf, spdxExpression } from './licence.js'
-import { type Bill, type BillComponent, gapSentences } from './sbom.js'
+import { gapSentences, type Sbom, type SbomComponent } from './sbom.js'
 
 const PURPOSES = {
   library: 'LIBRARY',
@@ -24,8 +24,8 @@ const ROLES = {
 }
 
 /** `version`: that of Cairn. */
-export function spdxOf(bill: Bill, version: string): AsyncIterable<Uint8Array> {
-  return identified(new SpdxWriter().texts(bill, version), 'documentNamespace')
+export function spdxOf(sbom: Sbom, version: string): AsyncIterable<Uint8Array> {
+  return identified(new SpdxWriter().texts(sbom, version), 'documentNamespace')
 }
 
 class SpdxWriter {
@@ -36,11 +36,11 @@ class SpdxWriter {
   /** Licences that are no SPDX expression, by the identifiers that they have in this document. */
   readonly #named = new Map<string, string>()
 
-  async *texts(bill: Bill, version: string): AsyncIterable<string> {
-    const { subject, remarks } = bill
+  async *texts(sbom: Sbom, version: string): AsyncIterable<string> {
+    const { subject, remarks } = sbom
     const name = subject.version === undefined ? subject.name : `${subject.name}@${subject.version}`
     yield `{"spdxVersion":"SPDX-2.3","dataLicense":"CC0-1.0","SPDXID":"SPDXRef-DOCUMENT","name":${JSON.stringify(name)}`
-    yield* listField('packages', this.#packages(bill))
+    yield* listField('packages', this.#packages(sbom))
     yield* listField('relationships', this.#relationships())
     const named = [...this.#named].map(([licenseId, text]) => ({ licenseId, name: text, extractedText: text }))
     if (named.length > 0) yield* listField('hasExtractedLicensingInfos', named)
@@ -53,19 +53,19 @@ class SpdxWriter {
     yield `,\n"creationInfo":${JSON.stringify(creation)}`
   }
 
-  async *#packages({ subject, components }: Bill): AsyncIterable<object> {
+  async *#packages({ subject, components }: Sbom): AsyncIterable<object> {
     yield* this.#withParts(subject, 0)
     for await (const one of components) yield* this.#withParts(one, 0)
   }
 
-  *#withParts(one: BillComponent, parent: number): Iterable<object> {
+  *#withParts(one: SbomComponent, parent: number): Iterable<object> {
     const number = this.#parents.push(parent) - 1
     if (one.requirement) this.#roles.set(number, ROLES[one.requirement.kind])
     yield this.#package(one, number)
     for (const part of one.parts ?? []) yield* this.#withParts(part, number)
   }
 
-  #package(one: BillComponent, number: number): object {
+  #package(one: SbomComponent, number: number): object {
     const { purl, places, requirement, licences = [] } = one
     const party = partyIn(one.supplier)
     const checksums = hashesIn(one.hashes).map(({ algorithm, value }) => ({

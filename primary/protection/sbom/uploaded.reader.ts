@@ -1,15 +1,15 @@
-/** Reads bills that others have made. They are kept byte for byte; Cairn only makes sure that they are bills. */
+/** Reads SBOMs that others have made. They are kept byte for byte; Cairn only makes sure that they are SBOMs. */
 import { z } from 'zod'
 import { isObject } from '../../../formats/text/json.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { BillKind } from '../../../protocol/format/attachment.js'
+import type { SbomKind } from '../../../protocol/format/attachment.js'
 import { checked } from '../../../protocol/reading/checked.js'
 import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
 import { reader } from '../../../protocol/reading/reader.js'
 import { jsonIn } from '../../../protocol/runtime/json-in.js'
 
 const module = new URL('./uploaded.reader.js', import.meta.url)
-export const BILL_BYTES = 32 * 1024 * 1024
+export const SBOM_BYTES = 32 * 1024 * 1024
 
 /** A schema for each entry would copy the list. */
 const named = z
@@ -28,12 +28,12 @@ const envelope = z.object({ payload: z.string() })
 const bundle = z.object({ dsseEnvelope: envelope })
 const statement = z.object({ predicate: z.custom(isObject) })
 
-/** Returns the standard that the bill follows. Throws `invalid`, `too_large`. */
-export const readBill = reader({
+/** Returns the standard that the SBOM follows. Throws `invalid`, `too_large`. */
+export const readSbom = reader({
   module,
   what: 'The bill of materials',
-  mostBytes: BILL_BYTES,
-  read(document: Buffer, _: undefined): BillKind {
+  mostBytes: SBOM_BYTES,
+  read(document: Buffer, _: undefined): SbomKind {
     const value = valueIn(document.toString().replace(/^\uFEFF/, ''), 'The bill of materials')
     const kind = checked(cyclonedx, value).data ? 'cyclonedx' : checked(spdx, value).data && 'spdx'
     if (kind) return kind
@@ -41,11 +41,11 @@ export const readBill = reader({
   },
 })
 
-/** The bill in an in-toto statement, which may be in a DSSE envelope or a Sigstore bundle. No signature is checked. Throws `invalid`. */
-export const readAttestedBill = reader({
+/** The SBOM in an in-toto statement, which may be in a DSSE envelope or a Sigstore bundle. No signature is checked. Throws `invalid`. */
+export const readAttestedSbom = reader({
   module,
   what: 'The attestation',
-  mostBytes: BILL_BYTES,
+  mostBytes: SBOM_BYTES,
   read(attestation: Buffer, _: undefined): Buffer {
     const outer = valueIn(attestation, 'The attestation')
     const signed = checked(bundle, outer).data?.dsseEnvelope ?? checked(envelope, outer).data

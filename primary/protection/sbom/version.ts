@@ -1,4 +1,4 @@
-/** The bill of one version: what its entry and its files say, its declared dependencies, and the contents of an image. */
+/** The SBOM of one version: what its entry and its files say, its declared dependencies, and the contents of an image. */
 import { readVisible } from '../../../protocol/api/artifacts.js'
 import { filesOf } from '../../../protocol/api/packages.js'
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
@@ -10,15 +10,15 @@ import type { PackageFile } from '../../../protocol/records/files.js'
 import type { FileRecord, Package } from '../../../protocol/records/packages.js'
 import { identityOf } from './identity.js'
 import { containerOf, ImageContents, type ImageContentsParts } from './image.js'
-import type { Bill, BillComponent } from './sbom.js'
+import type { Sbom, SbomComponent } from './sbom.js'
 
 /** A repository as one reader sees it. */
-export interface BillSource extends Pick<ImageContentsParts, 'layers' | 'ecosystems' | 'turn' | 'signal'> {
+export interface SbomSource extends Pick<ImageContentsParts, 'layers' | 'ecosystems' | 'turn' | 'signal'> {
   view: CatalogueView
   format: Format
 }
 
-export async function versionBill(source: BillSource, version: ShownVersion): Promise<Bill> {
+export async function versionSbom(source: SbomSource, version: ShownVersion): Promise<Sbom> {
   const { view, format } = source
   const entry = await view.repository.package(version.record.package)
   const named = await ownFiles(view, version)
@@ -33,21 +33,21 @@ export async function versionBill(source: BillSource, version: ShownVersion): Pr
 
 /** Empty unless the version is an image. */
 export async function contentsOf(
-  source: BillSource,
+  source: SbomSource,
   { record }: ShownVersion,
   gaps: string[],
-): Promise<BillComponent[]> {
+): Promise<SbomComponent[]> {
   const images = await source.format.images?.()
   return images ? new ImageContents({ ...source, images, gaps }).of(record) : []
 }
 
-/** The files that the reader may see, without layers and attached bills. */
+/** The files that the reader may see, without layers and attached SBOMs. */
 export async function ownFiles(view: CatalogueView, version: ShownVersion): Promise<PackageFile[]> {
   return (await filesOf(view, { ...version, needs: async () => [] })).filter((file) => !isAttachment(file))
 }
 
 /** For upstreams that list versions without their files, as those of Maven do. */
-async function fetchedFiles({ view, format, signal }: BillSource, { record }: ShownVersion): Promise<FileRecord[]> {
+async function fetchedFiles({ view, format, signal }: SbomSource, { record }: ShownVersion): Promise<FileRecord[]> {
   const prefix = format.grammar?.path?.(record.package)
   if (prefix === undefined) return []
   const found: FileRecord[] = []
@@ -67,7 +67,7 @@ export function componentOf(
   { record, label }: ShownVersion,
   files: readonly PackageFile[],
   entry: Package | undefined,
-): BillComponent {
+): SbomComponent {
   const facts = format.facts?.(record, entry) ?? {}
   const licence = (facts.licence ?? format.grammar?.licence?.(record.meta))?.trim().slice(0, 1000)
   const about = {
@@ -79,7 +79,7 @@ export function componentOf(
   const platform = facts.platforms?.length === 1 ? facts.platforms[0] : undefined
   if (format.images) return { ...containerOf(format, record.package, record.version, platform), ...about }
   const named = { package: facts.name ?? record.package, version: label, meta: record.meta, architecture: platform }
-  const parts = files.map((file): BillComponent => {
+  const parts = files.map((file): SbomComponent => {
     const hashes = 'offered' in file ? file.promised : { sha256: file.digest, ...file.hashes }
     return { kind: 'file', name: file.path, path: file.path, hashes }
   })
@@ -88,7 +88,7 @@ export function componentOf(
 }
 
 /** Even a requirement that looks like a version may let in others. RPM also requires files and capabilities, which are no packages. */
-function dependencyOf(format: Format, { name, range, kind }: VersionDependency): BillComponent {
+function dependencyOf(format: Format, { name, range, kind }: VersionDependency): SbomComponent {
   const isCapability = /^\/|[\s()]/.test(name)
   const identity = identityOf(format, { package: name, version: '', ...(isCapability && { isUnidentified: true }) })
   return { kind: 'library', ...identity, requirement: { range, kind } }

@@ -1,4 +1,4 @@
-/** What somebody asks about: an advisory, or a package with some or all of its versions. */
+/** Turns a question into affected packages. A question names an advisory, or a package with some or all of its versions. */
 import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
 import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/advisories/affects.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -6,8 +6,8 @@ import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
 import { parseRange } from '../../../protocol/rules/range.js'
 
-/** The versions of one package that are asked about. */
-export interface Suspect {
+/** A package, and which of its versions the question is about. */
+export interface AffectedPackage {
   format: Format
   /** In its canonical spelling. */
   name: string
@@ -17,18 +17,18 @@ export interface Suspect {
   versions?: string | undefined
   /** Versions that the question names one by one. */
   named: string[]
-  /** `all`: every version is meant. `named`: no others than these are. */
+  /** `all`: every version is affected. `named`: only the versions in `named` are. */
   extent: 'all' | 'named' | 'range'
   /** The digests of the images that the question names, each with those of its platforms (tagged.ts). undefined: it names no single images. */
   images?: ReadonlyMap<string, readonly string[]>
-  /** The named digests whose manifests no repository holds, so that their platforms are not known. */
+  /** The named digests whose manifests no repository stores, so that their platforms are not known. */
   unseen?: readonly string[]
   /** `releases`: as in `AdvisorySubject`. */
   verdict(version: string, releases?: readonly string[]): AdvisoryVerdict
 }
 
 export interface UseQuestion {
-  suspects: Suspect[]
+  packages: AffectedPackage[]
   /** Empty: the question is about a package. */
   advisories: Advisory[]
 }
@@ -48,7 +48,7 @@ export function parseQuestion(
   isListUnreadable: boolean,
 ): UseQuestion {
   const advisories = withId(text)
-  if (advisories.length > 0) return { suspects: suspectsOf(advisories, formats), advisories }
+  if (advisories.length > 0) return { packages: packagesAffectedBy(advisories, formats), advisories }
   if (ADVISORY_ID.test(text))
     throw isListUnreadable
       ? new RegistryError('unavailable', `A list of advisories cannot be read, and no other one has ${text}`)
@@ -61,20 +61,20 @@ export function parseQuestion(
   if (name === undefined)
     throw new RegistryError('invalid', 'Name an advisory, or one package as NAME or NAME@VERSIONS', { code: 'usage' })
   const failures: unknown[] = []
-  const suspects = formats.flatMap((format) => {
+  const packages = formats.flatMap((format) => {
     try {
       const [, image = name, tag] = (hasTagsForVersions(format) && /^([^:]+):([^:/]+)$/.exec(name)) || []
-      return packageSuspect(format, canonicalName(format, image), versions ?? tag)
+      return namedPackage(format, canonicalName(format, image), versions ?? tag)
     } catch (error) {
       failures.push(error)
       return []
     }
   })
-  if (suspects.length === 0 && failures.length > 0) throw failures[0]
-  return { suspects, advisories }
+  if (packages.length === 0 && failures.length > 0) throw failures[0]
+  return { packages, advisories }
 }
 
-function packageSuspect(format: Format, name: string, versions: string | undefined): Suspect {
+function namedPackage(format: Format, name: string, versions: string | undefined): AffectedPackage {
   const includes = versions === undefined ? () => true : parseRange(versions, format.grammar ?? {})
   const isRange = /[<>*]/.test(versions ?? '')
   return {
@@ -88,10 +88,10 @@ function packageSuspect(format: Format, name: string, versions: string | undefin
   }
 }
 
-export function suspectsOf(advisories: readonly Advisory[], formats: readonly Format[]): Suspect[] {
+export function packagesAffectedBy(advisories: readonly Advisory[], formats: readonly Format[]): AffectedPackage[] {
   const entries = advisories.flatMap(({ affected, withdrawn }) => (withdrawn === undefined ? affected : []))
   const names = new Map(entries.map((entry) => [packageKey(entry.format, entry.name), entry]))
-  return [...names].flatMap(([key, { format: formatName, name }]): Suspect[] => {
+  return [...names].flatMap(([key, { format: formatName, name }]): AffectedPackage[] => {
     const format = formats.find((one) => one.name === formatName)
     if (!format) return []
     const own = entries.filter((entry) => entry.format === formatName && entry.name === name)

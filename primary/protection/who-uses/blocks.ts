@@ -12,10 +12,10 @@ import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repo
 import { hasPlatformMark } from '../../../protocol/rules/platform-mark.js'
 import { NO_RULES, ownBlocks } from '../../../protocol/rules/review.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
-import type { Suspect, UseQuestion } from './affected-packages.js'
+import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { blockedDigests, formerlyTagged, imageRules, rulesOfImages } from './image-blocks.js'
 import { digestsOf } from './tagged.js'
-import type { FoundUse } from './users.js'
+import type { FoundUse } from './uses.js'
 
 export interface BlockParts {
   metadata: Pick<Metadata, 'repositories'>
@@ -32,8 +32,8 @@ type BlockState = Pick<
 const LONGEST_RANGE = 300
 
 /** The local and remote repositories that a question is about. */
-export function concernedBy({ metadata }: Pick<BlockParts, 'metadata'>, { suspects }: UseQuestion): RepositoryRecord[] {
-  const formats = new Set(suspects.map(({ format }) => format.name))
+export function concernedBy({ metadata }: Pick<BlockParts, 'metadata'>, { packages }: UseQuestion): RepositoryRecord[] {
+  const formats = new Set(packages.map(({ format }) => format.name))
   return metadata.repositories().filter(({ type, format }) => type !== 'virtual' && formats.has(format))
 }
 
@@ -57,35 +57,35 @@ export function blockStateIn(records: readonly RepositoryRecord[], question: Use
 }
 
 /** Whether the question is about some versions of a package, and a rule blocks all of them by the name alone. */
-function blocksWholeName({ advisories, suspects }: UseQuestion, record: RepositoryRecord): boolean {
-  const suspect = suspects.find(({ format }) => format.name === record.format)
-  if (advisories.length > 0 || suspect?.versions === undefined) return false
+function blocksWholeName({ advisories, packages }: UseQuestion, record: RepositoryRecord): boolean {
+  const affected = packages.find(({ format }) => format.name === record.format)
+  if (advisories.length > 0 || affected?.versions === undefined) return false
   return ownBlocks(record.rules).some(
-    ({ name, versions, digest, licence }) => name === suspect.name && (versions ?? digest ?? licence) === undefined,
+    ({ name, versions, digest, licence }) => name === affected.name && (versions ?? digest ?? licence) === undefined,
   )
 }
 
-/** `held`: the versions that were found. The reply names the repositories that block them now. */
+/** `stored`: the versions that were found. The reply names the repositories that block them now. */
 export async function block(
   parts: BlockParts,
   question: UseQuestion,
-  { held, reason, by }: { held: readonly FoundUse[]; reason: string; by: string },
+  { stored, reason, by }: { stored: readonly FoundUse[]; reason: string; by: string },
 ): Promise<BlockChange> {
   const said = question.advisories[0] ? `${question.advisories[0].id}: ${reason}` : reason
   const rulesIn = (record: RepositoryRecord) =>
-    question.suspects
+    question.packages
       .filter(({ format }) => format.name === record.format)
-      .flatMap((suspect) =>
-        suspect.images
-          ? imageRules(suspect, said)
-          : rulesFor(question, suspect, held).map((rule) => ({ ...rule, reason: said })),
+      .flatMap((affected) =>
+        affected.images
+          ? imageRules(affected, said)
+          : rulesFor(question, affected, stored).map((rule) => ({ ...rule, reason: said })),
       )
-  const digests = question.suspects.flatMap(digestsOf)
+  const digests = question.packages.flatMap(digestsOf)
   // The platforms of an index that has been deleted are not known any more, so their rules stay.
   const isRenewed = ({ reason: told, versions = '' }: BlockRule) => !hasPlatformMark(told) || digests.includes(versions)
   const replacedIn = (record: RepositoryRecord) => rulesOf(question, record).filter(isRenewed)
   const repositories = await change(parts, question, by, rulesIn, replacedIn)
-  const unseen = question.suspects.flatMap((suspect) => suspect.unseen ?? [])
+  const unseen = question.packages.flatMap((affected) => affected.unseen ?? [])
   return {
     repositories,
     ...(digests.length > 0 && { blocked_images: digests }),
@@ -145,8 +145,8 @@ function without(record: RepositoryRecord, removed: readonly BlockRule[]): Block
   return ownBlocks(record.rules).filter((rule) => !removed.includes(rule))
 }
 
-function imageIn({ suspects }: UseQuestion, record: RepositoryRecord): Suspect | undefined {
-  return suspects.find(({ format, images }) => images && format.name === record.format)
+function imageIn({ packages }: UseQuestion, record: RepositoryRecord): AffectedPackage | undefined {
+  return packages.find(({ format, images }) => images && format.name === record.format)
 }
 
 /** The rules that a block of this question has made. `earlier`: as in `rulesOfImages`. */
@@ -161,26 +161,26 @@ function liftedBy(question: UseQuestion, record: RepositoryRecord): BlockRule[] 
   return rulesOf(question, record, image && formerlyTagged(image, ownBlocks(record.rules)))
 }
 
-function isRuleOf({ advisories, suspects }: UseQuestion, record: RepositoryRecord, rule: BlockRule): boolean {
+function isRuleOf({ advisories, packages }: UseQuestion, record: RepositoryRecord, rule: BlockRule): boolean {
   if (advisories.length > 0) return advisories.some(({ id }) => rule.reason.startsWith(`${id}: `))
-  const suspect = suspects.find(({ format, name }) => format.name === record.format && name === rule.name)
-  const isNamed = suspect !== undefined && rule.versions === suspect.versions
+  const affected = packages.find(({ format, name }) => format.name === record.format && name === rule.name)
+  const isNamed = affected !== undefined && rule.versions === affected.versions
   return isNamed && rule.digest === undefined && rule.licence === undefined
 }
 
-function rulesFor({ advisories }: UseQuestion, suspect: Suspect, held: readonly FoundUse[]) {
-  const { name, format, versions } = suspect
+function rulesFor({ advisories }: UseQuestion, affected: AffectedPackage, stored: readonly FoundUse[]) {
+  const { name, format, versions } = affected
   if (advisories.length === 0) return [{ name, ...(versions !== undefined && { versions }) }]
   // Advisories of distributions name source packages and releases, which rules do not know.
   if (format.advisories?.distribution) {
-    const found = held.filter((one) => one.suspect === suspect && one.isCertain).map(({ details }) => details.shown)
+    const found = stored.filter((one) => one.affected === affected && one.isCertain).map(({ details }) => details.shown)
     return [
       ...new Map(
         found.map((one) => [`${one.package} ${one.version}`, { name: one.package, versions: one.version }]),
       ).values(),
     ]
   }
-  if (suspect.extent === 'all') return [{ name }]
+  if (affected.extent === 'all') return [{ name }]
   const entries = advisories
     .flatMap(({ affected }) => affected)
     .filter((one) => one.format === format.name && one.name === name)

@@ -1,6 +1,6 @@
 /**
- * Follows the log with what each version that is held here consists of: itself, and the dependencies that it declares. Images are put in
- * line for images.ts. A repository is read whole once; the tables can be made anew at any time.
+ * Follows the log with what each version that is stored here consists of: itself, and the dependencies that it declares. Images are queued
+ * for images.ts. A repository is read whole once; the tables can be made anew at any time.
  */
 
 import type pg from 'pg'
@@ -17,14 +17,14 @@ import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import { Holdings, type HoldingsParts } from '../advisories/holdings.js'
 import type { HeldSubject, SubjectKey } from '../advisories/subject-table.js'
-import { addIngredients, forgetScopes, forgetVersions, type Ingredient, namesOf } from './dependency-table.js'
+import { addDependencies, type DependencyRow, forgetScopes, forgetVersions, namesOf } from './dependency-table.js'
 import { readersOf } from './layers.js'
 
-export interface IngredientsParts extends HoldingsParts {
+export interface DependencyIndexParts extends HoldingsParts {
   pool: pg.Pool
   metadata: Metadata
   formats: readonly Format[]
-  /** Called with the names of ingredients that were added. */
+  /** Called with the keys of the packages that were added to the table. */
   onAdded: (keys: string[]) => void
   /** Called when a repository of images has changed. */
   onLayers: () => void
@@ -32,10 +32,10 @@ export interface IngredientsParts extends HoldingsParts {
 }
 
 interface ReadVersion {
-  ingredients: Ingredient[]
+  rows: DependencyRow[]
   /** Digests of its layers. */
   layers: string[]
-  /** Why they are not read. */
+  /** Why the layers will not be read. */
   problem: string | null
 }
 
@@ -43,22 +43,22 @@ interface ReadVersion {
 const AT_ONCE = 4
 const MOST_NEEDS = 1000
 
-export class Ingredients {
-  readonly #parts: IngredientsParts
+export class DependencyIndex {
+  readonly #parts: DependencyIndexParts
   readonly #turn = new SerialQueue()
-  /** The position of each scope. undefined: they were not read yet. */
+  /** How far the log was read for each scope. undefined: the positions have not been loaded yet. */
   #positions: Map<string, Position> | undefined
-  /** The number of the last change, by the scopes that have changed since the start. */
+  /** The number of the last change of each scope that has changed since the start. */
   readonly #touched = new Map<string, number>()
   readonly #startedAt: number
 
-  constructor(parts: IngredientsParts) {
+  constructor(parts: DependencyIndexParts) {
     this.#parts = parts
     this.#startedAt = parts.metadata.head.number
   }
 
   /** To be called after each change. */
-  note(scope: string, number: number): void {
+  markChanged(scope: string, number: number): void {
     this.#touched.set(scope, number)
   }
 
@@ -85,7 +85,7 @@ export class Ingredients {
     })
   }
 
-  /** Images that other readers have read get the position of no epoch, so that they are put in line again. */
+  /** A repository whose images were read with other package readers gets an impossible epoch, so that its images are queued again. */
   async #readPositions(): Promise<Map<string, Position>> {
     const { pool, metadata, formats } = this.#parts
     const { rows } =
@@ -105,10 +105,10 @@ export class Ingredients {
     const holdings = new Holdings(record, format, this.#parts)
     if (from === undefined) {
       await forgetScopes(pool, [record.scope])
-      for await (const held of holdings.all()) await this.#replace(record, format, held, [])
+      for await (const stored of holdings.all()) await this.#replace(record, format, stored, [])
     } else
-      for await (const { held, gone } of holdings.changed(from, head.number))
-        await this.#replace(record, format, held, gone)
+      for await (const { held: stored, gone } of holdings.changed(from, head.number))
+        await this.#replace(record, format, stored, gone)
     await pool.query(
       `insert into ingredient_position (scope, epoch, number, readers) values ($1, $2, $3, $4)
        on conflict (scope) do update set epoch = excluded.epoch, number = excluded.number, readers = excluded.readers`,
@@ -116,17 +116,17 @@ export class Ingredients {
     )
   }
 
-  async #replace(record: RepositoryRecord, format: Format, held: HeldSubject[], gone: SubjectKey[]): Promise<void> {
+  async #replace(record: RepositoryRecord, format: Format, stored: HeldSubject[], gone: SubjectKey[]): Promise<void> {
     const read: ReadVersion[] = []
-    for (let at = 0; at < held.length; at += AT_ONCE) {
+    for (let at = 0; at < stored.length; at += AT_ONCE) {
       this.#parts.ending.throwIfAborted()
-      read.push(...(await Promise.all(held.slice(at, at + AT_ONCE).map((one) => this.#read(record, format, one)))))
+      read.push(...(await Promise.all(stored.slice(at, at + AT_ONCE).map((one) => this.#read(record, format, one)))))
     }
-    const ingredients = read.flatMap((one) => one.ingredients)
+    const rows = read.flatMap((one) => one.rows)
     await inTransaction(this.#parts.pool, async (client) => {
-      await forgetVersions(client, [...held, ...gone])
-      await addIngredients(client, ingredients)
-      for (const [i, { scope, package: name, version, subject }] of held.entries())
+      await forgetVersions(client, [...stored, ...gone])
+      await addDependencies(client, rows)
+      for (const [i, { scope, package: name, version, subject }] of stored.entries())
         if (read[i]?.layers.length)
           await client.query(
             'insert into unread_image (scope, package, version, layers, details, problem) values ($1, $2, $3, $4, $5, $6)',
@@ -140,12 +140,12 @@ export class Ingredients {
             ],
           )
     })
-    this.#parts.onAdded(ingredients.map(({ key }) => key))
+    this.#parts.onAdded(rows.map(({ key }) => key))
     if (read.some(({ layers }) => layers.length > 0)) this.#parts.onLayers()
   }
 
-  async #read(record: RepositoryRecord, format: Format, held: HeldSubject): Promise<ReadVersion> {
-    const { subject, findings: _, ...key } = held
+  async #read(record: RepositoryRecord, format: Format, stored: HeldSubject): Promise<ReadVersion> {
+    const { subject, findings: _, ...key } = stored
     const owner = { shown: subject.shown, path: subject.path }
     const repository = this.#parts.recorded(record).held()
     const version = await repository.recorded(key.package, key.version).catch(ignoreRefusal)
@@ -156,7 +156,7 @@ export class Ingredients {
       .slice(0, MOST_NEEDS)
       .filter(({ kind }) => record.type === 'local' || kind !== 'development')
     return {
-      ingredients: [
+      rows: [
         ...itself.map((one) => ({ ...key, kind: 'is' as const, ...one })),
         ...needs.map(({ name, range, kind }) => ({
           ...key,

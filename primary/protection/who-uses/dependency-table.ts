@@ -1,4 +1,7 @@
-/** The table of what versions consist of. A row is found by the name of the ingredient. */
+/**
+ * The table of dependencies. A row says that a stored version is, needs or contains a package, and is found by that package's name. In
+ * Postgres the tables keep their first names, `ingredient` and `ingredient_position`.
+ */
 import type pg from 'pg'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import {
@@ -10,34 +13,35 @@ import {
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
-export type IngredientKind = 'is' | 'needs' | 'contains'
+/** `is`: the version is that package itself. `needs`: it declares a dependency on it. `contains`: it is an image with it installed. */
+export type DependencyRelation = 'is' | 'needs' | 'contains'
 
-/** The version that has ingredients. */
-export interface IngredientOwner {
+/** The version that a row is about. */
+export interface DependentVersion {
   /** The version as people know it. */
   shown: VersionKey
   /** One of its files, for the gate. */
   path: string
 }
 
-export interface IngredientDetails extends IngredientOwner {
-  /** The ingredient under its own name, if `key` is that of its source package. */
+export interface DependencyRowDetails extends DependentVersion {
+  /** The package under its own name, if `key` is that of its source package. */
   binary?: VersionKey
-  /** Advisories know the ingredient by another name. */
+  /** Advisories know the package by another name. */
   isUnadvised?: true
   /** Releases of a distribution, as in `AdvisorySubject`. */
   releases?: readonly string[] | undefined
-  /** The file in an image that names the ingredient, or the kind of a dependency. */
+  /** The file in an image that names the package, or the kind of a dependency. */
   place?: string
 }
 
-export interface Ingredient extends SubjectKey {
-  kind: IngredientKind
+export interface DependencyRow extends SubjectKey {
+  kind: DependencyRelation
   /** `packageKey`. */
   key: string
   /** The version, or the requirement of a dependency. */
   wanted: string
-  details: IngredientDetails
+  details: DependencyRowDetails
 }
 
 type Queries = Pick<pg.Pool, 'query'>
@@ -49,11 +53,11 @@ const LONGEST = 400
 export function namesOf(
   format: AdvisedFormat,
   version: AdvisedVersion,
-  details: IngredientDetails,
-): Pick<Ingredient, 'key' | 'wanted' | 'details'>[] {
+  details: DependencyRowDetails,
+): Pick<DependencyRow, 'key' | 'wanted' | 'details'>[] {
   const { knownAs, releases } = subjectOf(format, version)
   const own = { package: canonicalName(format, version.package), version: version.version }
-  const row = (known: VersionKey, more: Partial<IngredientDetails>) => ({
+  const row = (known: VersionKey, more: Partial<DependencyRowDetails>) => ({
     key: packageKey(format.name, known.package),
     wanted: known.version,
     details: { releases, ...details, ...more },
@@ -65,12 +69,12 @@ export function namesOf(
   ]
 }
 
-/** Publishers choose these texts. Postgres stores no NUL. */
+/** Publishers choose names and versions, so they may be too long for an index, or contain NUL, which Postgres does not store. */
 export function isStorable(text: string): boolean {
   return text.length <= LONGEST && !text.includes('\0')
 }
 
-export async function addIngredients(db: Queries, all: readonly Ingredient[]): Promise<void> {
+export async function addDependencies(db: Queries, all: readonly DependencyRow[]): Promise<void> {
   const rows = all.filter(({ key, wanted }) => isStorable(key) && isStorable(wanted))
   if (rows.length === 0) return
   await db.query(
@@ -105,18 +109,18 @@ export async function forgetScopes(db: Queries, scopes: readonly string[]): Prom
 }
 
 /** A version or requirement with which a package occurs in a repository. */
-export type Occurrence = Pick<Ingredient, 'key' | 'kind' | 'wanted' | 'scope'>
+export type Occurrence = Pick<DependencyRow, 'key' | 'kind' | 'wanted' | 'scope'>
 
 const PLACE = 'key, kind, wanted, scope'
 
 /** Reads at most `limit` rows, and stops there. They come in the order of the repositories in `wanted`, then by name. */
-export async function readIngredients(
+export async function readDependencies(
   db: Queries,
   wanted: readonly Occurrence[],
   limit: number,
-): Promise<Ingredient[]> {
+): Promise<DependencyRow[]> {
   if (wanted.length === 0) return []
-  const { rows } = await db.query<Omit<Ingredient, 'details'> & { details: string }>(
+  const { rows } = await db.query<Omit<DependencyRow, 'details'> & { details: string }>(
     `select * from (
        select found.* from unnest($1::text[], $2::text[], $3::text[], $4::text[]) as t(k, i, w, s) cross join lateral (
          select * from ingredient where key = k and kind = i and wanted = w and scope = s offset 0) as found
@@ -128,11 +132,15 @@ export async function readIngredients(
       [...new Set(wanted.map(({ scope }) => scope))],
     ],
   )
-  return rows.map((row) => ({ ...row, details: JSON.parse(row.details) as IngredientDetails }))
+  return rows.map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
 }
 
 /** Jumps through the index from one occurrence to the next. `distinct` would read every row of a package that everything needs. */
-export async function occurrencesOf(db: Queries, keys: readonly string[], kind: IngredientKind): Promise<Occurrence[]> {
+export async function occurrencesOf(
+  db: Queries,
+  keys: readonly string[],
+  kind: DependencyRelation,
+): Promise<Occurrence[]> {
   if (keys.length === 0) return []
   const next = (from: string) =>
     `select ${PLACE} from ingredient where (${PLACE}) > (${from}) order by ${PLACE} limit 1`

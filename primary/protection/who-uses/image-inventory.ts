@@ -1,5 +1,5 @@
 /**
- * Puts the layers of an image together, for who-uses, advisories and bills alike. It begins with the top layer, so that what upper layers
+ * Puts the layers of an image together, for who-uses, advisories and SBOMs alike. It begins with the top layer, so that what upper layers
  * replace or delete is never kept, and holds one layer at a time. The whole image has one budget.
  */
 

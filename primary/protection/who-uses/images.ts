@@ -1,5 +1,5 @@
 /**
- * Reads the images that are in line, one layer at a time, and adds what is installed in them to their ingredients. An image waits until
+ * Reads the queued images, one layer at a time, and adds what is installed in them to the table of dependencies. An image waits until
  * its own repository has all its layers: a manifest can name any digest, also that of somebody else's layer.
  */
 import type pg from 'pg'
@@ -9,7 +9,7 @@ import type { Blobs } from '../../../protocol/ports.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
-import { addIngredients, type Ingredient, type IngredientOwner, namesOf } from './dependency-table.js'
+import { addDependencies, type DependencyRow, type DependentVersion, namesOf } from './dependency-table.js'
 import { imageBudget } from './image-budget.js'
 import { inventoryOf, type PackageInImage } from './image-inventory.js'
 import { type LayerStore, TOO_SLOW } from './layer-store.js'
@@ -20,7 +20,7 @@ export interface ImageReaderParts {
   layers: Pick<LayerStore, 'contentsOf'>
   /** The ecosystems whose packages are looked for. */
   formats: readonly Format[]
-  /** Called with the names of ingredients that were added. */
+  /** Called with the keys of the packages that were added to the table. */
   onAdded: (keys: string[]) => void
   ending: AbortSignal
 }
@@ -29,7 +29,7 @@ type UnreadImage = SubjectKey & { layers: string[]; details: string }
 
 const THE_IMAGE = 'where scope = $1 and package = $2 and version = $3'
 const LAYER_IN_SCOPE = `from record where kind = 'file' and until is null and digest = layer and scope = image.scope`
-/** Trying again would not help. */
+/** Kinds of errors that a retry would not cure. */
 const LASTING = ['invalid', 'too_large', 'missing', 'corrupt']
 const PACKAGES_AT_ONCE = 1000
 
@@ -57,7 +57,7 @@ export async function readImages(parts: ImageReaderParts): Promise<void> {
   }
 }
 
-/** Puts the images back in line that only missed a deadline. Returns whether there were any. */
+/** Queues the images again that only missed a deadline. Returns whether there were any. */
 export async function retrySlowImages(pool: pg.Pool): Promise<boolean> {
   const { rowCount } = await pool.query('update unread_image set problem = null where problem = $1', [TOO_SLOW])
   return rowCount !== 0
@@ -66,8 +66,8 @@ export async function retrySlowImages(pool: pg.Pool): Promise<boolean> {
 async function readImage(parts: ImageReaderParts, { layers, details, ...key }: UnreadImage): Promise<void> {
   const layerOf = (digest: string) => contentsOf(parts, key.scope, digest)
   const { packages, release, problem } = await inventoryOf(layers, layerOf, imageBudget())
-  const owner = JSON.parse(details) as IngredientOwner
-  const ingredientsOf = ({ format: name, place, ...found }: PackageInImage): Ingredient[] => {
+  const owner = JSON.parse(details) as DependentVersion
+  const rowsOf = ({ format: name, place, ...found }: PackageInImage): DependencyRow[] => {
     const format = parts.formats.find((one) => one.name === name)
     const releases = format?.advisories?.distribution && release !== undefined ? { releases: [release] } : {}
     const rows = format && found.version !== '' ? namesOf(format, found, { ...owner, place, ...releases }) : []
@@ -81,9 +81,9 @@ async function readImage(parts: ImageReaderParts, { layers, details, ...key }: U
       ? client.query(`delete from unread_image ${THE_IMAGE}`, values)
       : client.query(`update unread_image set problem = $4 ${THE_IMAGE}`, [...values, problem.replaceAll('\0', '')]))
     for (let at = 0; rowCount === 1 && at < packages.length; at += PACKAGES_AT_ONCE) {
-      const ingredients = packages.slice(at, at + PACKAGES_AT_ONCE).flatMap(ingredientsOf)
-      await addIngredients(client, ingredients)
-      for (const one of ingredients) added.push(one.key)
+      const rows = packages.slice(at, at + PACKAGES_AT_ONCE).flatMap(rowsOf)
+      await addDependencies(client, rows)
+      for (const one of rows) added.push(one.key)
     }
   })
   parts.onAdded(added)

@@ -1,14 +1,14 @@
 /**
  * Follows the dependents of a version upwards: what needs a dependent, what needs that, and so on. Each version is listed once, with a
- * shortest path. A path leads only through versions that are held here and that the person who asks may see.
+ * shortest path. A path leads only through versions that are stored here and that the person who asks may see.
  */
 import type pg from 'pg'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { admits } from '../../../protocol/rules/requirement.js'
 import { occurrencesOf } from './dependency-table.js'
-import type { FoundUse } from './users.js'
-import { readSeen, type UseSight } from './visibility.js'
+import type { FoundUse } from './uses.js'
+import { readVisibleRows, type UseVisibility } from './visibility.js'
 
 export interface IndirectUse extends FoundUse {
   /** The dependent that this version needs, then the one that that needs, down to a direct one. */
@@ -23,7 +23,7 @@ const MOST_TRIED = 200
 export async function findIndirect(
   pool: Pick<pg.Pool, 'query'>,
   direct: readonly FoundUse[],
-  sight: UseSight,
+  visibility: UseVisibility,
   limit: number,
 ): Promise<{ found: IndirectUse[]; hasMore: boolean }> {
   const known = new Set(direct.filter(isPassedOn).map(placeOf))
@@ -34,12 +34,18 @@ export async function findIndirect(
     const below = byKey(level.filter(isPassedOn))
     const occurring = await occurrencesOf(pool, [...below.keys()], 'needs')
     const needed = neededAmong(below)
-    const read = await readSeen(pool, sight, occurring.filter(needed), limit - found.length, (row, repository) => {
-      const next = needed(row)
-      if (!next || known.has(placeOf(row))) return undefined
-      const { suspect, isCertain, through } = next.use
-      return { ...row, repository, suspect, isCertain: isCertain && next.isCertain, through: [next.use, ...through] }
-    })
+    const read = await readVisibleRows(
+      pool,
+      visibility,
+      occurring.filter(needed),
+      limit - found.length,
+      (row, repository) => {
+        const next = needed(row)
+        if (!next || known.has(placeOf(row))) return undefined
+        const { affected, isCertain, through } = next.use
+        return { ...row, repository, affected, isCertain: isCertain && next.isCertain, through: [next.use, ...through] }
+      },
+    )
     if (depth === MOST_LEVELS) return { found, hasMore: hasMore || read.found.length > 0 }
     hasMore ||= read.hasMore
     level = withoutRepeats(read.found)
@@ -73,7 +79,7 @@ function withoutRepeats(uses: readonly IndirectUse[]): IndirectUse[] {
 function byKey(uses: readonly IndirectUse[]): Map<string, IndirectUse[]> {
   const all = new Map<string, IndirectUse[]>()
   for (const use of uses.toSorted((a, b) => Number(b.isCertain) - Number(a.isCertain))) {
-    const { format } = use.suspect
+    const { format } = use.affected
     const key = packageKey(format.name, canonicalName(format, use.details.shown.package))
     const versions = all.get(key) ?? []
     versions.push(use)
@@ -89,7 +95,7 @@ function neededAmong(below: ReadonlyMap<string, readonly IndirectUse[]>) {
     const versions = below.get(key) ?? []
     let doubtful = versions[MOST_TRIED]
     for (const use of versions.slice(0, MOST_TRIED)) {
-      const isAdmitted = admits(requirement, use.details.shown.version, use.suspect.format.grammar)
+      const isAdmitted = admits(requirement, use.details.shown.version, use.affected.format.grammar)
       if (isAdmitted) return { use, isCertain: true }
       if (isAdmitted === undefined) doubtful ??= use
     }

@@ -1,4 +1,4 @@
-/** Starts what keeps the answer to "who uses this?" ready: the ingredients of versions and images, and the warnings to their users. */
+/** Starts what keeps the answer to "who uses this?" ready: the dependencies of versions and images, and the warnings about blocked versions. */
 
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats } from '../../../formats/index.js'
@@ -14,7 +14,7 @@ import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { Advisories } from '../advisories/advisories.js'
 import type { BlockParts } from './blocks.js'
-import { Ingredients } from './dependencies.js'
+import { DependencyIndex } from './dependencies.js'
 import { readImages, retrySlowImages } from './images.js'
 import { LayerStore } from './layer-store.js'
 import { SavedLockFiles } from './lock-files.js'
@@ -47,7 +47,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const { pool, state: metadata, ledger, blobs } = storage
   const { registry, repositories, downloads } = parts.repositories
   const { ending } = life
-  const onAdded = (keys: string[]) => warnings.note(keys)
+  const onAdded = (keys: string[]) => warnings.markAdded(keys)
   const lockFiles = new SavedLockFiles(pool, onAdded)
   const server = mailServerOf(settings, parts.outside)
   const mail: WarningParts['mail'] =
@@ -60,8 +60,8 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const onLayers = () => {
     mayHaveImages = true
   }
-  const ingredients = new Ingredients({ pool, metadata, formats, recorded, onAdded, onLayers, ending })
-  metadata.onChange((change, number) => change.kind !== 'access' && ingredients.note(change.scope, number))
+  const dependencies = new DependencyIndex({ pool, metadata, formats, recorded, onAdded, onLayers, ending })
+  metadata.onChange((change, number) => change.kind !== 'access' && dependencies.markChanged(change.scope, number))
   const ecosystems = ecosystemsOf(formats)
   const layers = new LayerStore({ pool, formats: ecosystems, ending })
   const turn = new SerialQueue()
@@ -75,7 +75,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
       })
     })
   const catchUp = async () => {
-    await ingredients.catchUp()
+    await dependencies.catchUp()
     if (settings.readImages !== false) await read()
   }
   const unlessEnding = (task: () => Promise<unknown>) => () =>
@@ -83,7 +83,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
       if (!ending.aborted) throw error
     })
   life.regularly(
-    unlessEnding(() => ingredients.catchUp()),
+    unlessEnding(() => dependencies.catchUp()),
     FOLLOW_MS,
     'the dependencies of new versions were not noted',
   )
@@ -93,7 +93,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     RETRY_MS,
     'slow images were not put back in line',
   )
-  life.regularly(() => warnings.tell(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
+  life.regularly(() => warnings.notifyUsers(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
   life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
   const { holdings, nodes } = fleet
   return {
@@ -102,7 +102,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     gate,
     registry,
     repositories,
-    ingredients,
+    dependencies,
     lockFiles,
     downloads,
     holdings,

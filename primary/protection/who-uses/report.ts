@@ -16,21 +16,21 @@ import type { Nodes } from '../../fleet/nodes.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'
 import type { UseQuestion } from './affected-packages.js'
 import { blockStateIn, concernedBy } from './blocks.js'
-import type { Ingredients } from './dependencies.js'
-import { type CountedScopes, downloadersOf, heldUses, nodesWith } from './held-uses.js'
+import type { DependencyIndex } from './dependencies.js'
+import { type CountedScopes, downloadersOf, downloadStatsOf, nodesWith } from './download-stats.js'
 import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
-import { type FoundUse, findUsers } from './users.js'
+import { type FoundUse, findUses } from './uses.js'
 import { usingBuilds } from './using-builds.js'
-import type { UseSight } from './visibility.js'
+import type { UseVisibility } from './visibility.js'
 
 export interface UseReportParts {
   pool: pg.Pool
   metadata: Metadata
   gate: Gate
   registry: Pick<Registry, 'members' | 'recorded'>
-  ingredients: Pick<Ingredients, 'catchUp'>
+  dependencies: Pick<DependencyIndex, 'catchUp'>
   lockFiles: SavedLockFiles
   downloads: Pick<Downloads, 'flush'>
   holdings: Pick<HoldingsSurvey, 'ask'>
@@ -40,7 +40,7 @@ export interface UseReportParts {
 type UseReport = z.input<typeof whoUsesShape>
 
 /** How long a question waits for the newest changes to be read. */
-const PATIENCE_MS = 2_000
+const CATCH_UP_TIMEOUT_MS = 2_000
 
 export async function reportUses(
   parts: UseReportParts,
@@ -49,55 +49,56 @@ export async function reportUses(
   limit: number,
 ): Promise<UseReport> {
   const { pool, metadata, gate } = parts
-  const caughtUp = parts.ingredients.catchUp().then(
+  const caughtUp = parts.dependencies.catchUp().then(
     () => true,
     () => false,
   )
   const [isComplete] = await Promise.all([
-    Promise.race([caughtUp, delay(PATIENCE_MS, false, { ref: false })]),
+    Promise.race([caughtUp, delay(CATCH_UP_TIMEOUT_MS, false, { ref: false })]),
     parts.downloads.flush(),
   ])
-  const sight = sightOf(parts, principal)
-  const found = await findUsers(parts, question, sight, limit)
+  const visibility = visibleTo(parts, principal)
+  const found = await findUses(parts, question, visibility, limit)
   const scopesOf = countedScopes(parts, (record) => gate.mayLookBelow(principal, record, '') === true)
-  const uses = await heldUses(pool, found.is, scopesOf)
+  const stats = await downloadStatsOf(pool, found.stored, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
   const [copies, nodes, downloaders, unread, indirect, builds] = await Promise.all([
-    nodesWith(parts.holdings, uses),
+    nodesWith(parts.holdings, stats),
     parts.nodes.list(),
-    isRecorded ? downloadersOf(pool, found.is, scopesOf, limit + 1) : undefined,
-    unreadImages(pool, sight),
-    findIndirect(pool, found.needs, sight, limit),
-    usingBuilds(new BuildReader(parts, principal), question.suspects, found.is, limit + 1),
+    isRecorded ? downloadersOf(pool, found.stored, scopesOf, limit + 1) : undefined,
+    unreadImages(pool, visibility),
+    findIndirect(pool, found.dependents, visibility, limit),
+    usingBuilds(new BuildReader(parts, principal), question.packages, found.stored, limit + 1),
   ])
-  const users = [...found.contains, ...found.needs, ...indirect.found]
+  const consumers = [...found.images, ...found.dependents, ...indirect.found]
   const projects = [
-    ...users.map(({ repository }) => repository.project),
+    ...consumers.map(({ repository }) => repository.project),
     ...found.lockFiles.map((one) => projectOfLockFile(metadata, one)?.key),
   ]
   const formats = [
-    ...[...found.is, ...users, ...found.lockFiles].map(({ suspect }) => suspect.format.name),
+    ...[...found.stored, ...consumers, ...found.lockFiles].map(({ affected }) => affected.format.name),
     ...builds.flatMap(({ took }) => took.map(({ format }) => format)),
   ]
-  const isNamed = question.advisories.length > 0 || question.suspects.length === 1
+  const isNamed = question.advisories.length > 0 || question.packages.length === 1
   const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)
   return {
     advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),
-    formats: [...new Set(isNamed ? question.suspects.map(({ format }) => format.name) : formats)],
-    held: await inTurn(found.is, async (use, i) => ({
+    formats: [...new Set(isNamed ? question.packages.map(({ format }) => format.name) : formats)],
+    held: await inTurn(found.stored, async (use, i) => ({
       ...versionJson(use),
       refusal: await refusalOf(parts, use),
-      downloads: uses[i]?.downloads ?? 0,
-      downloaded_since: uses[i]?.since ?? null,
-      downloaded_at: uses[i]?.lastAt?.toISOString() ?? null,
+      downloads: stats[i]?.downloads ?? 0,
+      downloaded_since: stats[i]?.since ?? null,
+      downloaded_at: stats[i]?.lastAt?.toISOString() ?? null,
       nodes: copies.nodes[i] ?? null,
     })),
-    silent_nodes: found.is.length === 0 ? 0 : copies.silent + nodes.filter(({ state }) => state === 'offline').length,
-    images: await withTags(pool, found.contains),
+    silent_nodes:
+      found.stored.length === 0 ? 0 : copies.silent + nodes.filter(({ state }) => state === 'offline').length,
+    images: await withTags(pool, found.images),
     unread_images: unread,
-    dependents: found.needs.map((use) => ({
+    dependents: found.dependents.map((use) => ({
       ...versionJson(use),
-      needs: use.suspect.name,
+      needs: use.affected.name,
       range: use.wanted,
       kind: use.details.place ?? '',
     })),
@@ -106,18 +107,18 @@ export async function reportUses(
       range: use.wanted,
       kind: use.details.place ?? '',
       through: use.through.map(({ details }) => details.shown),
-      needs: use.suspect.name,
+      needs: use.affected.name,
     })),
     builds: builds.slice(0, limit),
     lock_files: found.lockFiles.map((file) => ({
       ...lockFileJson(metadata, file),
-      names: { format: file.suspect.format.name, package: file.suspect.name, version: file.version },
+      names: { format: file.affected.format.name, package: file.affected.name, version: file.version },
       is_certain: file.isCertain,
     })),
     projects: [...new Set(projects.filter((key) => typeof key === 'string'))].sort(),
     downloaders:
       downloaders?.slice(0, limit).flatMap(({ user, address, version, count, lastAt }) => {
-        const shown = found.is[version]?.details.shown
+        const shown = found.stored[version]?.details.shown
         return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
       }) ?? null,
     ...blockStateIn(inspected, question),
@@ -127,7 +128,10 @@ export async function reportUses(
 }
 
 /** Local repositories come first, since they have what the company itself has made. */
-export function sightOf({ metadata, gate }: Pick<UseReportParts, 'metadata' | 'gate'>, principal: Principal): UseSight {
+export function visibleTo(
+  { metadata, gate }: Pick<UseReportParts, 'metadata' | 'gate'>,
+  principal: Principal,
+): UseVisibility {
   const seen = (type: RepositoryRecord['type']) =>
     metadata.repositories().filter((record) => record.type === type && gate.sees(principal, record))
   return {
@@ -182,14 +186,14 @@ async function withTags(pool: pg.Pool, images: readonly FoundUse[]): Promise<Use
     ...versionJson(use),
     tags: rows[i]?.tags ?? [],
     contains: {
-      format: use.suspect.format.name,
-      ...(use.details.binary ?? { package: use.suspect.name, version: use.wanted }),
+      format: use.affected.format.name,
+      ...(use.details.binary ?? { package: use.affected.name, version: use.wanted }),
     },
     path: use.details.place ?? '',
   }))
 }
 
-async function unreadImages(pool: pg.Pool, { repositories }: UseSight): Promise<number> {
+async function unreadImages(pool: pg.Pool, { repositories }: UseVisibility): Promise<number> {
   const scopes = repositories.flatMap(({ record, isWhole }) => (isWhole ? record.scope : []))
   const { rows } = await pool.query<{ n: number }>(
     'select count(*)::int as n from unread_image where scope = any($1)',

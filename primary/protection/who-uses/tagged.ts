@@ -11,8 +11,8 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { Repository } from '../../../protocol/repository.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
-import type { Suspect, UseQuestion } from './affected-packages.js'
-import type { UseSight } from './visibility.js'
+import type { AffectedPackage, UseQuestion } from './affected-packages.js'
+import type { UseVisibility } from './visibility.js'
 
 export interface TaggedImageParts {
   metadata: Pick<Metadata, 'tags' | 'version'>
@@ -22,29 +22,29 @@ export interface TaggedImageParts {
 export async function withTaggedImages(
   parts: TaggedImageParts,
   question: UseQuestion,
-  sight: UseSight,
+  visibility: UseVisibility,
 ): Promise<UseQuestion> {
-  const resolve = async (suspect: Suspect): Promise<Suspect> => {
-    const { format, versions, extent } = suspect
-    if (versions === undefined || !hasTagsForVersions(format)) return suspect
-    if (extent === 'range' && namesOnlyDigests(versions)) return suspect
-    const { images, unseen } = await imagesOf(parts, suspect, sight)
+  const resolve = async (affected: AffectedPackage): Promise<AffectedPackage> => {
+    const { format, versions, extent } = affected
+    if (versions === undefined || !hasTagsForVersions(format)) return affected
+    if (extent === 'range' && namesOnlyDigests(versions)) return affected
+    const { images, unseen } = await imagesOf(parts, affected, visibility)
     const digests = new Set(digestsOf({ images }))
-    return { ...suspect, images, unseen, verdict: (version) => (digests.has(version) ? 'affected' : 'clear') }
+    return { ...affected, images, unseen, verdict: (version) => (digests.has(version) ? 'affected' : 'clear') }
   }
-  return { ...question, suspects: await Promise.all(question.suspects.map(resolve)) }
+  return { ...question, packages: await Promise.all(question.packages.map(resolve)) }
 }
 
 /** The digests of the named images and of their platforms. */
-export function digestsOf({ images = new Map() }: Pick<Suspect, 'images'>): string[] {
+export function digestsOf({ images = new Map() }: Pick<AffectedPackage, 'images'>): string[] {
   return [...new Set([...images].flat(2))]
 }
 
 async function imagesOf(
   { metadata, registry }: TaggedImageParts,
-  { format, name, named, verdict }: Suspect,
-  sight: UseSight,
-): Promise<Required<Pick<Suspect, 'images' | 'unseen'>>> {
+  { format, name, named, verdict }: AffectedPackage,
+  visibility: UseVisibility,
+): Promise<Required<Pick<AffectedPackage, 'images' | 'unseen'>>> {
   const given = named.filter(namesOnlyDigests)
   const shortened = given.find((digest) => !/:\w{64}/.test(digest))
   if (shortened !== undefined)
@@ -52,12 +52,12 @@ async function imagesOf(
   const platforms = new Map(given.map((digest): [string, string[]] => [digest, []]))
   const unseen = new Set(given)
   const images = await format.images?.()
-  for (const { record } of sight.repositories.filter((one) => one.record.format === format.name)) {
+  for (const { record } of visibility.repositories.filter((one) => one.record.format === format.name)) {
     const tags = Object.entries(await metadata.tags(record.scope, name))
     const here = new Set([...given, ...tags.flatMap(([tag, digest]) => (verdict(tag) === 'affected' ? digest : []))])
     for (const digest of here) {
       const image = await metadata.version(record.scope, name, digest)
-      if (!image?.files.every(({ path }) => sight.seesFile(record, path))) continue
+      if (!image?.files.every(({ path }) => visibility.seesFile(record, path))) continue
       const found = images && (await platformsOf(images, registry.recorded(record).held(), image).catch(ignoreRefusal))
       if (found) unseen.delete(digest)
       platforms.set(digest, found ?? platforms.get(digest) ?? [])
@@ -67,12 +67,13 @@ async function imagesOf(
 }
 
 /** The digests of the images in an index, also in indexes within it, until there are more than a repository can block. */
-async function platformsOf(images: ImageSupport, held: Repository, index: VersionRecord): Promise<string[]> {
-  const digestsIn = async (one: VersionRecord) => (await images.partsOf(held, one)).images.map(({ version }) => version)
+async function platformsOf(images: ImageSupport, stored: Repository, index: VersionRecord): Promise<string[]> {
+  const digestsIn = async (one: VersionRecord) =>
+    (await images.partsOf(stored, one)).images.map(({ version }) => version)
   const found = new Set(await digestsIn(index))
   for (const digest of found) {
     if (found.size > MAX_RULES) break
-    const part = await held.version(index.package, digest)
+    const part = await stored.version(index.package, digest)
     for (const inner of (part && (await digestsIn(part).catch(ignoreRefusal))) ?? []) found.add(inner)
   }
   return [...found]

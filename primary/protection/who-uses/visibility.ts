@@ -1,37 +1,37 @@
-/** What the person who asks may see, and a reader of ingredients that keeps to it. Its work grows with the limit, not with the table. */
+/** What the person who asks may see, and a reader of dependencies that returns nothing else. Its work grows with the limit, not with the table. */
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { type Ingredient, type Occurrence, readIngredients } from './dependency-table.js'
+import { type DependencyRow, type Occurrence, readDependencies } from './dependency-table.js'
 import type { SavedLockFile } from './lock-files.js'
 
-export interface UseSight {
+export interface UseVisibility {
   /** Local and remote repositories, in the order of the answer. `isWhole`: everything in it may be seen. */
   repositories: readonly { record: RepositoryRecord; isWhole: boolean }[]
   seesFile(record: RepositoryRecord, path: string): boolean
   seesLockFile(file: SavedLockFile): boolean
 }
 
-/** Rows that are looked at beyond the limit, because some of them may be hidden or not meant. */
+/** Rows that are looked at beyond the limit, because some of them may be hidden or may not match. */
 const MOST_ROWS = 50_000
 const GROWTH = 8
 
-/** `take`: undefined for a row that is not meant. It may be called more than once for a row. */
-export async function readSeen<T>(
+/** `take` returns undefined for a row that does not match. It may be called more than once for a row. */
+export async function readVisibleRows<T>(
   pool: Pick<pg.Pool, 'query'>,
-  sight: UseSight,
+  visibility: UseVisibility,
   occurrences: readonly Occurrence[],
   limit: number,
-  take: (row: Ingredient, repository: RepositoryRecord) => T | undefined,
+  take: (row: DependencyRow, repository: RepositoryRecord) => T | undefined,
 ): Promise<{ found: T[]; hasMore: boolean }> {
-  const seen = new Map(sight.repositories.map((one, rank) => [one.record.scope, { ...one, rank }]))
+  const seen = new Map(visibility.repositories.map((one, rank) => [one.record.scope, { ...one, rank }]))
   const rankOf = ({ scope }: Occurrence) => seen.get(scope)?.rank ?? 0
   const wanted = occurrences.filter(({ scope }) => seen.has(scope)).sort((a, b) => rankOf(a) - rankOf(b))
   const last = limit + 1 + MOST_ROWS
   for (let most = limit + 1; ; most = Math.min(most * GROWTH, last)) {
-    const rows = await readIngredients(pool, wanted, most)
+    const rows = await readDependencies(pool, wanted, most)
     const found = rows.flatMap((row) => {
       const { record, isWhole } = seen.get(row.scope) ?? {}
-      return (record && (isWhole || sight.seesFile(record, row.details.path)) && take(row, record)) || []
+      return (record && (isWhole || visibility.seesFile(record, row.details.path)) && take(row, record)) || []
     })
     if (found.length > limit || rows.length < most || most === last)
       return { found: found.slice(0, limit), hasMore: found.length > limit || rows.length === most }

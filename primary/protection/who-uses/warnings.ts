@@ -1,7 +1,8 @@
 /**
- * Tells those who use a version when an advisory blocks it. Images and dependents in local repositories get the event `version.affected`,
- * which reaches webhooks and subscriptions. Owners and projects of lock files, and people whose downloads are recorded, get a mail. Each is
- * told once of an advisory; a crash may repeat a message, and loses none.
+ * Sends warnings when an advisory blocks a version that is in use. Images and dependents in local repositories get the event
+ * `version.affected`, which reaches webhooks and subscriptions. Users get a mail if their download was recorded, or if a lock file of theirs
+ * or of their project names the version. Every version and every user is warned once per advisory; the table `warned_user` has the keys of
+ * both. A crash may repeat a warning, but loses none.
  */
 import { accountKey, existedAt } from '../../../protocol/access/ownership.js'
 import { type Advisory, isAtLeast } from '../../../protocol/advisories/advisory.js'
@@ -17,11 +18,11 @@ import { labelOf } from '../../../protocol/rules/reason.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import type { MessageFailure, OutgoingMessage } from '../../integrations/messages/message.js'
-import { suspectsOf } from './affected-packages.js'
-import { downloadersOf } from './held-uses.js'
+import { packagesAffectedBy } from './affected-packages.js'
+import { downloadersOf } from './download-stats.js'
 import { ownsLockFile, projectOfLockFile } from './lock-file-rights.js'
 import { countedScopes, type UseReportParts } from './report.js'
-import { type FoundUse, type FoundUsers, findUsers } from './users.js'
+import { type FoundUse, type FoundUses, findUses } from './uses.js'
 
 export interface WarningParts extends Pick<UseReportParts, 'pool' | 'metadata' | 'gate' | 'registry' | 'lockFiles'> {
   lists: AdvisoryLists
@@ -31,44 +32,44 @@ export interface WarningParts extends Pick<UseReportParts, 'pool' | 'metadata' |
   mail: ((to: string, message: OutgoingMessage) => Promise<MessageFailure | undefined>) | undefined
 }
 
-const MOST_USERS = 20_000
+const MOST_USES = 20_000
 const NOTES_PER_CHANGE = 100
-/** Beyond so many new names, all are looked at. */
+/** With more new packages than this, the next run checks all packages instead of remembering the new ones. */
 const MOST_KEYS = 100_000
 const RETRY_MS = 600_000
 
 export class UserWarnings {
   readonly #parts: WarningParts
-  /** Names that were added since the last run. */
+  /** The keys of the packages that were added since the last run. */
   readonly #added = new Set<string>()
-  /** Identifies the advisories and the policy with which all names were looked at. */
-  #basis: string | undefined
+  /** Identifies the advisories and the policy of the last full check. undefined: a full check is due. */
+  #checkedWith: string | undefined
   #retryAtMs: number | undefined
 
   constructor(parts: WarningParts) {
     this.#parts = parts
   }
 
-  note(keys: readonly string[]): void {
-    if (this.#basis === undefined) return
+  markAdded(keys: readonly string[]): void {
+    if (this.#checkedWith === undefined) return
     for (const key of keys) this.#added.add(key)
-    if (this.#added.size > MOST_KEYS) this.#basis = undefined
+    if (this.#added.size > MOST_KEYS) this.#checkedWith = undefined
   }
 
   /** Sends no query without advisories, or if nothing is new. */
-  async tell(nowMs: number): Promise<void> {
+  async notifyUsers(nowMs: number): Promise<void> {
     const { metadata, lists, pool } = this.#parts
     if (metadata.accessAll('advisorySource').length === 0 || lists.behind > 0) return
     const { blockFrom, ownNames } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
-    const basis = JSON.stringify([lists.digests(), blockFrom, ownNames])
-    const isWhole = basis !== this.#basis || nowMs >= (this.#retryAtMs ?? Number.POSITIVE_INFINITY)
+    const fingerprint = JSON.stringify([lists.digests(), blockFrom, ownNames])
+    const isFullCheck = fingerprint !== this.#checkedWith || nowMs >= (this.#retryAtMs ?? Number.POSITIVE_INFINITY)
     const added = [...this.#added]
     this.#added.clear()
-    this.#basis = basis
-    if (isWhole) this.#retryAtMs = undefined
+    this.#checkedWith = fingerprint
+    if (isFullCheck) this.#retryAtMs = undefined
     try {
       const all = { text: 'select key from ingredient union select key from lock_entry', ...LONG_QUERY }
-      const keys = isWhole ? (await pool.query<{ key: string }>(all)).rows.map(({ key }) => key) : added
+      const keys = isFullCheck ? (await pool.query<{ key: string }>(all)).rows.map(({ key }) => key) : added
       const blocking = new Map<string, Advisory>()
       for (const key of keys) {
         if (pace.isDue) await pace.rest()
@@ -85,96 +86,96 @@ export class UserWarnings {
   async #warn(advisories: readonly Advisory[], ownNames: readonly string[]): Promise<void> {
     const { metadata, formats } = this.#parts
     const records = metadata.repositories().filter(({ type }) => type !== 'virtual')
-    const sight = {
+    const visibility = {
       repositories: records.map((record) => ({ record, isWhole: true })),
       seesFile: () => true,
       seesLockFile: () => true,
     }
-    const mails = new Map<UserRecord, { advisory: Advisory; what: string }[]>()
+    const mails = new Map<UserRecord, { advisory: Advisory; usage: string }[]>()
     for (const advisory of advisories) {
-      // Whoever uses one's own package does not use the malware that took its name.
-      const suspects = suspectsOf([advisory], formats).filter(
+      // An advisory about one of the company's own names is about a public package that took the name, not about the company's package.
+      const packages = packagesAffectedBy([advisory], formats).filter(
         ({ name, format }) => !ownNames.some((glob) => namesPackage(glob, name, format.grammar ?? {})),
       )
-      const found = await findUsers(this.#parts, { suspects, advisories: [advisory] }, sight, MOST_USERS)
-      const told = await this.#told(advisory)
-      await this.#announce(advisory, [...found.contains, ...found.needs], told)
-      for (const [user, what] of this.#parts.mail ? await this.#people(found) : [])
-        if (!told.has(personKey(user))) mails.set(user, [...(mails.get(user) ?? []), { advisory, what }])
+      const found = await findUses(this.#parts, { packages, advisories: [advisory] }, visibility, MOST_USES)
+      const warned = await this.#alreadyWarned(advisory)
+      await this.#recordFindings(advisory, [...found.images, ...found.dependents], warned)
+      for (const [user, usage] of this.#parts.mail ? await this.#usersToWarn(found) : [])
+        if (!warned.has(userKey(user))) mails.set(user, [...(mails.get(user) ?? []), { advisory, usage }])
     }
     await this.#mail(mails)
   }
 
-  async #announce(advisory: Advisory, uses: readonly FoundUse[], told: ReadonlySet<string>): Promise<void> {
+  async #recordFindings(advisory: Advisory, uses: readonly FoundUse[], warned: ReadonlySet<string>): Promise<void> {
     const { id, severity, summary } = advisory
     const keyOf = ({ scope, details }: FoundUse) => sha256(`${scope} ${labelOf(details.shown)}`)
-    const isNews = (use: FoundUse) => use.isCertain && use.repository.type === 'local' && !told.has(keyOf(use))
-    const news = [...new Map(uses.filter(isNews).map((use) => [keyOf(use), use])).values()]
-    for (const scope of new Set(news.map((use) => use.scope))) {
-      const own = news.filter((use) => use.scope === scope)
+    const isNew = (use: FoundUse) => use.isCertain && use.repository.type === 'local' && !warned.has(keyOf(use))
+    const pending = [...new Map(uses.filter(isNew).map((use) => [keyOf(use), use])).values()]
+    for (const scope of new Set(pending.map((use) => use.scope))) {
+      const own = pending.filter((use) => use.scope === scope)
       for (let at = 0; at < own.length; at += NOTES_PER_CHANGE) {
         const page = own.slice(at, at + NOTES_PER_CHANGE)
         const findings = page.map(
-          ({ details, suspect }): AffectedNote => ({
+          ({ details, affected }): AffectedNote => ({
             ...details.shown,
             advisories: [{ id, severity, summary }],
             isBlocked: false,
-            through: suspect.name,
+            through: affected.name,
           }),
         )
         const step = { kind: 'access', subject: 'finding', id: '', record: null, findings } as const
         await this.#parts.ledger.commit({ scope, steps: [step], by: 'advisories' })
-        await this.#noteTold(id, page.map(keyOf))
+        await this.#recordWarned(id, page.map(keyOf))
       }
     }
   }
 
-  /** People with an address, and what each of them has to do with the version. */
-  async #people({ is: held, lockFiles }: FoundUsers): Promise<Map<UserRecord, string>> {
+  /** The users who can be reached by mail, each with a sentence that says how they use the affected version. */
+  async #usersToWarn({ stored, lockFiles }: FoundUses): Promise<Map<UserRecord, string>> {
     const { pool, metadata, gate } = this.#parts
     const reachable = metadata.accessAll('user').filter(({ email, disabled }) => email !== '' && !disabled)
     const users = new Map(reachable.map((user) => [user.name, user]))
-    const people = new Map<UserRecord, string>()
-    const certain = held.filter(({ isCertain }) => isCertain)
+    const usages = new Map<UserRecord, string>()
+    const certain = stored.filter(({ isCertain }) => isCertain)
     const scopesOf = countedScopes(this.#parts, () => true)
-    for (const { user: name, version, lastAt } of await downloadersOf(pool, certain, scopesOf, MOST_USERS)) {
+    for (const { user: name, version, lastAt } of await downloadersOf(pool, certain, scopesOf, MOST_USES)) {
       const [user, use] = [users.get(name), certain[version]]
-      if (user && use && existedAt(user, lastAt)) people.set(user, `You downloaded ${labelOf(use.details.shown)}`)
+      if (user && use && existedAt(user, lastAt)) usages.set(user, `You downloaded ${labelOf(use.details.shown)}`)
     }
     for (const file of lockFiles.filter(({ isCertain }) => isCertain)) {
-      const { scope, name, suspect, version } = file
+      const { scope, name, affected, version } = file
       const members = projectOfLockFile(metadata, file)?.members ?? []
       const isMember = (user: UserRecord) =>
         members.some((one) => (one.kind === 'user' ? one.name === user.name : user.groups.includes(one.name)))
       const record = metadata.scope(scope)
       for (const user of reachable.filter((one) => ownsLockFile(one, file) || isMember(one)))
         if (record && gate.sees({ name: user.name, user, token: undefined }, record))
-          people.set(user, `The lock file ${name} names ${suspect.name}@${version}`)
+          usages.set(user, `The lock file ${name} names ${affected.name}@${version}`)
     }
-    return people
+    return usages
   }
 
-  /** One person's mailbox that is full keeps nobody else from being told. */
-  async #mail(mails: ReadonlyMap<UserRecord, { advisory: Advisory; what: string }[]>): Promise<void> {
+  /** A mail that fails does not stop the others. The first failure is thrown at the end, so that the run is retried. */
+  async #mail(mails: ReadonlyMap<UserRecord, { advisory: Advisory; usage: string }[]>): Promise<void> {
     let failure: MessageFailure | undefined
-    for (const [user, news] of mails) {
+    for (const [user, pending] of mails) {
       const failed = await this.#parts.mail?.(user.email, {
-        id: sha256(JSON.stringify([personKey(user), news.map(({ advisory }) => advisory.id)])),
+        id: sha256(JSON.stringify([userKey(user), pending.map(({ advisory }) => advisory.id)])),
         title: 'Versions that you use have turned bad',
         lines: (mark) =>
-          news.slice(0, NOTES_PER_CHANGE).map(({ advisory: { id, severity }, what }) => ({
-            text: `${mark(what)}, which is affected by ${mark(id)} (${severity})`,
+          pending.slice(0, NOTES_PER_CHANGE).map(({ advisory: { id, severity }, usage }) => ({
+            text: `${mark(usage)}, which is affected by ${mark(id)} (${severity})`,
             page: `/admin/who-uses?q=${encodeURIComponent(id)}`,
           })),
         causes: [],
       })
       failure ??= failed
-      if (!failed) for (const { advisory } of news) await this.#noteTold(advisory.id, [personKey(user)])
+      if (!failed) for (const { advisory } of pending) await this.#recordWarned(advisory.id, [userKey(user)])
     }
     if (failure) throw new RegistryError('unavailable', failure.error)
   }
 
-  async #told({ id }: Advisory): Promise<Set<string>> {
+  async #alreadyWarned({ id }: Advisory): Promise<Set<string>> {
     const { rows } = await this.#parts.pool.query<{ user_key: string }>(
       'select user_key from warned_user where advisory = $1',
       [id],
@@ -182,7 +183,7 @@ export class UserWarnings {
     return new Set(rows.map((row) => row.user_key))
   }
 
-  async #noteTold(advisory: string, keys: string[]): Promise<void> {
+  async #recordWarned(advisory: string, keys: string[]): Promise<void> {
     await this.#parts.pool.query('insert into warned_user select $1, unnest($2::text[]) on conflict do nothing', [
       advisory,
       keys,
@@ -190,6 +191,6 @@ export class UserWarnings {
   }
 }
 
-function personKey(user: UserRecord): string {
+function userKey(user: UserRecord): string {
   return sha256(accountKey({ name: user.name, user }))
 }

@@ -19,9 +19,9 @@ import { block, unblock } from './blocks.js'
 import { ownsLockFile, scopesChangeLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile } from './lock-files.js'
 import type { WhoUses } from './open.js'
-import { lockFileJson, reportUses, sightOf } from './report.js'
+import { lockFileJson, reportUses, visibleTo } from './report.js'
 import { withTaggedImages } from './tagged.js'
-import { findUsers } from './users.js'
+import { findUses } from './uses.js'
 
 export interface WhoUsesEndpointParts {
   whoUses: WhoUses
@@ -67,14 +67,15 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       handle: async ({ body, principal, note }) => {
         note.q = body.q
         const question = inOneFormat(await questionOf(parts, body, principal))
-        if (question.suspects.some(({ images }) => images?.size === 0))
+        if (question.packages.some(({ images }) => images?.size === 0))
           throw new RegistryError(
             'conflict',
             `No repository has ${body.q} yet, so nothing was blocked. Name the image by its digest`,
           )
-        if (question.suspects.some(({ format }) => format.advisories?.distribution)) await whoUses.ingredients.catchUp()
-        const { is: held } = await findUsers(whoUses, question, sightOf(whoUses, principal), MOST)
-        const blocked = await block(whoUses, question, { held, reason: body.reason, by: principal.name })
+        if (question.packages.some(({ format }) => format.advisories?.distribution))
+          await whoUses.dependencies.catchUp()
+        const { stored } = await findUses(whoUses, question, visibleTo(whoUses, principal), MOST)
+        const blocked = await block(whoUses, question, { stored, reason: body.reason, by: principal.name })
         if (blocked.repositories.length > 0) return blocked
         throw new RegistryError('conflict', `No repository can have ${body.q}, so nothing was blocked`)
       },
@@ -104,12 +105,12 @@ function questionOf(
   const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
   if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
   const question = parseQuestion(q, chosen, (id) => advisories.withId(id), advisories.known.lists.failing.length > 0)
-  return withTaggedImages(whoUses, question, sightOf(whoUses, principal))
+  return withTaggedImages(whoUses, question, visibleTo(whoUses, principal))
 }
 
 /** The same name stands for other packages in other ecosystems. */
 function inOneFormat(question: UseQuestion): UseQuestion {
-  if (question.advisories.length > 0 || question.suspects.length === 1) return question
+  if (question.advisories.length > 0 || question.packages.length === 1) return question
   throw new RegistryError('invalid', 'Name the format of the package', { code: 'usage' })
 }
 
@@ -172,7 +173,7 @@ function lockFileEndpoints({ whoUses, formats, nowMs }: WhoUsesEndpointParts): A
       query: pageQuery,
       reply: lockFileList,
       handle: async ({ principal, query }) => {
-        const seen = (await whoUses.lockFiles.all()).filter(sightOf(whoUses, principal).seesLockFile)
+        const seen = (await whoUses.lockFiles.all()).filter(visibleTo(whoUses, principal).seesLockFile)
         const { items, next } = pageFrom(seen, ({ id }) => id.padStart(20, '0'), query)
         return { items: items.map((file) => lockFileJson(whoUses.metadata, file)), next }
       },

@@ -1,4 +1,4 @@
-/** Bills of materials, as REST lists them. */
+/** SBOMs, as REST lists them. */
 import { z } from 'zod'
 
 export const sbomFormat = z.enum(['cyclonedx', 'spdx'])

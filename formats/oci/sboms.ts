@@ -1,13 +1,13 @@
 /**
- * Bills of materials beside images. Clients have three ways to push one: a manifest that names the image as its subject (oras, cosign),
+ * SBOMs beside images. Clients have three ways to push one: a manifest that names the image as its subject (oras, cosign),
  * a tag that is made of the image's digest (cosign before version 3), and a further manifest in the index (BuildKit).
  */
 
 import { ignoreRefusal } from '../../protocol/catalogue/view.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { BillKind } from '../../protocol/format/attachment.js'
+import type { SbomKind } from '../../protocol/format/attachment.js'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
-import type { ImageParts, ImageSupport, ReferringBill } from '../../protocol/format/images.js'
+import type { ImageParts, ImageSupport, ReferringSbom } from '../../protocol/format/images.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
@@ -30,7 +30,7 @@ const MOST_REFERRERS = 200
 /** Enough for the certificates of a bundle and the beginning of its statement. */
 const BUNDLE_BYTES = 64 * 1024
 
-export const images: ImageSupport = { partsOf, billsOf, attach }
+export const images: ImageSupport = { partsOf, sbomsOf, attach }
 
 async function partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts> {
   const { blobs, foreign, manifests } = parseManifest(
@@ -57,7 +57,7 @@ async function manifestOf(repository: Repository, name: string, digest: string):
   return bytes
 }
 
-type Reference = Pick<ReferringBill, 'subject' | 'referrer'>
+type Reference = Pick<ReferringSbom, 'subject' | 'referrer'>
 
 async function attestationsIn(repository: Repository, index: VersionRecord): Promise<Reference[]> {
   const { manifests } = fieldsIn(String(await manifestOf(repository, index.package, index.version)))
@@ -67,9 +67,9 @@ async function attestationsIn(repository: Repository, index: VersionRecord): Pro
   })
 }
 
-async function billsOf(repository: Repository, image: VersionRecord): Promise<ReferringBill[]> {
+async function sbomsOf(repository: Repository, image: VersionRecord): Promise<ReferringSbom[]> {
   const name = image.package
-  const bills: ReferringBill[] = []
+  const sboms: ReferringSbom[] = []
   for (const reference of (await referencesTo(repository, image)).slice(-MOST_REFERRERS)) {
     const manifest = fieldsIn(
       String((await manifestOf(repository, name, reference.referrer).catch(ignoreRefusal)) ?? ''),
@@ -82,14 +82,14 @@ async function billsOf(repository: Repository, image: VersionRecord): Promise<Re
       if (!named && !isBundle) continue
       const file = await repository.file(blobPath(name, String(layer.digest))).catch(ignoreRefusal)
       const kind = file && (named ?? (await kindInBundle(repository, file).catch(ignoreRefusal)))
-      if (file && kind) bills.push({ ...reference, kind, file, isAttestation: isBundle || predicate !== undefined })
+      if (file && kind) sboms.push({ ...reference, kind, file, isAttestation: isBundle || predicate !== undefined })
     }
   }
-  return bills
+  return sboms
 }
 
 /** cosign 3.0 may annotate an attestation as a signature. The statement itself names its type before its predicate. */
-async function kindInBundle(repository: Repository, file: RecordedFile): Promise<BillKind | undefined> {
+async function kindInBundle(repository: Repository, file: RecordedFile): Promise<SbomKind | undefined> {
   const bytes = await repository.open(file)
   const beginning = await collect(bytes.read({ start: 0, end: Math.min(file.size, BUNDLE_BYTES) }))
   const [, payload = ''] = /"payload"\s*:\s*"([^"]*)/.exec(String(beginning)) ?? []
@@ -120,12 +120,12 @@ function annotationsOf({ annotations }: JsonObject): JsonObject {
 }
 
 /** `type`: a media type, or the address that names the type of a predicate. */
-function kindIn(type: unknown): BillKind | undefined {
+function kindIn(type: unknown): SbomKind | undefined {
   if (typeof type !== 'string') return undefined
   return /cyclonedx/i.test(type) ? 'cyclonedx' : /spdx/i.test(type) ? 'spdx' : undefined
 }
 
-function attach(image: VersionRecord, document: Uint8Array, kind: BillKind): ClientRequest[] {
+function attach(image: VersionRecord, document: Uint8Array, kind: SbomKind): ClientRequest[] {
   const { mediaType, size } = readEntry(image.meta)
   const config = Buffer.from('{}')
   const described = (type: string, bytes: Uint8Array) => ({

@@ -1,4 +1,4 @@
-/** What is known about the use of versions that are held here: their downloads, who downloaded them, and the machines that have them. */
+/** What is known about the use of versions that are stored here: their downloads, who downloaded them, and the machines that have them. */
 
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -6,9 +6,9 @@ import type { Digest } from '../../../protocol/records/files.js'
 import { ONLY_NAMED } from '../../fleet/copies.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import { columnsOf } from '../advisories/subject-table.js'
-import type { FoundUse } from './users.js'
+import type { FoundUse } from './uses.js'
 
-export interface HeldUse {
+export interface VersionDownloadStats {
   /** The count of the version's file that was downloaded most. */
   downloads: number
   /** The first day, in ISO 8601. */
@@ -40,28 +40,28 @@ const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path
 const MOST_DIGESTS = 100
 const NODES_MS = 2_000
 
-export async function heldUses(
+export async function downloadStatsOf(
   pool: Pick<pg.Pool, 'query'>,
-  held: readonly FoundUse[],
+  stored: readonly FoundUse[],
   scopesOf: CountedScopes,
-): Promise<HeldUse[]> {
-  const { rows } = await pool.query<HeldUse & { i: string }>(
+): Promise<VersionDownloadStats[]> {
+  const { rows } = await pool.query<VersionDownloadStats & { i: string }>(
     `select i, coalesce(max(count), 0)::float as downloads, min(since) as since, max(last_at) as "lastAt", array_agg(digest) as digests
      from ${FILES} cross join lateral (
        select sum(count) as count, to_char(min(day) filter (where count > 0), 'YYYY-MM-DD') as since,
          max(last_at) filter (where count > 0) as last_at
        from download where ${COUNTED}) as used
      group by i`,
-    parametersOf(held, scopesOf),
+    parametersOf(stored, scopesOf),
   )
   const found = new Map(rows.map(({ i, ...use }) => [Number(i) - 1, use]))
-  return held.map((_, i) => found.get(i) ?? { downloads: 0, since: null, lastAt: null, digests: [] })
+  return stored.map((_, i) => found.get(i) ?? { downloads: 0, since: null, lastAt: null, digests: [] })
 }
 
 /** The newest first. */
 export async function downloadersOf(
   pool: Pick<pg.Pool, 'query'>,
-  held: readonly FoundUse[],
+  stored: readonly FoundUse[],
   scopesOf: CountedScopes,
   limit: number,
 ): Promise<VersionDownloader[]> {
@@ -70,7 +70,7 @@ export async function downloadersOf(
      from ${FILES} cross join lateral (
        select user_name, address, sum(count) as count, max(last_at) as last_at from downloader where ${COUNTED} group by 1, 2) as used
      group by 1, 2, 3 order by 5 desc, 1, 2 limit $5`,
-    [...parametersOf(held, scopesOf), limit],
+    [...parametersOf(stored, scopesOf), limit],
   )
   return rows
 }
@@ -78,11 +78,11 @@ export async function downloadersOf(
 /** `nodes`: for each version, the names of the nodes that have one of its files; null: they were not asked about it. */
 export async function nodesWith(
   holdings: Pick<HoldingsSurvey, 'ask'>,
-  uses: readonly HeldUse[],
+  stats: readonly VersionDownloadStats[],
 ): Promise<{ nodes: (string[] | null)[]; silent: number }> {
-  const asked = new Set([...new Set(uses.flatMap(({ digests }) => digests))].slice(0, MOST_DIGESTS))
+  const asked = new Set([...new Set(stats.flatMap(({ digests }) => digests))].slice(0, MOST_DIGESTS))
   const answer = asked.size === 0 ? undefined : await holdings.ask(ONLY_NAMED, NODES_MS, [...asked]).catch(unlessBusy)
-  const nodes = uses.map(({ digests }) => {
+  const nodes = stats.map(({ digests }) => {
     if (!answer || !digests.some((digest) => asked.has(digest))) return null
     const having = answer.told.filter((one) => digests.some((digest) => one.digests.has(digest)))
     return [...new Set(having.map(({ node }) => node.name))].sort()
@@ -94,6 +94,6 @@ function unlessBusy(error: unknown): undefined {
   if (!(error instanceof RegistryError && error.kind === 'throttled')) throw error
 }
 
-function parametersOf(held: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
-  return [...columnsOf(held), held.map((one) => scopesOf(one).join(' '))]
+function parametersOf(stored: readonly FoundUse[], scopesOf: CountedScopes): string[][] {
+  return [...columnsOf(stored), stored.map((one) => scopesOf(one).join(' '))]
 }

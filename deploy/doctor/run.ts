@@ -19,7 +19,7 @@ export interface DoctorFlags extends ClientFlags {
 }
 
 /** Returns the exit code. */
-export async function visit(flags: DoctorFlags, terminal: Terminal): Promise<number> {
+export async function runDoctor(flags: DoctorFlags, terminal: Terminal): Promise<number> {
   const { local, examination } = await examined(flags, terminal)
   const { findings, code } = examination
   print(terminal, flags, { findings }, () => listOf(findings))
