@@ -5,14 +5,14 @@
 
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { RegistryError } from '../protocol/errors.js'
 import type {
   ArchiveEntry,
   ArchiveFile,
   ArchiveListing,
   ArchiveReader,
   EntryBeginning,
-} from '../protocol/api/contents.js'
-import { RegistryError } from '../protocol/errors.js'
+} from '../protocol/format/archives.js'
 import { deadline } from '../protocol/runtime/deadline.js'
 import { detached } from '../protocol/runtime/detached.js'
 import { FairQueue } from '../protocol/runtime/fair-queue.js'

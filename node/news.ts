@@ -3,11 +3,11 @@
  * passes on to others.
  */
 
+import type { Blobs } from '../protocol/blobs/store.js'
 import type { Cache } from '../protocol/cache/cache.js'
 import { RegistryError } from '../protocol/errors.js'
 import { encodeParts } from '../protocol/log/snapshot.js'
 import { errorFields, type Logger } from '../protocol/observe/log.js'
-import type { Blobs } from '../protocol/ports.js'
 import { FLEET } from '../protocol/records/changes.js'
 import type { RepositoryRecord } from '../protocol/records/repositories.js'
 import { wallClock } from '../protocol/runtime/clock.js'

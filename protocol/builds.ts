@@ -1,19 +1,7 @@
 /** What the command line, nodes and the primary agree on about builds: the facts about a run of a CI system, and the mark on its publishes. */
 import type { HttpRequest } from './http/request.js'
 import type { Principal } from './ports.js'
-
-export const BUILD_FACTS = ['system', 'name', 'number', 'url', 'source', 'commit', 'ref'] as const
-export type BuildFact = (typeof BUILD_FACTS)[number]
-export type BuildFacts = Partial<Record<BuildFact, string>>
-
-/** The job that a token was issued to, as the verified token of its CI system describes it. */
-export interface Workload {
-  issuer: string
-  subject: string
-  /** Equal for all jobs of one run. Absent if the claims name no run. */
-  run?: string
-  facts: BuildFacts
-}
+import { BUILD_FACTS, type BuildFact, type BuildFacts } from './records/workload.js'
 
 /** The node of `cairn run` sets it on the requests that it forwards. Its value is the random id of the step. */
 export const BUILD_STEP_HEADER = 'x-cairn-build-step'

@@ -1,7 +1,7 @@
 /** The versions of a package that retention rules keep as its newest ones. */
 import { highestFirst, newestOf } from './catalogue/newest.js'
 import type { Grammar } from './format/grammar.js'
-import type { LabelledVersion } from './retention.js'
+import type { LabelledVersion } from './format/retainable.js'
 
 export interface VersionOrder {
   /** undefined: versions have no order but that of their publication. */

@@ -2,25 +2,18 @@
  * The repository interface that formats read from and publish to. Hosted, remote and virtual repositories (kinds/) implement it and know
  * nothing about formats. The same interface exists on the primary and on nodes.
  */
+
+import type { Bytes, Upload, WriteOptions } from './blobs/store.js'
 import type { PackageIdentity } from './format/upstream.js'
 import type { Arrival } from './kinds/arrival.js'
 import type { AWAY } from './kinds/checks.js'
-import type { Bytes, OriginCheck, PageRequest, Principal, Upload, WriteOptions } from './ports.js'
+import type { OriginCheck, UpstreamFreshness } from './kinds/origin.js'
+import type { PageRequest, Principal } from './ports.js'
 import type { Position, Step } from './records/changes.js'
 import type { RecordedFile, StoredBlob } from './records/files.js'
 import type { FileRecord, Package, RemovedFile, VersionKey, VersionRecord } from './records/packages.js'
 import type { RepositoryRecord } from './records/repositories.js'
 import type { JudgedVersion, VersionRefusal } from './rules/reason.js'
-
-/** How old data from an upstream is. */
-export interface UpstreamFreshness {
-  /** The data was due for a refresh, but the upstream could not be asked. */
-  stale: boolean
-  /** Seconds since the upstream last confirmed the data; undefined: not since this process started. */
-  ageSeconds?: number
-  /** Says what a stale index lacks. It is sent in a header, so it contains no text from outside. */
-  warning?: string
-}
 
 export interface Repository {
   readonly key: string
@@ -118,6 +111,11 @@ export interface SingleRepository extends Repository {
   reserves?(name: string): boolean
   /** Whether a recorded file is refused for good. */
   blocks?(file: FileRecord): Promise<boolean>
+}
+
+export interface RepositoryMember {
+  record: RepositoryRecord
+  repository: SingleRepository
 }
 
 export interface PublishTarget {

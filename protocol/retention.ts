@@ -6,6 +6,7 @@
 import { shownVersion } from './catalogue/reader.js'
 import type { Grammar } from './format/grammar.js'
 import { isIndexSet } from './format/index-set.js'
+import type { KeepRecord, LabelledVersion, RetainablePackage, RetainableVersion } from './format/retainable.js'
 import type { Format } from './format.js'
 import { newestVersions, type VersionOrder } from './newest-versions.js'
 import type { Step } from './records/changes.js'
@@ -18,35 +19,6 @@ import { parseTagRange, type TagRange } from './rules/tag-range.js'
 import { matches, matchesAny } from './runtime/glob.js'
 
 const DAY_MS = 86_400_000
-
-/** A version that can be removed by itself. */
-export interface RetainableVersion {
-  record: VersionRecord
-  tags: readonly string[]
-  /** Paths outside of the version's own files whose downloads are downloads of it. */
-  alsoUsed?: readonly string[]
-  /**
-   * Paths of other files that the version needs, as far as they exist. Where they can be many, a function reads them on demand from what
-   * this machine holds; then `alsoUsed` must name the versions among them. Default: none.
-   */
-  needs?: readonly string[] | ((held: PackageRecords) => Promise<readonly string[]>)
-}
-
-export interface LabelledVersion extends RetainableVersion {
-  /** What people call the version. */
-  label: string
-}
-
-/** What retention rules choose from in one package. */
-export interface RetainablePackage<Version = RetainableVersion> {
-  /** In order of publication. */
-  versions: readonly Version[]
-  /** The steps that remove the chosen versions and everything that only they need, by the version that they follow from. */
-  removal(chosen: ReadonlySet<string>): Promise<ReadonlyMap<string, Step[]>>
-}
-
-/** Returns what to hold in memory in place of a record: the record itself, or a copy without its entry. */
-export type KeepRecord = (record: VersionRecord) => VersionRecord
 
 export const keepWhole: KeepRecord = (record) => record
 

@@ -1,5 +1,6 @@
 /** Reads what a CI system says about its run. Only the variables that are named here are read, and none of them holds a secret. */
-import { type BuildFact, type BuildFacts, cleanFacts } from '../../protocol/builds.js'
+import { cleanFacts } from '../../protocol/builds.js'
+import type { BuildFact, BuildFacts } from '../../protocol/records/workload.js'
 
 type Variables = Readonly<Record<string, string | undefined>>
 /** Joins values and text. undefined: one of the values is missing. */

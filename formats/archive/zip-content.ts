@@ -5,7 +5,7 @@
 
 import { pipeline, Readable } from 'node:stream'
 import { crc32, createInflateRaw, type InflateRaw, inflateRawSync } from 'node:zlib'
-import type { Bytes } from '../../protocol/ports.js'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import { quoted } from '../text/quoted.js'

@@ -1,5 +1,5 @@
 /** The entries of a large zip archive take a hundred megabytes of memory while it is examined, so such archives wait for each other. */
-import type { Bytes } from '../../protocol/ports.js'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { FairQueue } from '../../protocol/runtime/fair-queue.js'
 import { findEnd } from './zip-end.js'

@@ -6,8 +6,8 @@
  *     entry … entry | directory header … directory header | [64-bit end record, its locator] | end record, comment
  */
 
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Bytes } from '../../protocol/ports.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { quoted } from '../text/quoted.js'
 import { isPlainPath } from './tar.js'

@@ -1,5 +1,5 @@
 /** What a walk through an archive calls for each entry. */
-import type { ArchiveEntry } from '../../protocol/api/contents.js'
+import type { ArchiveEntry } from '../../protocol/format/archives.js'
 
 /** Folders are not visited, because the paths of files contain them. */
 export interface EntryVisitor {

@@ -1,6 +1,7 @@
 /** Visits the files in an archive of any kind that package formats use. The first bytes tell the kind, not the name. */
-import type { ArchiveEntry } from '../../protocol/api/contents.js'
-import type { Bytes } from '../../protocol/ports.js'
+
+import type { Bytes } from '../../protocol/blobs/store.js'
+import type { ArchiveEntry } from '../../protocol/format/archives.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'
 import { readEntries } from '../archive/zip-content.js'

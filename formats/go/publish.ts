@@ -4,12 +4,12 @@
  * .mod and .info files are derived from it.
  */
 
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { waivableReading } from '../../protocol/format/imported-file.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { hasLostFiles } from '../../protocol/kinds/lost-files.js'
-import type { Bytes } from '../../protocol/ports.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { RecordedFile } from '../../protocol/records/files.js'

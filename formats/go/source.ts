@@ -4,9 +4,9 @@
  * module can be in a folder of the archive, as in its repository.
  */
 
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { isRefusedInput } from '../../protocol/format/imported-file.js'
-import type { Bytes } from '../../protocol/ports.js'
 import { pastLimit } from '../../protocol/reading/budget.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { checkTotals, readDirectory, type ZipEntry } from '../archive/zip.js'

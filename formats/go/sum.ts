@@ -1,6 +1,6 @@
 /** The checksums of modules in go.sum (golang.org/x/mod/sumdb/dirhash). All content is unpacked and verified while it is hashed. */
 import { createHash, type Hash } from 'node:crypto'
-import type { Bytes } from '../../protocol/ports.js'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { readDirectory, type ZipEntry, type ZipLimits } from '../archive/zip.js'
 import { readEntries, type ZipVisitor } from '../archive/zip-content.js'

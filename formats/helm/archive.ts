@@ -3,8 +3,8 @@
  * transfer, so that nothing is stored.
  */
 
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Bytes } from '../../protocol/ports.js'
 import type { ReadingClient } from '../../protocol/reading/reader.js'
 import { type TgzLimits, watchTgz } from '../archive/gunzip.js'
 import type { TarFile, TarVisitor } from '../archive/tar.js'

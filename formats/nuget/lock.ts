@@ -4,6 +4,7 @@
  */
 
 import { createHash } from 'node:crypto'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import {
   type LockContent,
@@ -13,7 +14,6 @@ import {
   type UncheckedEntry,
   withoutVersion,
 } from '../../protocol/lock-files/lock-file.js'
-import type { Bytes } from '../../protocol/ports.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import type { Repository } from '../../protocol/repository.js'
 import { readDirectory, type ZipEntry } from '../archive/zip.js'

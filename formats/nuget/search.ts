@@ -2,9 +2,8 @@
  * Searches for packages. A package matches when it contains all words; `packageid:`, `id:`, `title:`, `tags:`, `author:` and `description:`
  * search in one field, as in the public gallery. The search services of version 3 and 2 show the results, each in its form.
  */
-import type { SearchedTexts } from '../../protocol/catalogue/entry.js'
 import { fold, hasLabel } from '../../protocol/catalogue/match.js'
-import { MAX_MATCHES } from '../../protocol/format/client-search.js'
+import { MAX_MATCHES, type SearchedTexts } from '../../protocol/format/client-search.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { countOf, searchFor, type UpstreamMatches } from '../search/client-search.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'

@@ -7,7 +7,7 @@ import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { withoutAnnotations } from './annotations.js'
-import type { ParsedManifest } from './manifest.js'
+import { type ParsedManifest, platformOf } from './manifest.js'
 
 const PREFIX = 'org.opencontainers.image.'
 
@@ -34,11 +34,4 @@ export function factsOfManifest(
     platforms: platform === undefined ? [...new Set(platforms)] : [platform],
     layers: [...blobs.slice(1), ...foreign].map(({ digest, size, mediaType }) => ({ digest, size, mediaType })),
   })
-}
-
-/** `os/architecture` or `os/architecture/variant`. undefined: not said, or what build tools write for attestations. */
-export function platformOf(value: unknown): string | undefined {
-  const { os, architecture, variant } = isObject(value) ? value : {}
-  const parts = [os, architecture, variant].filter((one) => typeof one === 'string' && one !== '')
-  return parts.length < 2 || os === 'unknown' ? undefined : parts.join('/').slice(0, 100)
 }

@@ -5,8 +5,8 @@
 
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Bytes } from '../../protocol/ports.js'
 import { Budget } from '../../protocol/reading/budget.js'
 import { pace } from '../../protocol/reading/pace.js'
 import type { TgzLimits } from '../archive/gunzip.js'

@@ -7,7 +7,6 @@ import { RegistryError } from '../../protocol/errors.js'
 import { isOverBudget, pastLimit } from '../../protocol/reading/budget.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { isDigest } from './digest.js'
-import { platformOf } from './facts.js'
 import { failure } from './failure.js'
 
 export interface Descriptor {
@@ -158,4 +157,11 @@ function textOf(value: unknown): string | undefined {
 
 function invalid(sentence: string): Error {
   return failure('invalid', 'MANIFEST_INVALID', sentence)
+}
+
+/** `os/architecture` or `os/architecture/variant`. undefined: not said, or what build tools write for attestations. */
+export function platformOf(value: unknown): string | undefined {
+  const { os, architecture, variant } = isObject(value) ? value : {}
+  const parts = [os, architecture, variant].filter((one) => typeof one === 'string' && one !== '')
+  return parts.length < 2 || os === 'unknown' ? undefined : parts.join('/').slice(0, 100)
 }

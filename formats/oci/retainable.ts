@@ -2,10 +2,12 @@
  * Retention rules choose from the images that no other manifest refers to. Their layers, signatures, and the images for single platforms are
  * removed together with them, unless something else still needs these.
  */
+
+import type { KeepRecord, RetainablePackage, RetainableVersion } from '../../protocol/format/retainable.js'
 import type { Format } from '../../protocol/format.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { PackageRecords } from '../../protocol/repository.js'
-import { type KeepRecord, keepWhole, type RetainablePackage, type RetainableVersion } from '../../protocol/retention.js'
+import { keepWhole } from '../../protocol/retention.js'
 import { withoutAnnotations } from './annotations.js'
 import { readEntry } from './entry.js'
 import { blobPath, blobsOf, imageOf, isBlobs, manifestPath } from './name.js'

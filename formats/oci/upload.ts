@@ -2,10 +2,11 @@
  * An upload in progress, at /{name}/blobs/uploads/{id}: PATCH appends to it, PUT completes it, GET reports its progress, and DELETE cancels
  * it. It belongs to its user, image and repository. The data survives a restart, and is then hashed again.
  */
+
+import type { Upload } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
-import type { Upload } from '../../protocol/ports.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { acceptBlob, BLOB_LIMIT, blobReply } from './accept.js'
 import { checkDigest, hashesFor } from './digest.js'

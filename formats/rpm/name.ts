@@ -2,7 +2,6 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { checkPath } from '../generic/path.js'
-import type { RpmPackage } from './package.js'
 
 /** The folder of the indexes. */
 export const INDEXES = 'repodata'
@@ -24,7 +23,7 @@ export function pathOf({
   version,
   release,
   arch,
-}: Pick<RpmPackage, 'name' | 'version' | 'release' | 'arch'>): string {
+}: Record<'name' | 'version' | 'release' | 'arch', string>): string {
   return `${PACKAGES}/${name}-${version}-${release}.${arch}.rpm`
 }
 

@@ -5,15 +5,22 @@
 import { createHash } from 'node:crypto'
 import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { unpackList } from '../../protocol/catalogue/unpack-list.js'
 import type { RouteCall } from '../../protocol/format/route.js'
-import type { Bytes } from '../../protocol/ports.js'
 import type { Repository, SingleRepository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { HEAD_BYTES, headOfList, joinSpecs, type SpecList } from './joined-specs.js'
-import type { FoundList } from './read-list.js'
 import { namesIn } from './recorded-list.js'
+
+export interface FoundList {
+  /** Where it was found. */
+  of: Repository
+  bytes: Bytes
+  /** SHA-256 */
+  digest: string
+}
 
 const PACKED_LIMIT = 256 * 1024 * 1024
 /** The list of all public gems changes every minute, and takes seconds to join. */

@@ -4,24 +4,16 @@
  * off makes a list that it lacks from its records.
  */
 import { createHash } from 'node:crypto'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { type Reply, slice } from '../../protocol/http/reply.js'
-import type { Bytes } from '../../protocol/ports.js'
 import type { Repository } from '../../protocol/repository.js'
 import { lru } from '../../protocol/runtime/lru.js'
-import { joinedSpecs } from './all-specs.js'
+import { type FoundList, joinedSpecs } from './all-specs.js'
 import { digestHeaders } from './info.js'
 import { isText } from './lists.js'
 import { recordedList } from './recorded-list.js'
-
-export interface FoundList {
-  /** Where it was found. */
-  of: Repository
-  bytes: Bytes
-  /** SHA-256 */
-  digest: string
-}
 
 /** The lines before '---' are about the list itself. */
 const MAX_HEAD = 1024

@@ -5,10 +5,11 @@
  * it is cut off.
  */
 
+import type { Blobs } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { isMark } from '../../protocol/metadata/review-mark.js'
-import type { Blobs, Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/ports.js'
 import type { Change } from '../../protocol/records/changes.js'
 import type { Digest, PackageFile, RecordedFile } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'

@@ -1,5 +1,5 @@
 /** The blobs of a node together with those published at it, which are read from their own store, since they may not exist anywhere else. */
-import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/ports.js'
+import type { Blobs, Bytes, Upload, WriteOptions } from '../../protocol/blobs/store.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../protocol/records/files.js'
 import type { OwnBlobs } from '../disk/disk.js'
 

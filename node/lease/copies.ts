@@ -4,10 +4,11 @@
  * but not visible.
  */
 
+import type { Blobs } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { covers, PENDING } from '../../protocol/leases/lease.js'
 import { changedPackage } from '../../protocol/metadata/reduce.js'
-import type { Blobs, Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/ports.js'
 import type { HashName, RecordedFile } from '../../protocol/records/files.js'
 import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'

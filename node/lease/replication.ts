@@ -4,8 +4,9 @@
  * node writes it to its disk, then the peers show it. So a change that is refused for lack of peers is never visible anywhere.
  */
 import type { KeyObject } from 'node:crypto'
+import type { Blobs } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Blobs, Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/ports.js'
 import type { LeaseRecord } from '../../protocol/records/fleet.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import type { NodeCertificate } from '../../protocol/trust/certificate.js'

@@ -4,8 +4,9 @@
  * intervenes. Copies of a peer's changes are returned if that peer does not do it; they carry its signature, and count once, whichever node
  * returns them.
  */
+
+import type { Blobs, Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Blobs, Bytes } from '../../protocol/ports.js'
 import type { Position } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { type TimerClock, wallClock } from '../../protocol/runtime/clock.js'

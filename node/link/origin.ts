@@ -2,14 +2,20 @@
  * The primary as the origin of a node's remote repositories. The primary asks the upstream and records the result, and the node waits until
  * its own replica has that record. Clients of the node receive a file while it is still arriving at the primary.
  */
+
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { Arrival } from '../../protocol/kinds/arrival.js'
-import type { Bytes, OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../protocol/ports.js'
+import type {
+  OriginCheck,
+  OriginFileRequest,
+  RepositoryOrigin,
+  UpstreamFreshness,
+} from '../../protocol/kinds/origin.js'
 import type { Position } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import type { UpstreamFreshness } from '../../protocol/repository.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from './link.js'
 
 export interface LinkOriginParts {

@@ -4,6 +4,7 @@
  * node can pass them on.
  */
 
+import type { Blobs } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import {
   decodeParts,
@@ -14,7 +15,6 @@ import {
   type SnapshotPart,
   type SnapshotRow,
 } from '../../protocol/log/snapshot.js'
-import type { Blobs } from '../../protocol/ports.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'

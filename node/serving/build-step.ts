@@ -6,7 +6,7 @@ import { BUILD_STEP_HEADER } from '../../protocol/builds.js'
 import { type HttpRequest, withRequestView } from '../../protocol/http/request.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../protocol/serving/views.js'
+import type { RepositoryMember } from '../../protocol/repository.js'
 
 export interface DownloadedFile {
   repository: string

@@ -2,9 +2,10 @@
 import type pg from 'pg'
 import type { Digest } from '../../protocol/records/files.js'
 import { keptForReviews } from '../packages/admission/review-blobs.js'
+import type { RecordedBlob } from './contents/backup-contents.js'
 import { Sealing, type SealingOutcome, type SealingSetup } from './sealing.js'
 import { ahead } from './streams.js'
-import { blobPath, type RecordedBlob, type Vault } from './vault.js'
+import { blobPath, type Vault } from './vault.js'
 
 export interface AddedBlobs {
   count: number

@@ -7,7 +7,7 @@ import { isIndexSet } from '../../protocol/format/index-set.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { PostgresRows } from '../database/postgres/rows.js'
-import type { RecordedBlob } from './vault.js'
+import type { RecordedBlob } from './contents/backup-contents.js'
 
 export interface LostPackageFile extends RecordedBlob {
   /** Key of the repository. */

@@ -12,12 +12,13 @@ import { BlobTable } from '../storage/s3/blob-table.js'
 import { S3Bucket } from '../storage/s3/bucket.js'
 import { bucketLocation } from '../storage/s3/location.js'
 import { BlobPlaces } from '../storage/s3/places.js'
+import type { RecordedBlob } from './contents/backup-contents.js'
 import { COPY, copiedBlob } from './contents/earlier-copy.js'
 import { FileSealer } from './contents/sealed-file.js'
 import { chunksOf } from './place/disk.js'
 import type { SealingAnswer, SealingOrder, SealingOutcome, SealingThreadData, StoredContent } from './sealing.js'
 import { begun, verified } from './streams.js'
-import { blobPath, type RecordedBlob, Vault } from './vault.js'
+import { blobPath, Vault } from './vault.js'
 
 interface OpenedContent {
   /** Bytes as they are stored. Throws `missing`. */

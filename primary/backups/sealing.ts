@@ -7,7 +7,7 @@ import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
-import type { RecordedBlob } from './vault.js'
+import type { RecordedBlob } from './contents/backup-contents.js'
 
 /** What became of a blob; `absent`: the content store lacks it. */
 export type SealingOutcome = 'added' | 'absent' | 'damaged'

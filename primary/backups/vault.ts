@@ -18,6 +18,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { parseNote } from '../../protocol/log/checkpoint.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
+import type { RecordedBlob } from './contents/backup-contents.js'
 import { COPY, EarlierCopy } from './contents/earlier-copy.js'
 import { manifestText, parseManifest, type VaultManifest } from './contents/manifest.js'
 import type { FileSealer } from './contents/sealed-file.js'
@@ -32,12 +33,6 @@ export interface VaultBackup {
   manifest: VaultManifest
   /** The backup is an unencrypted copy of an earlier release. */
   copy?: EarlierCopy
-}
-
-export interface RecordedBlob {
-  digest: Digest
-  /** Bytes. */
-  size: number
 }
 
 export interface BegunEpoch {

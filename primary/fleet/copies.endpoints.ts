@@ -2,7 +2,7 @@
 import { accessRefused } from '../../protocol/access/refusal.js'
 import { requireFile } from '../../protocol/api/artifacts.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
-import type { ReadOptions } from '../../protocol/api/reads.js'
+import type { ReadOptions } from '../../protocol/api/read-options.js'
 import { copiesShape } from '../../protocol/api/shapes/copies.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { BlobCopies } from './copies.js'

@@ -10,6 +10,7 @@
  *     POST leases/{id}/close           the node publishes nothing more under the lease, and has delivered everything
  */
 import type { Gate } from '../../protocol/access/gate.js'
+import type { Blobs } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
@@ -18,7 +19,7 @@ import { ChangeBatch } from '../../protocol/metadata/batch.js'
 import { requiredFiles } from '../../protocol/metadata/conditions.js'
 import { changedPackage } from '../../protocol/metadata/reduce.js'
 import { type Rows, rowKey } from '../../protocol/metadata/rows.js'
-import type { Blobs, Metadata, Principal } from '../../protocol/ports.js'
+import type { Metadata, Principal } from '../../protocol/ports.js'
 import type { Position, Step } from '../../protocol/records/changes.js'
 import type { StoredBlob } from '../../protocol/records/files.js'
 import type { LeaseRecord, NodeRecord } from '../../protocol/records/fleet.js'

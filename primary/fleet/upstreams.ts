@@ -1,10 +1,12 @@
 /** Lets nodes read remote repositories: they ask for an upstream's listing, and for files that are still arriving from there. */
+
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { ageHeaders } from '../../protocol/http/age.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import type { Arrival } from '../../protocol/kinds/arrival.js'
-import type { Bytes, Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/ports.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Repository } from '../../protocol/repository.js'

@@ -1,9 +1,10 @@
 /** What imports need of the primary. */
 import type pg from 'pg'
+import type { Blobs } from '../../protocol/blobs/store.js'
 import type { Format } from '../../protocol/format.js'
 import type { Ledger } from '../../protocol/ledger.js'
 import type { Logger } from '../../protocol/observe/log.js'
-import type { Blobs, Metadata } from '../../protocol/ports.js'
+import type { Metadata } from '../../protocol/ports.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { OpenRepositories } from '../packages/repositories/open.js'

@@ -2,11 +2,11 @@
 
 import { join } from 'node:path'
 import type pg from 'pg'
+import type { ContentStore } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Tracing } from '../../protocol/observe/tracing.js'
-import type { ContentStore } from '../../protocol/ports.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { loadKeys, type PrimaryKeys } from '../database/log/keys.js'

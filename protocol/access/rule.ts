@@ -14,7 +14,7 @@
  */
 
 import type { Decision, Metadata, Principal } from '../ports.js'
-import type { Action, GrantRecord, ProjectMember, ProjectRecord, Subject } from '../records/people.js'
+import type { Action, GrantRecord, ProjectMember, ProjectRecord, Subject, UserRecord } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { matchesAny } from '../runtime/glob.js'
 import { readOnlySentence } from '../snapshots/snapshot.js'
@@ -352,4 +352,9 @@ class LazyDecision implements Decision {
 
 function no(say: () => string): Decision {
   return new LazyDecision(false, say)
+}
+
+/** Whether the account logs in only with tokens: a service account of a project, or the account of an identity provider. */
+export function isService({ name, project }: UserRecord): boolean {
+  return project !== undefined || name.startsWith(PROVIDER_PRINCIPAL)
 }

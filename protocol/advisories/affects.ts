@@ -1,5 +1,7 @@
 /** Whether an advisory affects a version, in the order of the version's ecosystem. What cannot be told is `undecided`, never guessed. */
-import type { Format } from '../format.js'
+
+import type { AdvisorySupport } from '../format/advisories.js'
+import type { Grammar } from '../format/grammar.js'
 import type { Manifest, VersionKey } from '../records/packages.js'
 import { matchesAny } from '../runtime/glob.js'
 import type { Advisory, AffectedPackage, VersionSpan } from './advisory.js'
@@ -9,7 +11,12 @@ export type AdvisoryVerdict = 'affected' | 'undecided' | 'clear'
 /** undefined: one of them is no version. */
 export type VersionOrder = (a: string, b: string) => number | undefined
 
-export type AdvisedFormat = Pick<Format, 'name' | 'grammar' | 'advisories'>
+/** The parts of a format that advisories need. */
+export interface AdvisedFormat {
+  readonly name: string
+  readonly grammar?: Grammar
+  readonly advisories?: AdvisorySupport
+}
 
 /** A version as rules see it. Only distributions read its entry. */
 export type AdvisedVersion = VersionKey & Partial<Pick<Manifest, 'meta'>>

@@ -1,18 +1,18 @@
 /** The advisories that a machine knows, for its repositories. A format that no source names has no advisor, and pays nothing for them. */
-import type { Format } from '../format.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { Advisor, type AdvisorParts } from './advisor.js'
+import type { AdvisedFormat } from './affects.js'
 import type { AdvisoryLists } from './lists.js'
 
 export class KnownAdvisories {
   readonly lists: AdvisoryLists
   readonly #parts: AdvisorParts
-  readonly #formats: readonly Format[]
+  readonly #formats: readonly AdvisedFormat[]
   readonly #advisors = new WeakMap<RepositoryRecord, Advisor>()
   /** The formats that the recorded lists name, at one revision of the configuration. */
   #named = { configured: -1, formats: new Set<string>() }
 
-  constructor(parts: AdvisorParts, formats: readonly Format[]) {
+  constructor(parts: AdvisorParts, formats: readonly AdvisedFormat[]) {
     this.lists = parts.lists
     this.#parts = parts
     this.#formats = formats

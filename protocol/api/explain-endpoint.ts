@@ -3,7 +3,7 @@ import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { type Explanation, explain, explainQuery } from './explain.js'
-import type { ReadOptions } from './reads.js'
+import type { ReadOptions } from './read-options.js'
 import { explanationShape } from './shapes/explanation.js'
 
 export function explainEndpoint(reads: ReadOptions): ApiEndpoint {

@@ -5,7 +5,7 @@ import { RegistryError } from '../errors.js'
 import { readFolder } from '../serving/folder.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { after, limit } from './page.js'
-import type { ReadOptions } from './reads.js'
+import type { ReadOptions } from './read-options.js'
 import { folderShape } from './shapes/contents.js'
 
 export function foldersEndpoint({ gate, open }: ReadOptions): ApiEndpoint {

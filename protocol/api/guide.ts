@@ -10,7 +10,7 @@ import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { virtualOnes } from './install-source.js'
-import type { ReadOptions } from './reads.js'
+import type { ReadOptions } from './read-options.js'
 import { formatList, type formatShape, guideShape, repositoryUrl } from './shapes.js'
 
 type Versioning = z.output<typeof formatShape>['versioning']

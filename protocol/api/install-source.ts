@@ -7,7 +7,7 @@ import type { Principal } from '../ports.js'
 import type { PackageFile } from '../records/files.js'
 import type { VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { ReadOptions } from './reads.js'
+import type { ReadOptions } from './read-options.js'
 
 type SourceParts = Pick<ReadOptions, 'metadata' | 'gate' | 'members' | 'open'>
 

@@ -3,6 +3,7 @@
  * the lock file and sends its entries in batches. On the primary this concerns the primary, on a node that node.
  */
 import { z } from 'zod'
+import type { Blobs } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
 import type { HttpRequest } from '../http/request.js'
@@ -13,7 +14,7 @@ import {
   type LockFileContext,
 } from '../lock-files/holding.js'
 import { type LockedVersion, parsePlatform } from '../lock-files/lock-file.js'
-import type { Blobs, Principal } from '../ports.js'
+import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'

@@ -22,7 +22,7 @@ import { installSource } from './install-source.js'
 import { after, limit } from './page.js'
 import { readProperties } from './properties.js'
 import { provenanceOf } from './provenance.js'
-import type { ReadOptions } from './reads.js'
+import type { ReadOptions } from './read-options.js'
 import { refusalJson } from './refusal.js'
 import {
   packageList,

@@ -5,7 +5,7 @@ import { RegistryError } from '../errors.js'
 import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
-import type { ReadOptions } from './reads.js'
+import type { ReadOptions } from './read-options.js'
 import { packagePlaceList } from './shapes/search.js'
 
 const MOST = 500

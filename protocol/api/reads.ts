@@ -6,25 +6,17 @@
 import { z } from 'zod'
 import type { Gate } from '../access/gate.js'
 import { refuseStale } from '../access/refusal.js'
-import type { KnownAdvisories } from '../advisories/known.js'
-import type { CatalogueParts } from '../catalogue/candidates.js'
-import type { PackageUses } from '../catalogue/list.js'
 import { snippetText } from '../format/guide-text.js'
 import type { Format } from '../format.js'
-import type { Reply } from '../http/reply.js'
-import { type HttpRequest, siteUrl } from '../http/request.js'
-import type { Prover } from '../log/prover.js'
-import type { Blobs, Metadata, Principal } from '../ports.js'
-import type { FileRecord } from '../records/packages.js'
+import { siteUrl } from '../http/request.js'
+import type { Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { Repository } from '../repository.js'
 import { accessEndpoints } from './access.js'
 import { advisoryReads } from './advisories.js'
 import { requireFile, visibleFiles } from './artifacts.js'
 import { compareEndpoint } from './compare.js'
-import { type ArchiveReader, contentsEndpoint } from './contents.js'
+import { contentsEndpoint } from './contents.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
-import type { ExplainContext } from './explain.js'
 import { explainEndpoint } from './explain-endpoint.js'
 import { foldersEndpoint } from './folders.js'
 import { formatsEndpoint, guideEndpoint } from './guide.js'
@@ -34,7 +26,8 @@ import { packageEndpoints } from './packages.js'
 import { after, limit, pageFrom, pageOf, pageQuery } from './page.js'
 import { placesEndpoint } from './places.js'
 import { readProperties } from './properties.js'
-import { type FindHolders, searchArtifacts, searchQuery } from './search.js'
+import type { ReadOptions } from './read-options.js'
+import { searchArtifacts, searchQuery } from './search.js'
 import {
   artifactDetailShape,
   artifactJson,
@@ -49,32 +42,6 @@ import {
   tokenJson,
   tokenShape,
 } from './shapes.js'
-
-export interface ReadOptions extends ExplainContext {
-  metadata: Metadata
-  gate: Gate
-  formats: readonly Format[]
-  /** Opens a repository as the principal sees it. A virtual one includes only members that the principal may read. */
-  open: (record: RepositoryRecord, principal: Principal) => Repository
-  /** Creates the reply for a recorded file, the same as on the format's own route. */
-  file: (repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal) => Promise<Reply>
-  /** Blobs on this machine. */
-  blobs: Pick<Blobs, 'has' | 'settled'>
-  /** Reads what is in archives. Default: archives are not opened. */
-  contents?: ArchiveReader
-  /** Finds where a digest is recorded, if the store has an index for that. */
-  holders?: FindHolders
-  catalogue: CatalogueParts['catalogue']
-  /** Default: none are known. */
-  knownAdvisories?: KnownAdvisories
-  /** Only at the primary. */
-  packageUses?: PackageUses
-  /** Finds out who made the change with a log number. */
-  authorOf?: Prover['authorOf']
-  /** Only at the primary. */
-  usage?: (scope: string) => Promise<number>
-  downloads?: (scope: string, path: string) => Promise<number>
-}
 
 export const API = '/api/v1'
 

@@ -2,7 +2,7 @@
 import type { ShownVersion } from '../catalogue/reader.js'
 import type { CatalogueView } from '../catalogue/view.js'
 import type { GuideTarget } from '../format/client-guide.js'
-import type { ReadOptions } from './reads.js'
+import type { ReadOptions } from './read-options.js'
 
 interface VersionDetails {
   published_by: string | null

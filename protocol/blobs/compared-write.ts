@@ -1,7 +1,8 @@
 /** Stores a body that probably is a blob which is here: it is compared with the blob, and written only if they differ. */
-import type { Blobs, Bytes, WriteOptions } from '../ports.js'
+
 import type { HashName, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
+import type { Blobs, Bytes, WriteOptions } from './store.js'
 
 /** Bodies that are known to be a whole blob. */
 const WHOLE = new WeakMap<AsyncIterable<Uint8Array>, StoredBlob>()

@@ -4,12 +4,12 @@
  */
 import { RegistryError } from '../errors.js'
 import { hashAt, isRoot, LEAF_BYTES, leafHash, MerkleTree } from '../log/merkle.js'
-import type { Bytes } from '../ports.js'
 import type { StoredBlob } from '../records/files.js'
 import { closeFile, closeNow, openFile, readFully, statOf } from './descriptor.js'
 import type { Healing } from './healing.js'
 import type { OpenFile, OpenFiles } from './open-files.js'
 import type { Shelf } from './shelf.js'
+import type { Bytes } from './store.js'
 import { corrupt, leavesOf, missing, type Trees } from './trees.js'
 import type { Trust } from './trust.js'
 import { type BufferPool, READ_BYTES } from './writing.js'

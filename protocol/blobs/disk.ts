@@ -5,7 +5,6 @@
  */
 
 import { LEAF_BYTES, leafCount, pieceLevel } from '../log/merkle.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../ports.js'
 import type { Digest, RecordedFile, StoredBlob } from '../records/files.js'
 import { closeFile, openFile, readFully, type Sync } from './descriptor.js'
 import { openBytes, type Reading, readyBytes } from './disk-bytes.js'
@@ -16,6 +15,7 @@ import type { BlobPiece } from './piece.js'
 import { RecentBlobs } from './recent.js'
 import { RunningWork } from './running.js'
 import { Shelf } from './shelf.js'
+import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from './store.js'
 import { absent, Trees } from './trees.js'
 import { Trust } from './trust.js'
 import { Uploads } from './uploads.js'

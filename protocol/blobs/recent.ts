@@ -3,8 +3,8 @@
  * (trust.ts), they are read from disk again, so that damage there is found.
  */
 import { LRUCache } from 'lru-cache'
-import type { Bytes } from '../ports.js'
 import type { Digest, StoredBlob } from '../records/files.js'
+import type { Bytes } from './store.js'
 import type { Trust } from './trust.js'
 
 /** Larger blobs are not cached: reading them costs less than sending them. */

@@ -4,9 +4,10 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import { RegistryError } from '../errors.js'
-import type { ContentStore, Metadata } from '../ports.js'
+import type { Metadata } from '../ports.js'
 import type { Digest, StoredBlob } from '../records/files.js'
 import { Periodic } from '../runtime/periodic.js'
+import type { ContentStore } from './store.js'
 
 /** Shorter pauses are not worth a timer. */
 const PAUSE_MS = 10

@@ -8,7 +8,6 @@ import { lstat, mkdir, readdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { RegistryError } from '../errors.js'
 import { HASH_BYTES, LEAF_BYTES } from '../log/merkle.js'
-import type { ListedBlob } from '../ports.js'
 import type { Digest } from '../records/files.js'
 import { failpoint } from '../runtime/failpoint.js'
 import {
@@ -25,6 +24,7 @@ import {
   writeFully,
 } from './descriptor.js'
 import { BlobLayout, isDigest, isFan, TREE_ABOVE_BYTES } from './layout.js'
+import type { ListedBlob } from './store.js'
 
 export class Shelf {
   readonly layout: BlobLayout

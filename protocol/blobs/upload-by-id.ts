@@ -1,6 +1,7 @@
 /** An upload that a content store keeps under an id. It only remembers how far the upload is. */
-import type { Upload, WriteOptions } from '../ports.js'
+
 import type { HashName, StoredBlob } from '../records/files.js'
+import type { Upload, WriteOptions } from './store.js'
 
 export interface UploadsById {
   /** Returns the new size of the upload. */

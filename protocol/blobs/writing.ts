@@ -2,12 +2,13 @@
  * Turns an incoming body into a blob: the bytes are hashed in one pass while they are written to a file, which gets its name once they are
  * durable.
  */
-import type { WriteOptions } from '../ports.js'
+
 import type { Digest, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 import { type TemporaryFile, writeFully } from './descriptor.js'
 import { Hasher } from './hashing.js'
 import type { Shelf } from './shelf.js'
+import type { WriteOptions } from './store.js'
 
 export async function storeBody(
   shelf: Shelf,

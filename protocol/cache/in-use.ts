@@ -1,5 +1,5 @@
 /** Counts references to blobs: those that are pinned or being read are not evicted. */
-import type { Bytes } from '../ports.js'
+import type { Bytes } from '../blobs/store.js'
 import type { Digest } from '../records/files.js'
 
 export class InUse {

@@ -3,12 +3,12 @@
  * between tabs; what the package needs is a line of its own, which only searches for dependents read.
  */
 import { readProperties } from '../api/properties.js'
+import type { SearchedTexts } from '../format/client-search.js'
 import type { Format } from '../format.js'
 import { newestOf } from './newest.js'
 import type { ReadPackage } from './reader.js'
 
-export interface CatalogueEntry {
-  name: string
+export interface CatalogueEntry extends SearchedTexts {
   /** The newest version, as people write it; '' if this machine does not know the versions. */
   version: string
   versions: number
@@ -16,13 +16,6 @@ export interface CatalogueEntry {
   modified: string
   /** ISO 8601; '' if it is not known. When the newest version was published. */
   published: string
-  licence: string
-  keywords: readonly string[]
-  /** `name=value`, of all versions. */
-  properties: readonly string[]
-  description: string
-  /** `name=value`, for the searches of package clients. */
-  labels: readonly string[]
   /** The name as its author wrote it, if that is another spelling. */
   written?: string | undefined
 }
@@ -122,11 +115,6 @@ export function readTexts(line: string): SearchedTexts {
     labels: wordsIn(labels),
   }
 }
-
-export type SearchedTexts = Pick<
-  CatalogueEntry,
-  'name' | 'licence' | 'keywords' | 'properties' | 'description' | 'labels'
->
 
 export function readEntry(line: string): CatalogueEntry {
   const [name = '', version = '', versions, modified, published, , , , , , written] = line.split('\t')

@@ -1,6 +1,7 @@
 /** Decides whether a package matches a search, and how well. */
+
+import type { SearchedTexts } from '../format/client-search.js'
 import { namesLicence } from '../rules/licence.js'
-import type { SearchedTexts } from './entry.js'
 import type { EntryQuery } from './query.js'
 
 export const REASONS = [

@@ -3,11 +3,12 @@
  * lists that are on this machine are read, and again when the upstream has replaced one. Then only what changed is written.
  */
 
+import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import { isIndexSet, type OfferSupport } from '../format/index-set.js'
 import type { Format } from '../format.js'
 import type { OfferedVersion } from '../kinds/listing.js'
-import type { Bytes, Metadata } from '../ports.js'
+import type { Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import type { RecordedFile } from '../records/files.js'
 import type { VersionRecord } from '../records/packages.js'

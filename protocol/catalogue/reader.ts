@@ -1,10 +1,10 @@
 /** Reads a package as people know it: with labels for its versions, and without the records that only the format itself uses. */
 import { onlyProperties } from '../api/properties.js'
+import type { RetainableVersion } from '../format/retainable.js'
 import type { Format } from '../format.js'
 import { eachUsableVersion } from '../kinds/usable.js'
 import type { Package, VersionRecord } from '../records/packages.js'
 import type { PackageRecords, Repository } from '../repository.js'
-import type { RetainableVersion } from '../retention.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { clearestTag, newestOf } from './newest.js'
 

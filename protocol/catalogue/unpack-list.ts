@@ -1,7 +1,7 @@
 /** Unpacks lists of packages while they are read. What Node cannot unpack goes through a thread of its own. */
 import { PassThrough, pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import type { Bytes } from '../ports.js'
+import type { Bytes } from '../blobs/store.js'
 import { copiedChunks } from '../runtime/chunks.js'
 import { Unpacking } from '../runtime/unpacking.js'
 

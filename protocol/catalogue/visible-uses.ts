@@ -5,7 +5,7 @@
 import { readVisible } from '../api/artifacts.js'
 import type { RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
-import type { PackageUses, SizeAndDownloads } from './list.js'
+import type { PackageUses, SizeAndDownloads } from './uses.js'
 import type { CatalogueView } from './view.js'
 
 /** More files are not added up for a list. */

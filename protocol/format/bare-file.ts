@@ -2,7 +2,7 @@
  * Files that arrive without their ecosystem's client: from a browser, or from curl. A format says with which requests its client would have
  * published the file. These requests go through the format's own routes, so that rights, rules, leases, quotas and checks hold as usual.
  */
-import type { Bytes } from '../ports.js'
+import type { Bytes } from '../blobs/store.js'
 import type { Repository } from '../repository.js'
 
 export interface BareFile {

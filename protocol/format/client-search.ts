@@ -1,5 +1,4 @@
 /** What the search of a package client, such as `npm search`, asks. The catalogue answers it, in the order of the console's search. */
-import type { SearchedTexts } from '../catalogue/entry.js'
 
 export interface ClientSearch {
   /** Each must occur in the name, a keyword, the description or one of the labels in `labelled`. */
@@ -12,6 +11,18 @@ export interface ClientSearch {
   texts?: readonly string[]
   /** Also finds what remote repositories have recorded. Default: only packages that are published here. */
   withRemote?: boolean
+}
+
+/** The texts of a package that searches compare. */
+export interface SearchedTexts {
+  name: string
+  licence: string
+  keywords: readonly string[]
+  /** `name=value`, of all versions. */
+  properties: readonly string[]
+  description: string
+  /** `name=value`, for the searches of package clients. */
+  labels: readonly string[]
 }
 
 export interface ClientMatch {

@@ -2,9 +2,10 @@
  * What a format must know about files that come from another registry (primary/import/). They are published like bare files, by the
  * requests of a client, so a format without any of this is imported by its `bareFiles` alone.
  */
+
+import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { HttpRequest } from '../http/request.js'
-import type { Bytes } from '../ports.js'
 import type { FileRecord } from '../records/packages.js'
 import { singleChunk } from '../runtime/chunks.js'
 import type { BareFile, ClientRequest } from './bare-file.js'

@@ -2,7 +2,6 @@
  * Package URLs (purl): names of packages that scanners and software SBOMs understand, in all ecosystems. A format says how its
  * names are written there.
  */
-import type { Format } from '../format.js'
 import type { Manifest, VersionKey } from '../records/packages.js'
 
 export interface PackageUrlRules {
@@ -25,7 +24,7 @@ export interface PackageUrlDetails {
 }
 
 export function packageUrl(
-  { name: format, purl = {} }: Pick<Format, 'name' | 'purl'>,
+  { name: format, purl = {} }: { readonly name: string; readonly purl?: PackageUrlRules },
   of: VersionKey,
   { vendor = '', qualifiers = {} }: Omit<PackageUrlDetails, 'version'> = {},
 ): string {

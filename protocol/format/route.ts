@@ -1,8 +1,10 @@
 /** The routes of a format, and what their handlers can do. */
+
+import type { Accounts } from '../access/accounts.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
-import type { Accounts, Principal } from '../ports.js'
+import type { Principal } from '../ports.js'
 import type { Digest, RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Action } from '../records/people.js'

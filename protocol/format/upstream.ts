@@ -1,6 +1,6 @@
 /** How a remote repository reads other registries of its ecosystem. The format says what to request and how to read it; it never asks itself. */
 import type { OfferedVersion, PackageListing } from '../kinds/listing.js'
-import type { OwningVersion } from '../ports.js'
+import type { OwningVersion } from '../kinds/origin.js'
 import type { PromisedHashes } from '../records/files.js'
 import type { Manifest } from '../records/packages.js'
 import type { UpstreamIndexSupport } from './index-set.js'

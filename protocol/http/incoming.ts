@@ -5,7 +5,7 @@
 import { performance } from 'node:perf_hooks'
 import { RegistryError } from '../errors.js'
 import type { AddressList } from './address.js'
-import type { RequestHead } from './engine/engine.js'
+import type { RequestFault, RequestHead } from './engine/engine.js'
 import { type Forwarded, forwarded } from './forwarded.js'
 import type { Origins } from './origin.js'
 import type { Outlet } from './outlet.js'
@@ -237,11 +237,6 @@ export class Inbox implements AsyncIterable<Uint8Array> {
 /** The body of a request that has none. */
 const NOTHING: AsyncIterable<Uint8Array> = {
   async *[Symbol.asyncIterator]() {},
-}
-
-export interface RequestFault {
-  status: 400 | 408 | 413 | 414 | 417 | 431 | 501 | 505
-  detail: string
 }
 
 /** Headers that make a request ambiguous if they occur twice, even with equal values. */

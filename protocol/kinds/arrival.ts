@@ -4,7 +4,7 @@
  * readers end with the error. Readers that cannot keep up continue from the stored file.
  */
 import { rangeWithin } from '../blobs/disk-bytes.js'
-import type { Bytes } from '../ports.js'
+import type { Bytes } from '../blobs/store.js'
 import type { FileRecord } from '../records/packages.js'
 
 export interface ArrivalParts {

@@ -6,9 +6,8 @@
  */
 import type { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
-import type { OriginCheck } from '../ports.js'
-import type { UpstreamFreshness } from '../repository.js'
 import { lru } from '../runtime/lru.js'
+import type { OriginCheck, UpstreamFreshness } from './origin.js'
 
 /** How much is cached. `part`: good enough only if the origin cannot be asked. `final`: it never changes. */
 export type HeldState = 'nothing' | 'part' | 'all' | 'final'

@@ -3,7 +3,8 @@
  * exist. The real origin is asked only for files that are not here yet, and for documents that their digests name.
  */
 import type { UpstreamProtocol } from '../format/upstream.js'
-import type { Metadata, RepositoryOrigin } from '../ports.js'
+import type { Metadata } from '../ports.js'
+import type { RepositoryOrigin } from './origin.js'
 
 export function frozenOrigin(
   origin: RepositoryOrigin,

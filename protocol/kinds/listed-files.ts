@@ -3,10 +3,11 @@
  * are kept as hashes of four bytes, so about one answer in 100,000 is a wrong "yes" for a large list. A "no" is always right.
  */
 import { LRUCache } from 'lru-cache'
+import type { Bytes } from '../blobs/store.js'
 import { entriesIn } from '../catalogue/list-entries.js'
 import { easiestForm, unpackList } from '../catalogue/unpack-list.js'
 import { isListOfFiles, type OfferSupport } from '../format/index-set.js'
-import type { Bytes, Metadata } from '../ports.js'
+import type { Metadata } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import type { PromisedHashes, RecordedFile } from '../records/files.js'
 import type { Repository } from '../repository.js'

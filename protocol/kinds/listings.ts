@@ -1,6 +1,6 @@
 /** A cache of recently used listings of all repositories: small ones completely, large ones as an index. */
 import { LRUCache } from 'lru-cache'
-import type { Bytes } from '../ports.js'
+import type { Bytes } from '../blobs/store.js'
 import type { StoredBlob } from '../records/files.js'
 import { collect } from '../runtime/chunks.js'
 import { Listing, type ReadableListing } from './listing.js'

@@ -1,7 +1,9 @@
 /** Reads the metadata of one scope. Hosted and remote repositories share this. */
+
+import type { Blobs, Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
-import type { Blobs, Bytes, Metadata, PageRequest } from '../ports.js'
+import type { Metadata, PageRequest } from '../ports.js'
 import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'

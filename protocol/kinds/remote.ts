@@ -9,18 +9,11 @@ import type { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { PackageIdentity, UpstreamProtocol } from '../format/upstream.js'
-import type {
-  Metadata,
-  OriginCheck,
-  OriginFileRequest,
-  OwningVersion,
-  PageRequest,
-  RepositoryOrigin,
-} from '../ports.js'
+import type { Metadata, PageRequest } from '../ports.js'
 import type { PromisedHashes } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { SingleRepository, UpstreamFreshness } from '../repository.js'
+import type { SingleRepository } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
 import type { Absences } from './absences.js'
@@ -29,6 +22,7 @@ import { AWAY, type HeldState, OriginChecks, type OriginInquiry, RETRY_MS, unles
 import { frozenOrigin } from './frozen-origin.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { ListingCache } from './listings.js'
+import type { OriginCheck, OriginFileRequest, OwningVersion, RepositoryOrigin, UpstreamFreshness } from './origin.js'
 import { onlyHere, type ReadableBlobs, RecordedRepository } from './recorded.js'
 import { ReplacedNotes, replacedError } from './replaced.js'
 

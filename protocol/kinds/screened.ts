@@ -3,14 +3,16 @@
  * the path to it, or for another reason (rules/reason.ts). Such versions are left out of all lists. When one is requested by name, the
  * request is refused (`forbidden`, with the reason), because a refusal stops a client, while "not found" makes it look elsewhere.
  */
+
+import type { Bytes } from '../blobs/store.js'
 import { type RefusedVersion, RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { isIndexSet } from '../format/index-set.js'
-import type { Bytes, OriginCheck, PageRequest } from '../ports.js'
+import type { PageRequest } from '../ports.js'
 import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { PublishTarget, SingleRepository, UpstreamFreshness } from '../repository.js'
+import type { PublishTarget, SingleRepository } from '../repository.js'
 import {
   type JudgedVersion,
   type ReasonSource,
@@ -21,6 +23,7 @@ import {
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 import type { AWAY } from './checks.js'
+import type { OriginCheck, UpstreamFreshness } from './origin.js'
 import { UNKNOWN } from './recorded.js'
 
 /** Counts the versions of a package that may be used. */

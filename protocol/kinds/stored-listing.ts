@@ -3,7 +3,7 @@
  * are read from the blob store.
  */
 
-import type { Bytes } from '../ports.js'
+import type { Bytes } from '../blobs/store.js'
 import type { UpstreamFile } from '../records/files.js'
 import type { Package, VersionRecord } from '../records/packages.js'
 import { collect } from '../runtime/chunks.js'

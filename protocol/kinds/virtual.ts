@@ -4,19 +4,22 @@
  * a private one. Administrators can choose names for which all members are merged, in their order, and can have the remote members merged
  * with each other for all names. Created for each request, with the members that the principal may read.
  */
+
+import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { isIndexSet } from '../format/index-set.js'
-import type { Bytes, PageRequest } from '../ports.js'
+import type { PageRequest } from '../ports.js'
 import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { Repository, UpstreamFreshness } from '../repository.js'
+import type { Repository } from '../repository.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, isOutage } from './checks.js'
 import { guardingNames, isKnownUpstream } from './enclosing.js'
 import { ALL_PACKAGES } from './listing.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
+import type { UpstreamFreshness } from './origin.js'
 import { UNKNOWN } from './recorded.js'
 import { isSilence, unlessSilent } from './silence.js'
 

@@ -3,8 +3,8 @@
  * their rules apply here too.
  */
 import { createHash, getHashes } from 'node:crypto'
+import type { Blobs } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
-import type { Blobs } from '../ports.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 import {

@@ -1,8 +1,9 @@
 /** Counts how much of a lock file this machine holds, or fetches it, and reports the progress. */
 import { run } from '../api/locks.js'
+import type { Blobs } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
-import type { Blobs, Metadata, Principal } from '../ports.js'
+import type { Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 import { type LockQuestion, type LockReport, MAX_NAMED } from '../wire/lock-survey.js'

@@ -1,7 +1,7 @@
 /** Users, groups, roles, projects, tokens and grants: the records from which the gate decides every access. */
 
-import type { Workload } from '../builds.js'
 import type { RetentionPolicy } from './repositories.js'
+import type { Workload } from './workload.js'
 
 /** `admin` includes the other actions. `audit` allows reading the configuration and the metadata of artifacts, but not their bytes. */
 export type Action = 'read' | 'write' | 'delete' | 'admin' | 'audit'

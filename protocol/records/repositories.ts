@@ -1,8 +1,8 @@
 /** The configuration of a repository, with its rules and its retention policy. */
 
 import type { SignaturePolicy } from '../rules/signature-policy.js'
-import type { RepositorySnapshot } from '../snapshots/snapshot.js'
-import type { Digest } from './files.js'
+import type { Digest, StoredBlob } from './files.js'
+import type { SafeguardsRecord } from './safeguards.js'
 
 export type FormatSettings = Readonly<Record<string, string | number>>
 
@@ -115,4 +115,29 @@ export interface RetentionRule {
   days?: number
   /** Versions that somebody downloaded within this time stay. */
   unusedDays?: number
+}
+
+export interface RepositorySnapshot {
+  /** The repository that it was taken of, with the scope that it had then. */
+  source: { key: string; scope: string; isDeleted?: true }
+  /** Key of the snapshot of a virtual repository that this one was taken for, and is deleted with. */
+  partOf?: string
+  rows: PagedBlob
+  /** Why versions were refused at that moment. Blocks that came later are in the record's own rules. */
+  refusals: FrozenRefusals
+  /** The source's bound. The record's own field is `NOT_FOR_OLDER_NODES`. */
+  maxStalenessSeconds?: number
+}
+
+/** A blob as snapshots/pages.ts writes it. */
+export interface PagedBlob extends StoredBlob {
+  /** Offset of the index, which reaches to the end. */
+  indexAt: number
+}
+
+export interface FrozenRefusals {
+  rules?: RepositoryRules
+  safeguards?: SafeguardsRecord
+  /** The packages and versions that advisories blocked. */
+  advised?: [name: string, versions: string[]][]
 }

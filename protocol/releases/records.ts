@@ -88,3 +88,7 @@ export interface ReleasedRecord extends VersionKey {
   files: { path: string; digest: Digest; size: number }[]
   tags: string[]
 }
+
+export function recordsOf(version: ReleasedVersion): ReleasedRecord[] {
+  return [version, ...version.parts]
+}

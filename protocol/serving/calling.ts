@@ -1,6 +1,7 @@
 /** The tools of a format's route handler while it answers a request. Everything is computed only when it is needed. */
 
 import { createHash } from 'node:crypto'
+import type { Accounts } from '../access/accounts.js'
 import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
@@ -19,7 +20,7 @@ import { type HttpRequest, siteUrl } from '../http/request.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { isOutage } from '../kinds/checks.js'
 import { isPending, PENDING, PENDING_HEADER } from '../leases/lease.js'
-import type { Accounts, Metadata, Principal } from '../ports.js'
+import type { Metadata, Principal } from '../ports.js'
 import type { Digest, RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Action } from '../records/people.js'

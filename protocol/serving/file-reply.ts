@@ -1,4 +1,6 @@
 /** Replies whose body is a file of a repository, either recorded or still arriving from an upstream. */
+
+import type { Bytes } from '../blobs/store.js'
 import type { Format } from '../format.js'
 import { contentTypeOf, downloadHeaders } from '../http/mime.js'
 import type { Reply } from '../http/reply.js'
@@ -6,7 +8,6 @@ import type { HttpRequest } from '../http/request.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { PENDING, PENDING_HEADER } from '../leases/lease.js'
 import type { Downloader } from '../observe/tally.js'
-import type { Bytes } from '../ports.js'
 import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'

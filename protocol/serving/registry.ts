@@ -4,6 +4,7 @@
  * route answers here or the primary does (forwarding.ts).
  */
 
+import type { Accounts } from '../access/accounts.js'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { isUpstreamIndex } from '../access/index-paths.js'
@@ -21,11 +22,11 @@ import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, isRead } from '../http/request.js'
-import type { Accounts, Metadata, Principal } from '../ports.js'
+import type { Metadata, Principal } from '../ports.js'
 import type { Digest } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-import type { Repository, SingleRepository } from '../repository.js'
+import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
 import { isReviewRefusal } from '../rules/review.js'
 import { refuseSnapshot } from '../snapshots/snapshot.js'
 import { Addresses } from './addresses.js'
@@ -42,7 +43,7 @@ import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
 import { asIncomplete, consultUpstreams, type UpstreamGateway } from './upstream-questions.js'
 import type { RepositoryAddress } from './url-forms.js'
-import type { RepositoryMember, ViewOptions } from './views.js'
+import type { ViewOptions } from './views.js'
 import { RepositoryViews } from './views.js'
 
 export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reasons' | 'advisories'> {

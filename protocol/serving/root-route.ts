@@ -2,9 +2,11 @@
  * Routes that a format answers outside of any repository: a version check, a catalogue, a log-in. They need no permission; each handler
  * checks the principal itself.
  */
+
+import type { Accounts } from '../access/accounts.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
-import type { Accounts, Principal } from '../ports.js'
+import type { Principal } from '../ports.js'
 import type { Repository } from '../repository.js'
 
 export interface RootCall {

@@ -2,6 +2,8 @@
  * Routes that formats have outside a repository: a version check or a catalogue at the root of the host, and log-ins below a
  * repository's address, where some clients send them.
  */
+
+import type { Accounts } from '../access/accounts.js'
 import type { Gate } from '../access/gate.js'
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
@@ -9,7 +11,7 @@ import { parsePath } from '../http/path.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, isRead } from '../http/request.js'
 import { compileRoutes, type RouteMatcher } from '../http/route.js'
-import type { Accounts, Metadata } from '../ports.js'
+import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Callers } from './callers.js'
 import { refuseMethod } from './refusals.js'

@@ -9,8 +9,8 @@
 import { RegistryError } from '../errors.js'
 import type { Reply } from '../http/reply.js'
 import type { RepositoryRecord } from '../records/repositories.js'
+import type { RepositoryMember } from '../repository.js'
 import { sourceScope } from '../snapshots/snapshot.js'
-import type { RepositoryMember } from './views.js'
 
 export interface UpstreamQuestion {
   /** Relative to the upstream's URL (percent-encoded, without a leading slash), or an absolute URL that the upstream itself supplied. */

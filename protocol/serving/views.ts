@@ -17,18 +17,13 @@ import type { Metadata, Principal } from '../ports.js'
 import type { Digest } from '../records/files.js'
 import type { RepositoryRecord, RepositoryRules } from '../records/repositories.js'
 import type { SafeguardsRecord } from '../records/safeguards.js'
-import type { Repository, SingleRepository } from '../repository.js'
+import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
 import { joinReasons, type ReasonSource } from '../rules/reason.js'
 import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons } from '../rules/safeguards.js'
 import { frozenReasons } from '../snapshots/refusals.js'
 import { isSnapshot } from '../snapshots/snapshot.js'
-
-export interface RepositoryMember {
-  record: RepositoryRecord
-  repository: SingleRepository
-}
 
 export interface ViewOptions {
   metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots'>

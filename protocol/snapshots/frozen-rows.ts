@@ -3,8 +3,9 @@
  * only names its version, which has the hashes already. And one more table, `blob`, finds files and listings by the beginning of their
  * digest.
  */
+
+import type { Bytes } from '../blobs/store.js'
 import { isInScan, type RowKey, type RowScan, rowKey, type Table, type Tables } from '../metadata/rows.js'
-import type { Bytes } from '../ports.js'
 import type { Digest, StoredBlob } from '../records/files.js'
 import type { FileRecord, VersionKey } from '../records/packages.js'
 import type { PageReader } from './pages.js'

@@ -5,10 +5,10 @@
 import { promisify } from 'node:util'
 import { brotliCompress, brotliDecompressSync, constants } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
-import type { Blobs, Bytes } from '../ports.js'
+import type { Blobs, Bytes } from '../blobs/store.js'
+import type { PagedBlob } from '../records/repositories.js'
 import { byBytes } from '../runtime/byte-order.js'
 import { collect } from '../runtime/chunks.js'
-import type { PagedBlob } from './snapshot.js'
 
 export type PagedEntry = [key: string, json: string]
 

@@ -2,24 +2,30 @@
  * The rows of all snapshots, and the blobs that they keep. The snapshot of a remote repository also has ordinary rows, for the files that
  * were fetched after it was taken. They add to its frozen rows, and never replace one.
  */
+
+import type { Blobs } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import { compareKeys, type RowKey, type RowScan, type Rows, type Table } from '../metadata/rows.js'
-import type { Blobs, Metadata } from '../ports.js'
 import type { Digest } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { DIGEST_DIGITS, FrozenRows } from './frozen-rows.js'
 import { PageReader } from './pages.js'
 import { isSnapshot, type SnapshotRecord } from './snapshot.js'
 
+interface RepositoryRecords {
+  scope(scope: string): RepositoryRecord | undefined
+  repositories(): RepositoryRecord[]
+}
+
 export class SnapshotRows {
-  readonly #metadata: Pick<Metadata, 'scope' | 'repositories'>
+  readonly #metadata: RepositoryRecords
   #pages: PageReader | undefined
   #blobs: Pick<Blobs, 'open'> | undefined
   #holds: (record: RepositoryRecord) => boolean = () => true
   /** The digests that some snapshots keep, as in `shortened`. */
   #kept = { scopes: new Set<string>(), digests: new Set<number>() }
 
-  constructor(metadata: Pick<Metadata, 'scope' | 'repositories'>) {
+  constructor(metadata: RepositoryRecords) {
     this.#metadata = metadata
   }
 

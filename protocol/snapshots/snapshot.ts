@@ -6,36 +6,9 @@
  * The state that a new node starts from is another thing of the same name (log/snapshot.ts).
  */
 import { RegistryError } from '../errors.js'
-import type { StoredBlob } from '../records/files.js'
-import type { RepositoryRecord, RepositoryRules } from '../records/repositories.js'
-import type { SafeguardsRecord } from '../records/safeguards.js'
-
-export interface RepositorySnapshot {
-  /** The repository that it was taken of, with the scope that it had then. */
-  source: { key: string; scope: string; isDeleted?: true }
-  /** Key of the snapshot of a virtual repository that this one was taken for, and is deleted with. */
-  partOf?: string
-  rows: PagedBlob
-  /** Why versions were refused at that moment. Blocks that came later are in the record's own rules. */
-  refusals: FrozenRefusals
-  /** The source's bound. The record's own field is `NOT_FOR_OLDER_NODES`. */
-  maxStalenessSeconds?: number
-}
+import type { RepositoryRecord, RepositorySnapshot } from '../records/repositories.js'
 
 export type SnapshotRecord = RepositoryRecord & { snapshot: RepositorySnapshot }
-
-/** A blob as pages.ts writes it. */
-export interface PagedBlob extends StoredBlob {
-  /** Offset of the index, which reaches to the end. */
-  indexAt: number
-}
-
-export interface FrozenRefusals {
-  rules?: RepositoryRules
-  safeguards?: SafeguardsRecord
-  /** The packages and versions that advisories blocked. */
-  advised?: [name: string, versions: string[]][]
-}
 
 /**
  * A staleness bound that no node meets. Nodes from before snapshots would take one for an empty repository, and look its names up elsewhere.

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
+import type { Blobs, Bytes } from '../../protocol/blobs/store.js'
 import { rootOf } from '../../protocol/log/merkle.js'
-import type { Blobs, Bytes } from '../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 
 export interface Subject {

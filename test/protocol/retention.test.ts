@@ -9,9 +9,10 @@ import { npm } from '../../formats/npm.js'
 import { rubygems } from '../../formats/rubygems.js'
 import { newestOf } from '../../protocol/catalogue/newest.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
+import type { LabelledVersion } from '../../protocol/format/retainable.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { RetentionPolicy, RetentionRule } from '../../protocol/records/repositories.js'
-import { type LabelledVersion, Retention } from '../../protocol/retention.js'
+import { Retention } from '../../protocol/retention.js'
 
 const DAY_MS = 86_400_000
 const NOW_MS = Date.parse('2026-06-01T00:00:00Z')

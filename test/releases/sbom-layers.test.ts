@@ -13,7 +13,7 @@ import { spdxExpression } from '../../primary/protection/sbom/licence.js'
 import { imageBudget } from '../../primary/protection/who-uses/image-budget.js'
 import { inventoryOf } from '../../primary/protection/who-uses/image-inventory.js'
 import { type LayerContents, readLayer } from '../../primary/protection/who-uses/layers.js'
-import type { Bytes } from '../../protocol/ports.js'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { built, missing, newHome, program, succeeds } from '../clients/client.js'
 import {
   auditableProgram,

@@ -1,5 +1,5 @@
 /** Go modules as zip files, for tests. */
-import type { Bytes } from '../../protocol/ports.js'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { type ArchiveDraft, type ZipDraft, zip } from './zip-writer.js'
 

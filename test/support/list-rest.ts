@@ -1,5 +1,7 @@
 /** REST for pages that list repositories, of a registry without files. */
-import { type ReadOptions, readEndpoints } from '../../protocol/api/reads.js'
+
+import type { ReadOptions } from '../../protocol/api/read-options.js'
+import { readEndpoints } from '../../protocol/api/reads.js'
 import { type Api, serveApi } from '../../protocol/api/serve.js'
 
 export function listRest(parts: Pick<ReadOptions, 'metadata' | 'gate' | 'formats'>): Api {

@@ -4,9 +4,9 @@ import { bounded } from '../../protocol/blobs/bounded.js'
 import { HeldBytes } from '../../protocol/blobs/disk-bytes.js'
 import { Hasher } from '../../protocol/blobs/hashing.js'
 import { isUploadId } from '../../protocol/blobs/layout.js'
+import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/blobs/store.js'
 import { absent } from '../../protocol/blobs/trees.js'
 import { RegistryError } from '../../protocol/errors.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/ports.js'
 import type { Digest, HashName, StoredBlob } from '../../protocol/records/files.js'
 
 interface MemoryBlob {

@@ -5,10 +5,10 @@
  */
 
 import { verifyPiece } from '../../../protocol/blobs/piece.js'
+import type { Bytes } from '../../../protocol/blobs/store.js'
 import { leavesOf } from '../../../protocol/blobs/trees.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, isRoot, rootOf } from '../../../protocol/log/merkle.js'
-import type { Bytes } from '../../../protocol/ports.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { type Attempt, staggered } from '../../../protocol/runtime/staggered.js'

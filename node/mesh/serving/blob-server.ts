@@ -5,9 +5,9 @@
  */
 import { bundle } from '../../../protocol/blobs/bundle.js'
 import type { DiskBlobs } from '../../../protocol/blobs/disk.js'
+import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { leafCount, pieceLevel } from '../../../protocol/log/merkle.js'
-import type { Bytes } from '../../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'

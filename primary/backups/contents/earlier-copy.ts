@@ -14,9 +14,8 @@ import { collect } from '../../../protocol/runtime/chunks.js'
 import { textOf, type VaultFiles } from '../place/files.js'
 import type { KeyFiles } from '../rescue/key-files.js'
 import { verified } from '../streams.js'
-import type { RecordedBlob } from '../vault.js'
+import type { BackupContents, RecordedBlob } from './backup-contents.js'
 import { digestShape, migrationsShape, readChecked, type VaultManifest, type VaultTable } from './manifest.js'
-import type { BackupContents } from './sealed-backup.js'
 
 export const COPY = 'backup.json'
 const contents = z.object({ digest: digestShape })

@@ -7,21 +7,12 @@ import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.j
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { KeyFiles } from '../rescue/key-files.js'
 import { ahead, verified } from '../streams.js'
-import { blobPath, keyName, type RecordedBlob, rowsPath, type Vault, type VaultBackup } from '../vault.js'
+import { blobPath, keyName, rowsPath, type Vault, type VaultBackup } from '../vault.js'
+import type { BackupContents, RecordedBlob } from './backup-contents.js'
 import type { VaultTable } from './manifest.js'
 import { checkSealedFile, contentsSize, openSealedFile } from './sealed-file.js'
 
 type Chunks = AsyncGenerator<Uint8Array, void, undefined>
-
-/** What a restore and a verification read. Everything throws `missing` and `corrupt`. */
-export interface BackupContents {
-  /** Rows in the text format of Postgres. */
-  rows(table: VaultTable): AsyncIterable<Buffer>
-  blob(blob: RecordedBlob): Chunks
-  keys(): Promise<KeyFiles>
-  /** All files, with a function that reads one to find damage. */
-  files(): AsyncIterable<[path: string, check: () => Promise<void>]>
-}
 
 const ROWS_AT_ONCE = 4
 const MAX_CHUNK_BYTES = 64 * 1024 * 1024

@@ -5,12 +5,13 @@
  */
 
 import type pg from 'pg'
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import { marked, unmarked } from '../../../protocol/metadata/review-mark.js'
 import { rowKey, type Tables } from '../../../protocol/metadata/rows.js'
-import type { ContentStore, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'

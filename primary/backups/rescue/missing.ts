@@ -5,8 +5,9 @@
 
 import type pg from 'pg'
 import { formats } from '../../../formats/index.js'
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { ContentStore, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'

@@ -1,14 +1,14 @@
 /** The blobs that restored records name, removed files included, since these can be restored for some time. */
 
 import type pg from 'pg'
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { MetadataState } from '../../../protocol/metadata/state.js'
-import type { ContentStore } from '../../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import { PostgresRows } from '../../database/postgres/rows.js'
 import { keptBlobs } from '../../packages/repositories/kept-blobs.js'
-import type { BackupContents } from '../contents/sealed-backup.js'
+import type { BackupContents } from '../contents/backup-contents.js'
 import { type BlobRecovery, fetchMissing } from '../rescue/missing.js'
 import { ahead, begun } from '../streams.js'
 import { withRestoredSchema } from './schema.js'

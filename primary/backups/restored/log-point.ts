@@ -1,8 +1,8 @@
 /** Finds the change of a backed up log to which a restore goes back. */
 import { RegistryError } from '../../../protocol/errors.js'
 import { decodeChange } from '../../../protocol/log/entry.js'
+import type { BackupContents } from '../contents/backup-contents.js'
 import type { VaultManifest, VaultTable } from '../contents/manifest.js'
-import type { BackupContents } from '../contents/sealed-backup.js'
 
 /** A position in the log, or the time at which it had been reached. */
 export type RestoreTarget = { number: number } | { time: string }

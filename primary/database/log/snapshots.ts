@@ -6,6 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
 import {
   decodeParts,
@@ -17,7 +18,7 @@ import {
   signPart,
 } from '../../../protocol/log/snapshot.js'
 import { rowKey, type Table } from '../../../protocol/metadata/rows.js'
-import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Position } from '../../../protocol/records/changes.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'

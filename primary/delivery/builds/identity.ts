@@ -6,8 +6,9 @@
 
 import { randomUUID } from 'node:crypto'
 import { scopesOf } from '../../../protocol/access/ownership.js'
-import { BUILD_FACTS, type BuildFact, type BuildFacts, cleanFacts } from '../../../protocol/builds.js'
+import { cleanFacts } from '../../../protocol/builds.js'
 import type { TokenRecord, UserRecord } from '../../../protocol/records/people.js'
+import { BUILD_FACTS, type BuildFact, type BuildFacts } from '../../../protocol/records/workload.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 
 export interface BuildHead {

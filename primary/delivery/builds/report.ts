@@ -1,8 +1,9 @@
 /** Checks what a build reports, and adds it to the build's record. */
 import { hasScopes } from '../../../protocol/access/ownership.js'
-import { type BuildFact, cleanFacts } from '../../../protocol/builds.js'
+import { cleanFacts } from '../../../protocol/builds.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
+import type { BuildFact } from '../../../protocol/records/workload.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import type { BuildFile } from './build-file.js'
 import type { AddedToBuild, BuildStanding, BuildStep, BuildTable } from './build-table.js'

@@ -13,11 +13,10 @@ import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { StageConditions } from '../../../protocol/releases/records.js'
+import { recordsOf, type StageConditions } from '../../../protocol/releases/records.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import type { DependencyRowDetails } from '../../protection/who-uses/dependency-table.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
-import { recordsOf } from './contents.js'
 
 export interface AdvisoryConditionParts {
   pool: Pick<pg.Pool, 'query'>

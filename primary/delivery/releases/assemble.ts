@@ -1,13 +1,26 @@
 /** Puts the parts of releases together. */
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats } from '../../../formats/index.js'
+import type { Gate } from '../../../protocol/access/gate.js'
+import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { PrimaryStorage } from '../../storage/open.js'
 import { Conditions } from './conditions.js'
 import { ReleaseContext } from './context.js'
 import { ReleaseHistory } from './history.js'
-import type { OpenReleasesParts } from './open.js'
 import { Releases } from './releases.js'
 import { Stages } from './stages.js'
+
+export interface OpenReleasesParts {
+  storage: PrimaryStorage
+  gate: Gate
+  repositories: OpenRepositories
+  lists: AdvisoryLists
+  /** Finds the packages in the images that were published so far. */
+  readImages: () => Promise<void>
+  now: () => string
+}
 
 /** Versions that validators are asked about at a time. Their deadlines also run while they wait for a thread. */
 const VALIDATIONS = 4

@@ -4,7 +4,7 @@ import { shownVersion } from '../../../protocol/catalogue/reader.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import type { ReleasedRecord, ReleasedVersion } from '../../../protocol/releases/records.js'
+import { type ReleasedRecord, type ReleasedVersion, recordsOf } from '../../../protocol/releases/records.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
@@ -45,10 +45,6 @@ export async function releasedVersion(repository: StageRepository, record: Versi
 /** Without attached SBOMs. Like signatures, they may be added later, and go with a release. */
 export function ownFiles(record: VersionRecord): RecordedFile[] {
   return recordedFiles(record).filter((file) => !isAttachment(file))
-}
-
-export function recordsOf(version: ReleasedVersion): ReleasedRecord[] {
-  return [version, ...version.parts]
 }
 
 /** Equal for releases with the same versions and bytes, in whichever repositories and order. */

@@ -1,10 +1,10 @@
 /** Makes a release out of the versions that somebody names. Nothing is committed here. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { ReleasedVersion, StageRecord } from '../../../protocol/releases/records.js'
+import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/releases/records.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import { fingerprintOf, recordsOf, releasedVersion } from './contents.js'
+import { fingerprintOf, releasedVersion } from './contents.js'
 import type { ReleaseContext } from './context.js'
 import type { Release } from './history.js'
 import { groupBy, type RepositoryChange } from './package-change.js'

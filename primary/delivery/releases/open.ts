@@ -1,21 +1,8 @@
 /** Releases and stages of a primary. Their code is loaded when it is first needed. */
-import type { Gate } from '../../../protocol/access/gate.js'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { OpenRepositories } from '../../packages/repositories/open.js'
-import type { PrimaryStorage } from '../../storage/open.js'
+import type { OpenReleasesParts } from './assemble.js'
 import type { Releases } from './releases.js'
-
-export interface OpenReleasesParts {
-  storage: PrimaryStorage
-  gate: Gate
-  repositories: OpenRepositories
-  lists: AdvisoryLists
-  /** Finds the packages in the images that were published so far. */
-  readImages: () => Promise<void>
-  now: () => string
-}
 
 export interface OpenReleases {
   load: () => Promise<Releases>

@@ -2,9 +2,11 @@
  * Decides what imported users and groups are called here. A name that is in use here is never taken over unless an option says so:
  * `user.OLD=NEW` and `group.OLD=NEW` choose another name, or join an account or group that exists.
  */
+
+import { isService } from '../../../protocol/access/rule.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Directory } from '../../people/accounts/directory.js'
-import { isService, isUserName } from '../../people/accounts/users.js'
+import { isUserName } from '../../people/accounts/users.js'
 import type { SourceGroup, SourceUser } from './people.js'
 
 export interface Naming {

@@ -1,26 +1,18 @@
 /** Puts the plugins of a primary together. Without plugins, that costs one query; nothing that runs them is loaded. */
-import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import { errorFields } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { Jobs } from '../../jobs/jobs.js'
-import type { OpenRepositories } from '../../packages/repositories/open.js'
-import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
-import type { PrimaryStorage } from '../../storage/open.js'
 import type { CodeRequest } from './code.js'
 import type { PluginCode } from './plugin.js'
 import { PluginLog } from './plugin-log.js'
 import { PluginTable } from './plugin-table.js'
 import { Plugins } from './plugins.js'
 import { PluginRuntime } from './runtime.js'
-import type { Surroundings } from './surroundings.js'
+import type { Surroundings, SurroundingsParts } from './surroundings.js'
 import { trialJob } from './trial.js'
 
-export interface OpenPluginsParts {
-  storage: PrimaryStorage
-  repositories: OpenRepositories
+export interface OpenPluginsParts extends SurroundingsParts {
   jobs: Pick<Jobs, 'define'>
-  /** How the hosts of plugins are reached. */
-  outside: UpstreamClientOptions
-  log: Logger
   life: Lifetime
 }
 

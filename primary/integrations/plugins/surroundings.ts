@@ -1,19 +1,29 @@
 /** Connects plugins to the registry: to the network, the database, the log and the stored versions. Loaded when a plugin first needs it. */
 import { archiveReader } from '../../../formats/contents.js'
 import { formats } from '../../../formats/index.js'
-import { errorFields } from '../../../protocol/observe/log.js'
+import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import { EventLog } from '../../events/event-log.js'
 import { Egress } from '../../network/egress.js'
+import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
+import type { PrimaryStorage } from '../../storage/open.js'
 import { type CodeRequest, obtainCode } from './code.js'
 import { EnabledPlugin } from './enabled-plugin.js'
 import { guardedTransport } from './fetch.js'
 import type { HostParts } from './host.js'
-import type { OpenPluginsParts } from './open.js'
 import type { InstalledPlugin, PluginCode } from './plugin.js'
 import type { PluginLog } from './plugin-log.js'
 import type { PluginTable } from './plugin-table.js'
 import { storeOf } from './store.js'
 import { releaseHeld, versionFinder } from './stored-version.js'
+
+export interface SurroundingsParts {
+  storage: PrimaryStorage
+  repositories: OpenRepositories
+  /** How the hosts of plugins are reached. */
+  outside: UpstreamClientOptions
+  log: Logger
+}
 
 export interface Surroundings {
   obtain(request: CodeRequest): Promise<PluginCode>
@@ -26,7 +36,7 @@ const CONNECT_MS = 10_000
 /** More than all runs of all plugins, so that none waits for another's connection to the same server. */
 const CONNECTIONS = 256
 
-export function surroundings(parts: OpenPluginsParts, table: PluginTable, lines: PluginLog): Surroundings {
+export function surroundings(parts: SurroundingsParts, table: PluginTable, lines: PluginLog): Surroundings {
   const { storage, repositories, outside, log } = parts
   const { pool, state: metadata, blobs, sealingKey } = storage
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })

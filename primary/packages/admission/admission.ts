@@ -3,11 +3,11 @@
  * repository has no validator and has never held a version, a proposal goes straight through.
  */
 import { archiveReader } from '../../../formats/contents.js'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Ledger, Proposal } from '../../../protocol/ledger.js'
 import type { MetadataState } from '../../../protocol/metadata/state.js'
-import type { Blobs } from '../../../protocol/ports.js'
 import type { Position } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'

@@ -1,7 +1,8 @@
 /** Describes a version to validators. Its files are read from the content store by their digests, so they need no records yet. */
-import type { ArchiveFile, ArchiveReader } from '../../../protocol/api/contents.js'
+
+import type { Blobs } from '../../../protocol/blobs/store.js'
+import type { ArchiveFile, ArchiveReader } from '../../../protocol/format/archives.js'
 import type { Format } from '../../../protocol/format.js'
-import type { Blobs } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, Package } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'

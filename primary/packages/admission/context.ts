@@ -1,8 +1,10 @@
 /** What the parts of the admission work with when they decide about versions of one repository. */
+
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Rows } from '../../../protocol/metadata/rows.js'
-import type { ContentStore, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import type { ValidatorPanel } from './panel.js'

@@ -1,10 +1,11 @@
 /** The records of one package with its held versions: as they are, or as they will be after a proposal. */
 import type { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
-import { type RowKey, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
+import { type RowKey, type Rows, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
-import type { AdmissionContext } from './context.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 
 export interface PackageView {
   /** They are read once. */
@@ -19,8 +20,14 @@ export interface ProposedRows {
   versions: readonly VersionKey[]
 }
 
+interface PackageViewParts {
+  repository: RepositoryRecord
+  metadata: Pick<Metadata, 'versions'>
+  rows: Pick<Rows, 'get'>
+}
+
 export function packageView(
-  { repository: { scope }, metadata, rows }: Pick<AdmissionContext, 'repository' | 'metadata' | 'rows'>,
+  { repository: { scope }, metadata, rows }: PackageViewParts,
   name: string,
   proposed?: ProposedRows,
 ): PackageView {

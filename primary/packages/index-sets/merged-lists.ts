@@ -1,3 +1,4 @@
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { entriesIn } from '../../../protocol/catalogue/list-entries.js'
 import { easiestForm, unpackList } from '../../../protocol/catalogue/unpack-list.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -10,7 +11,6 @@ import type {
   UpstreamSet,
 } from '../../../protocol/format/index-set.js'
 import { ignoreMissing } from '../../../protocol/kinds/checks.js'
-import type { Blobs } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'

@@ -1,4 +1,6 @@
 /** The part of upstreams in the index sets of a virtual repository: which packages they add, and which of them are hidden here. */
+
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type {
   IndexSetSupport,
@@ -9,7 +11,7 @@ import type {
 import { AWAY, isOutage, unlessLate } from '../../../protocol/kinds/checks.js'
 import { addsNothing } from '../../../protocol/kinds/merged-sets.js'
 import { unlessSilent } from '../../../protocol/kinds/silence.js'
-import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'

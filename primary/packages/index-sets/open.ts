@@ -1,9 +1,9 @@
 /** The indexes of all repositories whose formats have any, built for as long as the primary runs. */
 import { formats } from '../../../formats/index.js'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { withNestedMembers } from '../../../protocol/kinds/nested.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { MetadataState } from '../../../protocol/metadata/state.js'
-import type { Blobs } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { Keyring } from '../openpgp/keyring.js'

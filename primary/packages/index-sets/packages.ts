@@ -6,8 +6,7 @@ import { VirtualRepository } from '../../../protocol/kinds/virtual.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { Repository } from '../../../protocol/repository.js'
-import type { RepositoryMember } from '../../../protocol/serving/views.js'
+import type { Repository, RepositoryMember } from '../../../protocol/repository.js'
 
 /** Versions that rules forbid are left out, the others are in order of publication. */
 export interface PackageSource {

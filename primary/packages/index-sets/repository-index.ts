@@ -3,6 +3,7 @@
  * when the lists had to make room for others, it reads all packages once.
  */
 import { createHash } from 'node:crypto'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import {
   type IndexFile,
   type IndexSetSupport,
@@ -11,7 +12,7 @@ import {
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
 import type { Ledger, Proposal } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'

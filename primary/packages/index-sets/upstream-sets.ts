@@ -1,4 +1,6 @@
 /** Reads the index sets that remote members of a virtual repository have recorded. Only whole generations are recorded. */
+
+import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import {
   isListOfFiles,
@@ -8,7 +10,7 @@ import {
   type UpstreamSet,
 } from '../../../protocol/format/index-set.js'
 import { ignoreMissing } from '../../../protocol/kinds/checks.js'
-import type { Bytes, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { collect } from '../../../protocol/runtime/chunks.js'

@@ -9,7 +9,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
-import type { ContentStore, Metadata } from '../../../protocol/ports.js'
+import type { ContentStore } from '../../../protocol/blobs/store.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import { keptForReviews } from '../admission/review-blobs.js'

@@ -4,13 +4,13 @@
  */
 
 import { formats } from '../../../formats/index.js'
+import type { Accounts } from '../../../protocol/access/accounts.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import { HostedRepository } from '../../../protocol/kinds/hosted.js'
 import { RecordedRepository } from '../../../protocol/kinds/recorded.js'
 import { RemoteRepository } from '../../../protocol/kinds/remote.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
-import type { Accounts } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { repositoryAfter } from '../../../protocol/restored-repository.js'

@@ -5,8 +5,8 @@
 
 import { z } from 'zod'
 import { type ScrubResult, scrub } from '../../../protocol/blobs/scrub.js'
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { ContentStore } from '../../../protocol/ports.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { holdersIn } from '../../database/postgres/holders.js'

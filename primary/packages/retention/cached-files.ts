@@ -3,9 +3,10 @@
  * the time for restoring is over, unless somebody uses it before. Its record stays, so that the same bytes can be fetched again.
  */
 import type pg from 'pg'
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
-import type { ContentStore, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 
 import type { Digest } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'

@@ -1,6 +1,7 @@
 /** Finds what the retention rules of a local repository remove, package by package, and how many bytes that frees. */
 
 import type pg from 'pg'
+import type { LabelledVersion } from '../../../protocol/format/retainable.js'
 import type { Format } from '../../../protocol/format.js'
 import type { VersionOrder } from '../../../protocol/newest-versions.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -9,7 +10,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { Package, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
-import { type LabelledVersion, Retention, recordedFiles, retainable } from '../../../protocol/retention.js'
+import { Retention, recordedFiles, retainable } from '../../../protocol/retention.js'
 import { withholds } from '../../../protocol/rules/review.js'
 import { type FreedBytesParts, freedBytes } from '../../storage/usage/freed-bytes.js'
 import { lastTags } from './last-tags.js'

@@ -3,9 +3,9 @@ import type { Grammar } from '../../../protocol/format/grammar.js'
 import { ScreenedRepository } from '../../../protocol/kinds/screened.js'
 import { usableVersions } from '../../../protocol/kinds/usable.js'
 import type { Metadata } from '../../../protocol/ports.js'
+import type { FrozenRefusals } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import type { ReasonSource } from '../../../protocol/rules/reason.js'
-import type { FrozenRefusals } from '../../../protocol/snapshots/snapshot.js'
 
 export interface AdvisedParts {
   metadata: Pick<Metadata, 'allVersions' | 'names'>

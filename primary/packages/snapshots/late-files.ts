@@ -1,7 +1,9 @@
 /** Files that the snapshot of a remote repository lists, and that are fetched on their first use. */
+
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'

@@ -4,13 +4,15 @@
  * changes.
  */
 import { LRUCache } from 'lru-cache'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { entriesIn } from '../../../protocol/catalogue/list-entries.js'
 import { recordedLists } from '../../../protocol/catalogue/offers.js'
 import { unpackList } from '../../../protocol/catalogue/unpack-list.js'
 import { isListOfFiles, type OfferSupport } from '../../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
-import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
+import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { collect } from '../../../protocol/runtime/chunks.js'

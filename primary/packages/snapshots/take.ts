@@ -2,19 +2,15 @@
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
-import type { Blobs, Metadata } from '../../../protocol/ports.js'
-import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { FrozenRefusals, RepositoryRecord, RepositorySnapshot } from '../../../protocol/records/repositories.js'
 import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/rules/review.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
-import {
-  type FrozenRefusals,
-  NOT_FOR_OLDER_NODES,
-  type RepositorySnapshot,
-  type SnapshotRecord,
-} from '../../../protocol/snapshots/snapshot.js'
+import { NOT_FOR_OLDER_NODES, type SnapshotRecord } from '../../../protocol/snapshots/snapshot.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import type { Repositories } from '../repositories/repositories.js'

@@ -2,11 +2,14 @@
  * Files of remote repositories: fetched from the upstream, checked against every checksum that it gives, stored, and recorded before a
  * client has all of the bytes.
  */
+
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import { Arrival } from '../../../protocol/kinds/arrival.js'
+import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata, OriginFileRequest, OwningVersion } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'

@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import {
   isListOfFiles,
@@ -7,7 +8,7 @@ import {
   type UpstreamIndexSupport,
 } from '../../../protocol/format/index-set.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'

@@ -3,11 +3,13 @@
  * listing makes no entry in the log. A document that is too large for memory is processed one version at a time.
  */
 
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import { encodeAbout, encodeListing, encodeOffer, type OfferedVersion } from '../../../protocol/kinds/listing.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
+import type { OriginCheck } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata, OriginCheck } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'

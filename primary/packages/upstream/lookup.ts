@@ -4,9 +4,11 @@
  * is unchanged, there is no entry in the log.
  */
 
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import type { DocumentSource, LookupResult, ReferenceProtocol } from '../../../protocol/format/upstream.js'
+import type { OriginCheck } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata, OriginCheck } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'

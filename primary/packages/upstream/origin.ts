@@ -2,13 +2,16 @@
  * Upstreams as the origin of the primary's remote repositories. Everything that arrives is checked, stored and committed before a client
  * has all of it; what is unchanged makes no entry in the log. The format decides which documents of the upstream are read.
  */
+
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { DocumentRequest } from '../../../protocol/format/upstream.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Arrival } from '../../../protocol/kinds/arrival.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
+import type { OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata, OriginCheck, OriginFileRequest, RepositoryOrigin } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { LateFiles } from '../snapshots/late-files.js'
 import { fileUrl, urlsElsewhere } from './addresses.js'

@@ -5,19 +5,12 @@
  * upstream.
  */
 import type pg from 'pg'
+import type { Blobs, Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Arrival } from '../../../protocol/kinds/arrival.js'
-import type {
-  Blobs,
-  Bytes,
-  ContentStore,
-  ListedBlob,
-  Metadata,
-  RepositoryOrigin,
-  Upload,
-  WriteOptions,
-} from '../../../protocol/ports.js'
+import type { RepositoryOrigin } from '../../../protocol/kinds/origin.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { Change } from '../../../protocol/records/changes.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'

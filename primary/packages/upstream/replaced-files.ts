@@ -2,13 +2,15 @@
  * Compares an upstream's new index with the files that are held, and notes those that it describes with other sums
  * (protocol/kinds/replaced.ts). The note is committed before the index, so no client gets the new index and then the old file.
  */
+
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet, type UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
 import { filesInList, listsOfFiles } from '../../../protocol/kinds/listed-files.js'
 import type { ListingCache } from '../../../protocol/kinds/listings.js'
 import { encodeReplaced, REPLACED_FILES, type ReplacedFile, readReplaced } from '../../../protocol/kinds/replaced.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { PromisedHashes, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'

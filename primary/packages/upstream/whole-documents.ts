@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { ALL_PACKAGES } from '../../../protocol/kinds/listing.js'
-import type { OriginCheck } from '../../../protocol/ports.js'
+import type { OriginCheck } from '../../../protocol/kinds/origin.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { readDocument } from './document.js'

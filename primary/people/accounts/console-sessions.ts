@@ -7,6 +7,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import type pg from 'pg'
 import type { Visitor } from '../../../admin/console-accounts.js'
 import { refuseCrossSite } from '../../../protocol/access/refusal.js'
+import { isService } from '../../../protocol/access/rule.js'
 import { tokenId } from '../../../protocol/access/token.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { cookieOf } from '../../../protocol/http/cookie.js'
@@ -17,7 +18,6 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
 import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import { isService } from './users.js'
 
 export interface ConsoleSessionsOptions {
   pool: Pick<pg.Pool, 'query'>

@@ -5,10 +5,10 @@
  */
 import { readFile } from 'node:fs/promises'
 import type pg from 'pg'
+import { isService } from '../../../protocol/access/rule.js'
 import type { TokenRecord } from '../../../protocol/records/people.js'
 import { certificateExpiry, type Expiry } from '../identity/expiry.js'
 import type { Directory } from './directory.js'
-import { isService } from './users.js'
 
 export interface ExpiringCredential extends Expiry {
   /** The account, identity provider, join key or port that the credential belongs to. */

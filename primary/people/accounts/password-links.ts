@@ -4,13 +4,14 @@
  */
 
 import { createHmac } from 'node:crypto'
+import { isService } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
 import { DAY_MS } from '../../../protocol/rules/cooldown.js'
 import { isSameSecret } from '../../../protocol/runtime/same-secret.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Directory } from './directory.js'
-import { isService, type Users } from './users.js'
+import type { Users } from './users.js'
 
 export interface PasswordLink {
   user: UserRecord

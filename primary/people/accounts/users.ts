@@ -3,7 +3,7 @@
  * sessions in one commit. The last administrator cannot be removed.
  */
 import type pg from 'pg'
-import { PROVIDER_PRINCIPAL } from '../../../protocol/access/rule.js'
+import { isService } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
 import type { BreachedPasswords } from './breached.js'
@@ -47,11 +47,6 @@ export interface UsersParts {
 const USER_NAME = /^[a-z0-9][a-z0-9._@-]{0,62}$/
 /** Names with a special meaning for access checks or in logs. */
 const RESERVED = new Set(['anonymous', 'cairn'])
-
-/** Whether the account logs in only with tokens: a service account of a project, or the account of an identity provider. */
-export function isService({ name, project }: UserRecord): boolean {
-  return project !== undefined || name.startsWith(PROVIDER_PRINCIPAL)
-}
 
 export function isUserName(name: string): boolean {
   return USER_NAME.test(name) && !RESERVED.has(name)

@@ -4,14 +4,13 @@
  * New data from a provider replaces its earlier data and leaves local data alone. A disabled account stays disabled.
  */
 import type pg from 'pg'
-import { PROVIDER_PRINCIPAL } from '../../../protocol/access/rule.js'
+import { isService, PROVIDER_PRINCIPAL } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
 import { type Directory, dropToken } from '../accounts/directory.js'
 import { dropUsers } from '../accounts/removal-steps.js'
 import type { Sessions } from '../accounts/sessions.js'
-import { isService } from '../accounts/users.js'
 import { isSameUser, refuseLastAdministrator, updatedAccount, updatedActivity } from './account.js'
 import { accountName } from './account-name.js'
 import { type Admission, isAdmitted } from './admission.js'

@@ -18,7 +18,7 @@ import {
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/serving/views.js'
+import type { RepositoryMember } from '../../../protocol/repository.js'
 import type { Advisories, AffectedVersion } from './advisories.js'
 
 export interface AdvisoryParts {

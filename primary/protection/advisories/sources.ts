@@ -4,10 +4,11 @@
  */
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import type { AdvisorySourceRecord, ImportedList } from '../../../protocol/advisories/records.js'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
-import type { Blobs, Metadata } from '../../../protocol/ports.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Step } from '../../../protocol/records/changes.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'

@@ -9,7 +9,7 @@ import type { RefusedParts } from '../../../protocol/catalogue/refused.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { RepositoryMember } from '../../../protocol/serving/views.js'
+import type { RepositoryMember } from '../../../protocol/repository.js'
 
 /** Packages that are read at a time. */
 const PAGE = 200

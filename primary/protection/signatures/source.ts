@@ -4,9 +4,9 @@
  */
 
 import { amount } from '../../../protocol/amount.js'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { SignatureSource } from '../../../protocol/format/signatures.js'
-import type { Blobs } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'

@@ -3,9 +3,9 @@
  * its own repository has all its layers: a manifest can name any digest, also that of somebody else's layer.
  */
 import type pg from 'pg'
+import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
-import type { Blobs } from '../../../protocol/ports.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import type { SubjectKey } from '../advisories/subject-table.js'

@@ -1,8 +1,8 @@
 /** Keeps what was found in layers, so that each is read once, whichever image has it and whoever asks first. */
 import type pg from 'pg'
+import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
-import type { Bytes } from '../../../protocol/ports.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'

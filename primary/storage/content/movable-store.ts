@@ -7,8 +7,8 @@
  * 3. The database names the new place, and this store uses it.
  */
 import { createHash } from 'node:crypto'
+import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/ports.js'
 import type { Digest, HashName, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 
 export interface MoveOptions {

@@ -1,7 +1,8 @@
 /** Opens the content store of a primary at the place where its bytes are. */
+
+import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
-import type { ContentStore } from '../../../protocol/ports.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { MovableStore } from './movable-store.js'
 import { type ContentPlace, DISK, placeName, readPlace, writePlace } from './place.js'

@@ -1,6 +1,6 @@
 /** Sizes and downloads of packages, for lists that are sorted by them. */
 import type pg from 'pg'
-import type { PackageUses, SizeAndDownloads, UsedPackage, UsePage } from '../../../protocol/catalogue/list.js'
+import type { PackageUses, SizeAndDownloads, UsedPackage, UsePage } from '../../../protocol/catalogue/uses.js'
 import type { StoredUsage } from './stored-usage.js'
 
 type Row = Record<'scope' | 'package' | 'bytes' | 'downloads', string>

@@ -1,6 +1,7 @@
 /** Build records in REST: what a build reports, and what readers get. */
 import { z } from 'zod'
-import { BUILD_FACTS, LONGEST_FACT } from '../../builds.js'
+import { LONGEST_FACT } from '../../builds.js'
+import { BUILD_FACTS } from '../../records/workload.js'
 import { pageOf } from '../page.js'
 import { time, typedMoment } from '../shapes.js'
 

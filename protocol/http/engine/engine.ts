@@ -2,7 +2,6 @@
  * The interface between this folder and an HTTP library. An engine listens, parses requests, rejects what its parser cannot read, and
  * passes everything else on as a request head and an Outlet. test/protocol/http tests all engines for the same behaviour.
  */
-import type { RequestFault } from '../incoming.js'
 import type { Outlet } from '../outlet.js'
 import type { TlsFiles } from '../tls-files.js'
 
@@ -35,6 +34,11 @@ export interface RequestHead {
   headers: ReadonlyMap<string, string>
   /** The fault in the head, if there is one. */
   fault: RequestFault | undefined
+}
+
+export interface RequestFault {
+  status: 400 | 408 | 413 | 414 | 417 | 431 | 501 | 505
+  detail: string
 }
 
 export interface OpenPort {

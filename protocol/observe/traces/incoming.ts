@@ -2,11 +2,12 @@
  * Spans for the requests that an HTTP port answers, from the head of the request to the last byte of the reply. A span tells what a line of
  * the log tells: no header and no query. A sampled request takes the same way as any other, the hot one included.
  */
+
+import type { Bytes } from '../../blobs/store.js'
 import type { AccessLogEntry, HttpHandler } from '../../http/dispatcher.js'
 import { isStream, isWhole, type Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import type { ServeOptions, serve } from '../../http/server.js'
-import type { Bytes } from '../../ports.js'
 import { masked } from '../log.js'
 import { overriding } from './overriding.js'
 import type { Sampler } from './sampler.js'

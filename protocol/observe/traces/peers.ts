@@ -3,17 +3,12 @@
  * begins with the field `traceparent`, and nodes of any version answer it.
  */
 import type { Span } from '@opentelemetry/api'
+import type { MeshPort } from '../tracing.js'
 import { overriding } from './overriding.js'
 import type { Sampler } from './sampler.js'
 import { errorType, fail, parentIn, type Spans, traceparentOf } from './spans.js'
 
 type Parts = AsyncIterable<Uint8Array>
-
-export interface MeshPort {
-  member(peer: string): { certificate: { name: string } } | undefined
-  request(peer: string, name: string, payload: Uint8Array, options: { signal: AbortSignal }): Parts
-  handle(name: string, handler: (from: unknown, payload: Buffer, signal: AbortSignal) => Parts): void
-}
 
 const FIELD = '{"traceparent":"'
 const TRACEPARENT_LENGTH = 55

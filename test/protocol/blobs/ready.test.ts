@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { DiskBlobs, type DiskBlobsOptions } from '../../../protocol/blobs/disk.js'
-import type { Bytes } from '../../../protocol/ports.js'
+import type { Bytes } from '../../../protocol/blobs/store.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { assertSame, chunked, readAll } from '../../contracts/blobs.js'
 

@@ -1,0 +1,43 @@
+/** What the primary and a node give to the endpoints that they answer in the same way (reads.ts). */
+import type { Gate } from '../access/gate.js'
+import type { KnownAdvisories } from '../advisories/known.js'
+import type { Blobs } from '../blobs/store.js'
+import type { CatalogueParts } from '../catalogue/candidates.js'
+import type { PackageUses } from '../catalogue/uses.js'
+import type { ArchiveReader } from '../format/archives.js'
+import type { Format } from '../format.js'
+import type { Reply } from '../http/reply.js'
+import type { HttpRequest } from '../http/request.js'
+import type { Prover } from '../log/prover.js'
+import type { Metadata, Principal } from '../ports.js'
+import type { FileRecord } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
+import type { Repository } from '../repository.js'
+import type { ExplainContext } from './explain.js'
+import type { FindHolders } from './search.js'
+
+export interface ReadOptions extends ExplainContext {
+  metadata: Metadata
+  gate: Gate
+  formats: readonly Format[]
+  /** Opens a repository as the principal sees it. A virtual one includes only members that the principal may read. */
+  open: (record: RepositoryRecord, principal: Principal) => Repository
+  /** Creates the reply for a recorded file, the same as on the format's own route. */
+  file: (repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal) => Promise<Reply>
+  /** Blobs on this machine. */
+  blobs: Pick<Blobs, 'has' | 'settled'>
+  /** Reads what is in archives. Default: archives are not opened. */
+  contents?: ArchiveReader
+  /** Finds where a digest is recorded, if the store has an index for that. */
+  holders?: FindHolders
+  catalogue: CatalogueParts['catalogue']
+  /** Default: none are known. */
+  knownAdvisories?: KnownAdvisories
+  /** Only at the primary. */
+  packageUses?: PackageUses
+  /** Finds out who made the change with a log number. */
+  authorOf?: Prover['authorOf']
+  /** Only at the primary. */
+  usage?: (scope: string) => Promise<number>
+  downloads?: (scope: string, path: string) => Promise<number>
+}
