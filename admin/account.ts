@@ -12,7 +12,7 @@ import { navigationOf } from './navigation.js'
 import { noticeIn } from './notice.js'
 import { passkeys } from './passkeys.js'
 import { api, restClient } from './rest.js'
-import type { ConsoleSiteSource } from './site.js'
+import type { ConsoleSiteSource } from './site-source.js'
 import { ago, type Row, row, table } from './table.js'
 
 export const ACCOUNT_TITLE = 'Password and log-in'

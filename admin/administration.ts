@@ -28,7 +28,7 @@ import { pages } from './pages/index.js'
 import type { AdminPage, FormResult, FormSubmission, LiveContext } from './pages/page.js'
 import type { RepositoryStanding } from './pages/repositories/tabs.js'
 import { api, relay, restClient, restReader } from './rest.js'
-import type { ConsoleSiteSource } from './site.js'
+import type { ConsoleSiteSource, PageSource } from './site-source.js'
 
 /** A refused form shows what was typed, except for a pasted file that is longer than this. */
 const LONGEST_SHOWN_AGAIN = 1024 * 1024
@@ -48,9 +48,6 @@ export interface PageReplies {
   refused(error: unknown): { problem: string; status: number; headers: Record<string, string> }
   toLogin(): Reply
 }
-
-/** What pages are made from, at the primary and at a node. */
-export type PageSource = Pick<ConsoleSiteSource, 'rest' | 'gate' | 'metadata' | 'formats' | 'nowMs'>
 
 /** The result is undefined when no page has this path. */
 export function pageFinder<S extends PageSource>(source: S): (request: HttpRequest) => PageVisit<S> | undefined {

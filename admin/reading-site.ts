@@ -3,23 +3,21 @@
  * It has no sessions, and no forms that change anything. To see private packages, visitors enter a token in the browser's own dialog (HTTP
  * Basic). Other sites cannot misuse the remembered credentials, since no request changes anything and pages cannot be framed.
  */
-import type { Api } from '../protocol/api/serve.js'
 import { RegistryError } from '../protocol/errors.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
 import type { Principal } from '../protocol/ports.js'
-import { type PageReplies, type PageSource, pageFinder, showPage } from './administration.js'
+import { type PageReplies, pageFinder, showPage } from './administration.js'
 import { openAssets } from './assets.js'
 import type { Visitor } from './console-accounts.js'
 import { type Content, html } from './html.js'
 import { isBrowser, pageReply, type ReadingNode, renderDocument } from './layout.js'
 import { problemAlert } from './login.js'
 import { navigationOf } from './navigation.js'
+import type { PageSource } from './site-source.js'
 
 export interface ReadingSiteSource extends PageSource {
-  /** The REST interface of this process. */
-  rest: Api
   /** How old the node's knowledge is at the moment. */
   node: () => ReadingNode
   /** Throws `unauthenticated`, and `unavailable` if only the primary could check the credentials. */

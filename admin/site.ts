@@ -2,16 +2,12 @@
  * Serves `/` and the pages below `/admin/`. Every change is made by a form that was rendered for the visitor's session and sent from this
  * origin. The content security policy forbids inline scripts and styles, framing and foreign origins. Pages are never cached.
  */
-import type { Gate } from '../protocol/access/gate.js'
 import { refuseCrossSite } from '../protocol/access/refusal.js'
 import { readForm } from '../protocol/api/body.js'
-import type { Api } from '../protocol/api/serve.js'
 import { RegistryError } from '../protocol/errors.js'
-import type { Format } from '../protocol/format.js'
 import { empty, json, type Reply } from '../protocol/http/reply.js'
 import type { HttpRequest } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
-import type { Metadata } from '../protocol/ports.js'
 import { ACCOUNT_TITLE, accountPage, accountView, changeAccount, newFactorPage } from './account.js'
 import {
   isTransfer,
@@ -24,7 +20,7 @@ import {
   transfer,
 } from './administration.js'
 import { openAssets } from './assets.js'
-import type { ConsoleAccounts, Visitor } from './console-accounts.js'
+import type { Visitor } from './console-accounts.js'
 import { html } from './html.js'
 import { type AssetUrls, isBrowser, pageReply, renderDocument } from './layout.js'
 import { EVENTS, LiveUpdates } from './live-updates.js'
@@ -35,24 +31,11 @@ import { oldLink } from './old-links.js'
 import { operationsNow } from './pages/operations/overview.js'
 import { PASSWORD_LINK, PASSWORD_LINK_TITLE, passwordLinkForm } from './password-link.js'
 import { restReader } from './rest.js'
+import type { ConsoleSiteSource } from './site-source.js'
 import { SUGGESTIONS, suggested } from './suggestions.js'
 
 /** Returns undefined where there is no page. Browsers get a page that says so. */
 export type ConsoleSite = (request: HttpRequest, visitor: Visitor) => Promise<Reply> | undefined
-
-export interface ConsoleSiteSource {
-  metadata: Metadata
-  gate: Gate
-  formats: readonly Format[]
-  nowMs: () => number
-  console: ConsoleAccounts
-  /** The REST interface of this process, which is the pages' only access to data. */
-  rest: Api
-  /** Aborted when the process ends. */
-  ending: AbortSignal
-  /** Whether this process itself serves https. If so, browsers are told to use https only (HSTS). */
-  secure: boolean
-}
 
 /** What changes on the operators' page, for programs that ask for it. Pages follow `EVENTS`. */
 const FIGURES = '/admin/live'

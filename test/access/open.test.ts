@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { type ConsoleSiteSource, openConsoleSite } from '../../admin/site.js'
+import { openConsoleSite } from '../../admin/site.js'
+import type { ConsoleSiteSource } from '../../admin/site-source.js'
 import { formats } from '../../formats/index.js'
 import { listRest } from '../support/list-rest.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
