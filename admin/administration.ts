@@ -6,7 +6,7 @@
 
 import { readForm } from '../protocol/api/body.js'
 import { endpointMatcher } from '../protocol/api/match.js'
-import { heldList } from '../protocol/api/shapes/held.js'
+import { quarantineList } from '../protocol/api/shapes/quarantine.js'
 import { RegistryError } from '../protocol/errors.js'
 import { isIndexSet } from '../protocol/format/index-set.js'
 import { parsePath } from '../protocol/http/path.js'
@@ -232,7 +232,7 @@ async function renderPage(
       publishes: changes(key, 'write'),
       removes: changes(key, 'delete'),
       configures: isLoggedIn && mayConfigure,
-      isReviewing: record?.rules?.holdsNew === true || page.tab === 'review',
+      hasQuarantine: record?.rules?.holdsNew === true || page.tab === 'quarantine',
     }
   }
   const areas = navigationOf(source, visitor, page)
@@ -261,7 +261,7 @@ async function renderPage(
       navigation: areas.flatMap(({ links }) => links),
     })
     if ('download' in shown) return shown.download
-    const isWaiting = isLoggedIn && page.tab !== undefined && (await hasHeldVersions(source, context))
+    const isWaiting = isLoggedIn && page.tab !== undefined && (await hasQuarantinedVersions(source, context))
     const { title, head, content } = headed(shown, {
       page,
       params,
@@ -274,7 +274,7 @@ async function renderPage(
       standingIn: (key) => ({
         ...standingIn(key),
         ...(audits && { configures: true }),
-        ...(isWaiting && { isReviewing: true }),
+        ...(isWaiting && { hasQuarantine: true }),
       }),
     })
     const whole = html`${head}${!after && noticeIn(context.query, visitor)}${forms.unshownProblem}${content}`
@@ -290,11 +290,13 @@ async function renderPage(
   }
 }
 
-/** Validators hold versions also where the repository itself does not. */
-async function hasHeldVersions({ metadata }: PageSource, { rest, params }: LiveContext): Promise<boolean> {
+/** Validators can quarantine versions even if the repository does not quarantine every new one. */
+async function hasQuarantinedVersions({ metadata }: PageSource, { rest, params }: LiveContext): Promise<boolean> {
   const record = metadata.repository(params.repository ?? '')
   if (!record || !hasReviews(record) || record.rules?.holdsNew) return false
-  return ((await rest.find(api`/repositories/${record.key}/held`, heldList, { limit: '1' }))?.total ?? 0) > 0
+  return (
+    ((await rest.find(api`/repositories/${record.key}/quarantine`, quarantineList, { limit: '1' }))?.total ?? 0) > 0
+  )
 }
 
 function problemPage(title: string, problem: string): Content {

@@ -14,8 +14,9 @@ const PATH = /^\/ui\/(?:native|repos\/tree\/[^/]+)\/(.+)$/
 /** Browsers keep the part after '#' when they are redirected. */
 const HOMES = /^\/(?:admin|ui|webapp|artifactory\/webapp|nexus)\/?$/
 
-/** Pages about a repository that had other addresses in earlier releases. */
+/** Pages about a repository that had other addresses in earlier versions. */
 const REPOSITORY = /^\/admin\/(repositories|usage)\/([^/]+)(\/.+)?$/
+const REVIEW = /^(\/browse\/[^/]+)\/review$/
 
 /** Returns undefined if the path is not an old link. */
 export function oldLink({ path, query }: Pick<HttpRequest, 'path' | 'query'>): Reply | undefined {
@@ -26,6 +27,7 @@ export function oldLink({ path, query }: Pick<HttpRequest, 'path' | 'query'>): R
     const now = kind === 'usage' ? `/space${page}` : page || '/settings'
     return moved(`/browse/${repository}${now}${query && `?${query}`}`)
   }
+  if (REVIEW.test(path)) return moved(`${path.replace(REVIEW, '$1/quarantine')}${query && `?${query}`}`)
   const found = PATH.exec(path)?.[1]
   if (found === undefined) return undefined
   const [key = '', ...rest] = decoded(found).split('/').map(encodeURIComponent)

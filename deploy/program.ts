@@ -15,7 +15,6 @@ import { downgradeCommand } from './commands/downgrade.js'
 import { explainCommand } from './commands/explain.js'
 import { exportCommand } from './commands/export.js'
 import { getCommand, lsCommand, putCommand, rmCommand } from './commands/files.js'
-import { heldCommand } from './commands/held.js'
 import { providerCommand, trustCommand } from './commands/identity.js'
 import { importCommand } from './commands/import.js'
 import { jobCommand } from './commands/job.js'
@@ -26,6 +25,7 @@ import { nodeCommand } from './commands/node.js'
 import { notifyCommand } from './commands/notify.js'
 import { pluginCommand } from './commands/plugin.js'
 import { projectCommand } from './commands/project.js'
+import { quarantineCommand } from './commands/quarantine.js'
 import { recoveryCommand } from './commands/recovery.js'
 import { releaseCommand } from './commands/release.js'
 import { repoCommand } from './commands/repo.js'
@@ -79,7 +79,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     uploadCommand(terminal),
     importCommand(terminal),
     repoCommand(terminal),
-    heldCommand(terminal),
+    quarantineCommand(terminal),
     stageCommand(terminal),
     releaseCommand(terminal),
     whoUsesCommand(terminal),

@@ -31,7 +31,7 @@ import { pluginFactsEndpoint } from './integrations/plugins/plugin-facts.endpoin
 import { pluginEndpoints } from './integrations/plugins/plugins.endpoints.js'
 import { webhookEndpoints } from './integrations/webhooks/webhooks.endpoints.js'
 import { jobEndpoints } from './jobs/jobs.endpoints.js'
-import { heldEndpoints } from './packages/admission/held.endpoints.js'
+import { quarantineEndpoints } from './packages/admission/quarantine.endpoints.js'
 import { packageHistoryEndpoint } from './packages/history/package-history.endpoints.js'
 import { artifactEndpoints } from './packages/repositories/artifacts.endpoints.js'
 import { removedEndpoint } from './packages/repositories/removed.endpoints.js'
@@ -114,7 +114,7 @@ const PRIMARY_ENDPOINTS = [
   sbomEndpoints,
   buildEndpoints,
   safeguardEndpoints,
-  heldEndpoints,
+  quarantineEndpoints,
   signaturePolicyEndpoints,
   signatureVerdictEndpoints,
   trustRootEndpoints,

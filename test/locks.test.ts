@@ -66,7 +66,7 @@ describe('cairn prefetch and cairn ready', missing(NPM.client), () => {
     assert.match(out, /^left 1\.0\.0: /m)
     assert.match(out, /^@s\/right 2\.0\.0: /m)
     assert.match(out, /holds 0 % \(0 of 3 versions\)$/m)
-    assert.match(err, /^cairn: Not everything in the lock file is held by http/)
+    assert.match(err, /^cairn: Not everything in the lock file is stored by http/)
     assert.equal(upstream.count('/left/-/left-1.0.0.tgz'), 1)
   })
 

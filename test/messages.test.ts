@@ -88,9 +88,9 @@ describe('notifications of a registry', () => {
     const told = (path: string) => JSON.parse(chat.received.find((one) => one.path === path)?.text ?? '').text
     assert.match(
       told('/reviewers'),
-      /^\*\*1 version held in npm-held\*\*\n`left 1.0.0` is held in npm-held: `.+` \[Open\]/,
+      /^\*\*1 version quarantined in npm-held\*\*\n`left 1.0.0` is quarantined in npm-held: `.+` \[Open\]/,
     )
-    assert.match(told('/users'), /^\*\*1 version released in npm-held\*\*\n`admin` released `left 1.0.0`/)
+    assert.match(told('/users'), /^\*\*1 version approved in npm-held\*\*\n`admin` approved `left 1.0.0`/)
   })
 
   it('subscriptions, and the events that wait for them, survive a backup and a restore', async () => {

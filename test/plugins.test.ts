@@ -352,7 +352,7 @@ describe('plugins of a registry', () => {
     await assert.rejects(fleet.api('PUT', '/api/v1/plugins/remote', { url, sha256: agreed }), /has the SHA-256/)
     assert.match(
       await refusal('update', url, '--signed-by', 'author.asc'),
-      /hold them\n +- Send requests to api.example \(NEW\)\nIt replaces 1.0.0/,
+      /quarantine them\n +- Send requests to api.example \(NEW\)\nIt replaces 1.0.0/,
     )
     assert.equal((await stateOf('remote')).version, '1.0.0')
     await run('plugin', 'update', url, '--signed-by', 'author.asc', '--yes')

@@ -44,9 +44,9 @@ import { repositoryListPages } from './repositories/list.js'
 import { newRepositoryPages } from './repositories/new-repository.js'
 import { repositoryPages } from './repositories/packages.js'
 import { projectPages } from './repositories/projects.js'
+import { quarantinePages } from './repositories/quarantine.js'
 import { removedPages } from './repositories/removed.js'
 import { retentionPages } from './repositories/retention.js'
-import { reviewPages } from './repositories/review.js'
 import { rulePages } from './repositories/rules.js'
 import { settingsPages } from './repositories/settings.js'
 import { signaturePages } from './repositories/signatures.js'
@@ -96,7 +96,7 @@ export const areas: readonly Area[] = [
       ...filePages,
       ...connectPages,
       ...uploadPages,
-      ...reviewPages,
+      ...quarantinePages,
       ...removedPages,
       ...rulePages,
       ...signaturePages,

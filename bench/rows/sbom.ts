@@ -16,7 +16,7 @@ import { type Cairn, startCairn } from '../rig/cairn.js'
 import { get } from '../rig/rest.js'
 import { median } from '../statistics.js'
 
-export const sbom: Bench = { name: 'sbom', title: 'the bill of materials of an image', run }
+export const sbom: Bench = { name: 'sbom', title: 'the SBOM of an image', run }
 
 const [OF_DEBIAN, OF_NPM] = [100, 300]
 const PACKAGES = OF_DEBIAN + OF_NPM
@@ -40,7 +40,7 @@ async function run({ rig, quick }: Context): Promise<Row[]> {
     for (const times of [ms.first, ms.again]) times.push(await timed(() => sbomOf(cairn, `v${i}`)))
     if (syft) ms.syft.push(await timeSyft(syft, image, cairn.dir))
   }
-  const what = `the bill of an image with ${PACKAGES} packages`
+  const what = `the SBOM of an image with ${PACKAGES} packages`
   const unpacked = amount(layers.reduce((sum, { plain }) => sum + plain.length, 0))
   const notes = [`Its two layers unpack to ${unpacked}.`]
   const ratios = ms.syft.map((theirs, i) => (ms.first[i] ?? 0) / theirs)
@@ -140,6 +140,6 @@ async function timed(sbom: () => Promise<string>): Promise<number> {
   const text = await sbom()
   const ms = performance.now() - startMs
   const found = text.match(/"purl":"pkg:(?:deb|npm)\//g)?.length
-  if (found !== PACKAGES) throw new Error(`a bill has ${found} of ${PACKAGES} packages`)
+  if (found !== PACKAGES) throw new Error(`an SBOM has ${found} of ${PACKAGES} packages`)
   return ms
 }

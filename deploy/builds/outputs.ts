@@ -2,12 +2,12 @@
 import { RegistryError } from '../../protocol/errors.js'
 import { type Client, printable, record } from '../client.js'
 
-/** Throws `missing` if the build gave nothing out, and `conflict` if one of its files has other bytes now. */
+/** Throws `missing` if the build has no outputs, and `conflict` if one of its files has other bytes now. */
 export async function outputsOfBuild(client: Client, id: string): Promise<string[]> {
   const listed = await client.all(`/api/v1/builds/${encodeURIComponent(id)}/outputs?limit=1000`)
   // A build may have published a path twice.
   const files = [...new Map(listed.map((file) => [`${file.repository}/${file.path}`, file])).values()]
-  if (files.length === 0) throw new RegistryError('missing', `The build ${id} gave out nothing that you may see`)
+  if (files.length === 0) throw new RegistryError('missing', `The build ${id} has no outputs that you may see`)
   for (const { repository, path, sha256 } of files) {
     const encoded = String(path).split('/').map(encodeURIComponent).join('/')
     const now = record(await client.json('GET', `/api/v1/repositories/${repository}/artifacts/${encoded}`))

@@ -24,5 +24,5 @@ export async function sendReport(client: Client, { inputs, outputs = [], ...rest
 
 export function recordedText({ id, inputs, outputs, left_out: leftOut }: Recorded): string {
   const left = leftOut === 0 ? '' : `, ${leftOut} left out`
-  return `Recorded in build ${id}: ${inputs} taken in, ${outputs} given out${left}`
+  return `Recorded in build ${id}: ${inputs} ${inputs === 1 ? 'input' : 'inputs'}, ${outputs} ${outputs === 1 ? 'output' : 'outputs'}${left}`
 }

@@ -17,7 +17,7 @@ const SOURCES = '/api/v1/advisory-sources'
 export function advisoryCommand(terminal: Terminal): Command {
   return commandGroup('advisory', 'vulnerabilities and malware: their sources, and what they block', terminal, [
     rest('list', 'GET /advisories?limit=1000', {
-      summary: 'list the advisories that affect versions held here',
+      summary: 'list the advisories that affect versions stored here',
       options: {
         '--repository <key>': 'only in this repository',
         '--severity <lowest>': { about: 'only from this severity', choices: SEVERITIES },
@@ -36,7 +36,7 @@ export function advisoryCommand(terminal: Terminal): Command {
       says: described,
     }),
     rest('versions <id>', 'GET /advisories/{id}/versions?limit=1000', {
-      summary: 'list the versions held here that an advisory affects',
+      summary: 'list the versions stored here that an advisory affects',
       columns: {
         REPOSITORY: 'repository',
         PACKAGE: 'package',

@@ -25,7 +25,7 @@ const FACTS = ['system', 'name', 'number', 'url', 'source', 'commit', 'ref']
 const FILE_COLUMNS = { REPOSITORY: 'repository', FILE: 'path', SHA256: 'sha256' }
 
 export function buildCommand(terminal: Terminal): Command {
-  return commandGroup('build', 'show what builds took in and gave out', terminal, [
+  return commandGroup('build', 'show the inputs and outputs of builds', terminal, [
     rest('list', 'GET /builds', {
       summary: 'list your builds, and those with an output that you may see',
       options: {
@@ -41,7 +41,7 @@ export function buildCommand(terminal: Terminal): Command {
         OWNER: 'owner',
         STARTED: 'started_at',
         EXIT: 'exit_code',
-        'GAVE OUT': (build) => outputsText(records(build.outputs), Number(build.output_versions)),
+        OUTPUTS: (build) => outputsText(records(build.outputs), Number(build.output_versions)),
       },
     }),
     clientCommand('show', 'show a build with its steps, outputs and inputs')
@@ -73,7 +73,7 @@ export function buildCommand(terminal: Terminal): Command {
   ])
 }
 
-/** The first versions that a build gave out. `count`: the number of all. */
+/** The first output versions of a build. `count`: the number of all. */
 export function outputsText(outputs: readonly Fields[], count: number): string {
   const named = outputs.slice(0, 3).map(versionText)
   return [...named, ...(count > named.length ? [`and ${count - named.length} more`] : [])].join(' ')
@@ -97,8 +97,8 @@ async function show(id: string, flags: ClientFlags, terminal: Terminal): Promise
     [
       table(['FACT', 'VALUE', 'KNOWN'], [['owner', build.owner, 'logged in'], ...facts]),
       steps.length > 0 && tableOf({ STEP: 'name', STARTED: 'started_at', ENDED: 'ended_at', EXIT: 'exit_code' }, steps),
-      outputs.length > 0 && tableOf({ 'GAVE OUT': versionText, ...FILE_COLUMNS, LINKED: linked }, outputs),
-      inputs.length > 0 && tableOf({ 'TOOK IN': versionText, ...FILE_COLUMNS }, inputs),
+      outputs.length > 0 && tableOf({ OUTPUTS: versionText, ...FILE_COLUMNS, LINKED: linked }, outputs),
+      inputs.length > 0 && tableOf({ INPUTS: versionText, ...FILE_COLUMNS }, inputs),
       Number(build.left_out) > 0 && `Entries that were left out: ${build.left_out}.`,
     ]
       .filter(Boolean)

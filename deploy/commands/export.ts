@@ -26,7 +26,7 @@ const HELP = `
 The folder gets one folder for each local repository: a Maven tree, an OCI layout for each image, or plain
 package files. Remote and virtual repositories come as settings only. ${MANIFEST_NAME} has dates, tags,
 deprecations, yanks, properties and all checksums, and is signed by the key of the log. A file whose name
-the disk cannot hold lies in .cairn/sha256. Versions that are blocked or held for review stay out.
+the disk cannot hold lies in .cairn/sha256. Versions that are blocked or quarantined stay out.
 
 An increment has the versions that were published or changed, and names those that were removed. After an
 earlier export, it keeps that export's --package.
@@ -62,7 +62,7 @@ export function exportCommand(terminal: Terminal): Command {
       print(terminal, flags, { folder: root, versions, files, bytes, withheld, key }, () =>
         [
           `Exported to ${root}: versions ${versions}, files ${files}, ${size(bytes)}`,
-          ...(withheld === 0 ? [] : [`Left out because they are blocked or held for review: versions ${withheld}`]),
+          ...(withheld === 0 ? [] : [`Left out because they are blocked or quarantined: versions ${withheld}`]),
           `Signed by ${printable(key)}`,
         ].join('\n'),
       )

@@ -144,7 +144,7 @@ function throwIncomplete(judged: readonly Judged[], away: readonly NodeAway[]): 
       : [
           differs
             ? `Files at ${names} are missing or differ from the lock file`
-            : `Not everything in the lock file is held by ${names}`,
+            : `Not everything in the lock file is stored by ${names}`,
         ]),
     ...(away.length === 0 ? [] : [`Not online: ${absent}`]),
   ].join('. ')

@@ -150,7 +150,7 @@ function trialText({
     ...(findings.length > 0 ? [tableOf(columns, findings)] : []),
     ...(findings.length < versions - pass ? [`Only the first ${findings.length} are listed.`] : []),
     ...(is_complete ? [] : ['The trial ended early, because the plugin kept failing.']),
-    `Versions: ${versions}. Would pass: ${pass}, be refused: ${refuse}, be held: ${hold}. Failed runs: ${fail}. Nothing was changed.`,
+    `Versions: ${versions}. Would pass: ${pass}, be refused: ${refuse}, be quarantined: ${hold}. Failed runs: ${fail}. Nothing was changed.`,
   ].join('\n')
 }
 

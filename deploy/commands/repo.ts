@@ -1,5 +1,7 @@
 /** `cairn repo …`: manages repositories, and the members of virtual ones. */
+
 import { type Command, Option } from 'commander'
+import { FORMER_RULE_NAMES, withCurrentNames } from '../../protocol/api/former-names.js'
 import { record } from '../client.js'
 import { type ClientFlags, connect, fieldTable, print, type Terminal, tableOf } from '../terminal.js'
 import { readJsonObject, readKeyFile } from './input-file.js'
@@ -10,7 +12,17 @@ import { commandGroup, type Options, rest } from './rest.js'
 const DESCRIBED: Options = {
   '--public': { about: 'everybody may read it', field: 'is_public' },
   '--redeploy': { about: 'allow other bytes under an existing path', field: 'allow_redeploy' },
-  '--hold': { about: 'hold every new version until it is released; see `cairn held`', field: 'hold_new_versions' },
+  // These two send the former names of their fields, which a primary of the previous version knows, too.
+  '--quarantine': {
+    about: 'quarantine every new version until it is approved; see `cairn quarantine`',
+    field: FORMER_RULE_NAMES.quarantine_new_versions,
+    formerly: '--hold',
+  },
+  '--minimum-age <days>': {
+    about: 'withhold younger versions of upstreams (remote and virtual repositories); 0 ends that',
+    field: FORMER_RULE_NAMES.minimum_age_days,
+    parse: wholeNumber(0, 3650),
+  },
   '--immutable-tag <glob>': {
     about: 'tags that can be set only once; repeatable',
     field: 'immutable_tags',
@@ -79,14 +91,18 @@ export function repoCommand(terminal: Terminal): Command {
         ...DESCRIBED,
         '--no-public': { about: 'only users with a grant may read it', field: 'is_public' },
         '--no-redeploy': { about: 'refuse other bytes under an existing path', field: 'allow_redeploy' },
-        '--no-hold': { about: 'stop holding new versions; those that are held stay so', field: 'hold_new_versions' },
+        '--no-quarantine': {
+          about: 'stop quarantining new versions; those in quarantine stay there',
+          field: FORMER_RULE_NAMES.quarantine_new_versions,
+          formerly: '--no-hold',
+        },
         '--no-quota': { about: 'remove the quota', field: 'quota_bytes', value: () => null },
         '--no-project': { about: 'take it out of its project', value: () => null },
         '--no-former-name': { about: 'remove its former names', field: 'former_names', value: () => [] },
         '--no-host': { about: 'give up its hosts', field: 'hosts', value: () => [] },
         '--no-mirror-of': { about: 'stand in for no registry', field: 'mirror_of', value: () => [] },
         '--fields <file>': {
-          about: 'JSON file with other fields of the REST interface, such as cooldown_days, blocked and upstream_auth',
+          about: 'JSON file with other fields of the REST interface, such as reserved_names, blocked and upstream_auth',
           field: '*',
           value: readJsonObject,
         },
@@ -94,7 +110,7 @@ export function repoCommand(terminal: Terminal): Command {
     }),
     rest('show <key>', 'GET /repositories/{key}', {
       summary: 'show a repository',
-      says: fieldTable,
+      says: (repository) => fieldTable(withCurrentNames(FORMER_RULE_NAMES, repository)),
     }),
     rest('delete <key>', 'DELETE /repositories/{key}', {
       summary: 'remove a repository and everything in it',

@@ -55,6 +55,8 @@ export interface RestOption {
   default?: unknown
   required?: true
   conflicts?: string
+  /** A former name of the option, such as `--hold`. It keeps working, but the help does not show it. */
+  formerly?: string
   /** Returns what is sent for what was typed, such as the content of a file. */
   value?: (typed: string, terminal: Terminal) => unknown
 }
@@ -87,7 +89,9 @@ function restCommand(entry: RestCommand, terminal: Terminal): Command {
   const command = clientCommand(name, entry.summary)
   if (entry.alias !== undefined) command.alias(entry.alias)
   for (const word of words) command.argument(word, entry.arguments?.[word.replace(/\W/g, '')])
-  const options = Object.entries(entry.options ?? {}).map(([flags, details]) => optionOf(flags, details))
+  const options = Object.entries(entry.options ?? {}).flatMap(([flags, details]) =>
+    withFormerOption(optionOf(flags, details)),
+  )
   for (const { option } of options) command.addOption(option)
   return command.action(async () => {
     const named = command.registeredArguments.map((one, i): [string, unknown] => [one.name(), command.processedArgs[i]])
@@ -141,6 +145,14 @@ function optionOf(flags: string, given: string | RestOption): KnownOption {
   if (details.choices) option.choices(details.choices)
   if (details.conflicts) option.conflicts(details.conflicts)
   return { ...details, option: option.default(details.default) }
+}
+
+function withFormerOption(current: KnownOption): KnownOption[] {
+  const { formerly, option } = current
+  if (formerly === undefined) return [current]
+  const former = optionOf(formerly, { ...current, conflicts: option.attributeName() })
+  former.option.hideHelp()
+  return [current, former]
 }
 
 function withQuery(address: string, fields: Fields): string {

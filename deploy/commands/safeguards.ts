@@ -10,10 +10,10 @@ export function safeguardsCommand(terminal: Terminal): Command {
   return commandGroup('safeguards', 'rules for all remote repositories, and the record of who downloads', terminal, [
     rest('show', 'GET /safeguards', { summary: 'show the safeguards', says: fieldTable }),
     rest('set', 'PATCH /safeguards', {
-      summary: 'change the safeguards; they hold at every node',
+      summary: 'change the safeguards; they apply at every node',
       options: {
         '--minimum-age <days>': {
-          about: 'refuse younger versions of upstreams, where a repository has no cooldown of its own',
+          about: 'refuse younger versions of upstreams, where a repository has no minimum age of its own',
           field: 'minimum_age_days',
           parse: days,
         },

@@ -29,15 +29,15 @@ type VersionWords = [string, string | undefined, string | undefined]
 const MOST_BYTES = 32 * 1024 * 1024
 
 export function sbomCommand(terminal: Terminal): Command {
-  const get = downloading('get', 'print the bill of a version, an image or a repository')
-  const release = downloading('release', 'print the bill of a release').argument('<name>')
-  const listing = clientCommand('list', 'list the bills of a version: those of Cairn, and uploaded ones')
-  const attaching = clientCommand('attach', 'keep a bill with a version; an image gets a referrer')
-  const detaching = clientCommand('detach', 'remove an attached bill from a version that is no image')
-  return commandGroup('sbom', 'get and attach bills of materials (CycloneDX, SPDX)', terminal, [
+  const get = downloading('get', 'print the SBOM of a version, an image or a repository')
+  const release = downloading('release', 'print the SBOM of a release').argument('<name>')
+  const listing = clientCommand('list', 'list the SBOMs of a version: those of Cairn, and uploaded ones')
+  const attaching = clientCommand('attach', 'keep an SBOM with a version; an image gets a referrer')
+  const detaching = clientCommand('detach', 'remove an attached SBOM from a version that is no image')
+  return commandGroup('sbom', 'get and attach software bills of materials (CycloneDX, SPDX)', terminal, [
     aboutVersion(get, '[package]')
-      .addOption(new Option('--id <id>', 'an uploaded bill from `cairn sbom list`').conflicts('format'))
-      .option('--contents', 'in the bill of a repository, list the packages of each image, too')
+      .addOption(new Option('--id <id>', 'an uploaded SBOM from `cairn sbom list`').conflicts('format'))
+      .option('--contents', 'in the SBOM of a repository, list the packages of each image, too')
       .action((key, name, version, flags: GetFlags) =>
         download(addressOfSbom([key, name, version], flags), flags, terminal),
       ),
@@ -61,7 +61,7 @@ function downloading(name: string, summary: string): Command {
     .option('-o, --output <file>', 'write to this file')
     .addHelpText(
       'after',
-      '\nA bill names what could not be read. That of a version or a release then ends the command with 1.',
+      '\nA SBOM names what could not be read. That of a version or a release then ends the command with 1.',
     )
 }
 
@@ -99,7 +99,7 @@ async function download(address: string, flags: GetFlags, terminal: Terminal): P
     print(terminal, flags, { file: output }, () => `Wrote ${output}`)
   }
   if (reply.headers.get('x-cairn-complete') === 'false')
-    throw new RegistryError('unsupported', 'The bill is incomplete; its end says what could not be read')
+    throw new RegistryError('unsupported', 'The SBOM is incomplete; its end says what could not be read')
 }
 
 /** A broken connection leaves no half of a document. */

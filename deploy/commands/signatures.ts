@@ -49,7 +49,7 @@ export function signaturesCommand(terminal: Terminal): Command {
       }),
     ),
     rest('off <key>', 'DELETE /repositories/{key}/signature-policy', {
-      summary: 'remove the policy, and release the versions that only it holds',
+      summary: 'remove the policy, and approve the versions that only it has quarantined',
       says: (_, { key }) => `${key} needs no signatures`,
     }),
     rest('list <key>', 'GET /repositories/{key}/signatures?limit=1000', {
@@ -134,7 +134,7 @@ async function preview(client: Client, key: string, policy: Fields): Promise<Fie
 
 /** The administrators of a repository may not read jobs, so it waits by the list of verdicts. */
 function verify(terminal: Terminal): Command {
-  return clientCommand('verify', 'verify all stored versions again, and release the held ones that pass')
+  return clientCommand('verify', 'verify all stored versions again, and approve the quarantined ones that pass')
     .argument('<key>', 'repository')
     .action(async (key: string, flags: ClientFlags) => {
       const client = await connect(flags, terminal)

@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
 import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
-import { readText, record } from '../client.js'
+import { readText, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal, table } from '../terminal.js'
 import { outputsText } from './build.js'
@@ -43,7 +43,10 @@ export function whoUsesCommand(terminal: Terminal): Command {
         limit: String(flags.limit),
         ...(flags.format && { format: flags.format }),
       })
-      const uses = shape.parse(await client.json('GET', `/api/v1/who-uses?${query}`))
+      const found = record(await client.json('GET', `/api/v1/who-uses?${query}`))
+      // A primary of the previous version sends only the former names.
+      const builds = records(found.builds).map((build) => ({ inputs: build.took, ...build }))
+      const uses = shape.parse({ ...found, builds })
       if (flags.block === undefined && !flags.unblock) return print(terminal, flags, uses, () => usesText(uses))
       const format = uses.advisories.length > 0 ? flags.format : onlyFormat(uses)
       const [verb, done] = flags.unblock ? ['unblock', 'Unblocked'] : ['block', 'Blocked']
@@ -54,13 +57,14 @@ export function whoUsesCommand(terminal: Terminal): Command {
 }
 
 function changeText(done: string, reply: z.output<typeof blockedShape>): string {
-  const { repositories, blocked_images: blocked = [], released_images: released } = reply
+  const { repositories, blocked_images: blocked = [], unblocked_images: unblocked = reply.released_images } = reply
   return [
     `${done} in ${repositories.join(', ') || 'no repository'}`,
-    ...(released ?? []).map((digest) => `Released ${digest}`),
-    ...blocked.map((digest) => `${released ? 'Another block still refuses' : 'The block covers'} ${digest}`),
+    ...(unblocked ?? []).map((digest) => `Unblocked ${digest}`),
+    ...blocked.map((digest) => `${unblocked ? 'Another block still refuses' : 'The block covers'} ${digest}`),
     ...(reply.unseen_images ?? []).map(
-      (digest) => `No repository holds ${digest}. If it is an index, its platforms stay available by their own digests`,
+      (digest) =>
+        `No repository stores ${digest}. If it is an index, its platforms stay available by their own digests`,
     ),
   ].join('\n')
 }
@@ -94,9 +98,9 @@ function usesText(uses: Uses): string {
       one.repository,
       [...one.through.map(label), one.needs].join(' > '),
     ]),
-    list(['BUILD', 'NAME', 'NUMBER', 'STARTED', 'TOOK IN', 'GAVE OUT'], uses.builds, (one) => [
+    list(['BUILD', 'NAME', 'NUMBER', 'STARTED', 'INPUTS', 'OUTPUTS'], uses.builds, (one) => [
       ...[one.id, one.name, one.number, one.started_at],
-      ...[one.took.map(label).join(' '), outputsText(one.outputs, one.output_versions)],
+      ...[one.inputs.map(label).join(' '), outputsText(one.outputs, one.output_versions)],
     ]),
     list(['LOCK FILE', 'NAMES', 'OWNER', 'PROJECT'], uses.lock_files, (one) => [
       one.name,

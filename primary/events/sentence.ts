@@ -15,8 +15,8 @@ const SENTENCES: Readonly<Record<EventType | 'test', (data: EventData, text: (va
   },
   'version.affected': (data, text) =>
     `${versionOf(data, text)} in ${data.repository} is ${data.blocked ? 'blocked' : 'affected'} by ${text(data.advisory)} (${data.severity})${data.through ? ` through ${text(data.through)}` : ''}`,
-  'version.held': (data, text) => `${versionOf(data, text)} is held in ${data.repository}: ${text(data.reason)}`,
-  'version.released': (data, text) => `${data.by} released ${versionOf(data, text)} in ${data.repository}`,
+  'version.held': (data, text) => `${versionOf(data, text)} is quarantined in ${data.repository}: ${text(data.reason)}`,
+  'version.released': (data, text) => `${data.by} approved ${versionOf(data, text)} in ${data.repository}`,
   'version.rejected': (data, text) =>
     `${data.by} rejected ${versionOf(data, text)} in ${data.repository}: ${text(data.reason)}`,
   'tag.moved': ({ by, repository, package: name, tag, version }, text) =>

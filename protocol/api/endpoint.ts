@@ -94,6 +94,9 @@ export interface ApiEndpoint {
   readonly body: EndpointInput
   readonly reply: EndpointOutput
   readonly status: number
+  /** The action in the audit trail. Default: the name. */
+  readonly auditAction?: string
+  readonly isDeprecated?: true
   handle(ask: UntypedCall): Promise<unknown>
 }
 

@@ -74,6 +74,7 @@ function operationOf(one: ApiEndpoint, components: Json): Json {
     operationId: one.name,
     summary: one.summary,
     tags: [tagOf(one)],
+    ...(one.isDeprecated && { deprecated: true }),
     parameters: [...pathParameters(one.path), ...queryParameters(one.query, components)],
     ...(body ? { requestBody: { required: true, content: body } } : {}),
     responses: {

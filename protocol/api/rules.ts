@@ -8,6 +8,7 @@ import type { Format } from '../format.js'
 import type { Digest } from '../records/files.js'
 import type { RepositoryRules } from '../records/repositories.js'
 import { NO_RULES, ownBlocks } from '../rules/review.js'
+import { FORMER_RULE_NAMES, withFormerFields, withFormerSchemas } from './former-names.js'
 
 export const MAX_RULES = 1000
 
@@ -26,7 +27,7 @@ const block = z
       .optional()
       .meta({ description: 'SHA-256 of any of its files' }),
     licence: glob.optional().meta({ description: 'Glob over the licence that its entry tells (npm)' }),
-    reason: z.string().trim().min(1).max(1000).meta({ description: 'Told to whoever asks for it' }),
+    reason: z.string().trim().min(1).max(1000).meta({ description: 'Clients that ask for the version are told this' }),
   })
   .refine(({ name, versions: range, digest, licence }) => [name, range, digest, licence].some(Boolean), {
     message: 'needs a name, versions, digest or licence',
@@ -34,44 +35,48 @@ const block = z
   .meta({ id: 'Block', description: 'A version that fits everything that is given is left out of indexes and refused' })
 
 /** Shown to principals who administer or audit the repository. */
-export const ruleFields = z
-  .object({
-    cooldown_days: z
-      .number()
-      .int()
-      .min(0)
-      .max(3650)
-      .nullable()
-      .meta({ description: 'Versions of upstreams that are younger are left out of indexes and refused' }),
-    cooldown_exceptions: z
-      .array(glob)
-      .max(MAX_RULES)
-      .meta({ description: 'Names (globs) that need not wait, or name@versions' }),
-    blocked: z.array(block).max(MAX_RULES),
-    reserved_names: z
-      .array(glob)
-      .max(MAX_RULES)
-      .meta({ description: 'Names (globs) that are never looked up at an upstream: "@acme/*", "com.acme*"' }),
-    merged_names: z.array(glob).max(MAX_RULES).meta({
-      description: 'Of virtual repositories: names (globs) of which all members show their versions, local and remote',
-    }),
-    hold_new_versions: z.boolean().meta({
-      description: 'Of local and remote repositories: nobody can download a new version until it is released',
-    }),
-  })
-  .partial().shape
+export const ruleFields = withFormerSchemas(
+  FORMER_RULE_NAMES,
+  z
+    .object({
+      minimum_age_days: z
+        .number()
+        .int()
+        .min(0)
+        .max(3650)
+        .nullable()
+        .meta({ description: 'Versions of upstreams that are younger are left out of indexes and refused' }),
+      minimum_age_exceptions: z
+        .array(glob)
+        .max(MAX_RULES)
+        .meta({ description: 'Names (globs) that need not wait, or name@versions' }),
+      blocked: z.array(block).max(MAX_RULES),
+      reserved_names: z
+        .array(glob)
+        .max(MAX_RULES)
+        .meta({ description: 'Names (globs) that are never looked up at an upstream: "@acme/*", "com.acme*"' }),
+      merged_names: z.array(glob).max(MAX_RULES).meta({
+        description:
+          'Of virtual repositories: names (globs) of which all members show their versions, local and remote',
+      }),
+      quarantine_new_versions: z.boolean().meta({
+        description: 'Of local and remote repositories: nobody can download a new version until it is approved',
+      }),
+    })
+    .partial().shape,
+)
 
 type Given = z.output<z.ZodObject<typeof ruleFields>>
 
-/** Merges the given fields into the existing rules; undefined: no rules are left. */
+/** Merges the given fields, under their current names, into the existing rules; undefined: no rules are left. */
 export function changedRules(before: RepositoryRules = NO_RULES, given: Given): RepositoryRules | undefined {
   const rules: RepositoryRules = {
-    cooldownDays: given.cooldown_days === undefined ? before.cooldownDays : (given.cooldown_days ?? 0),
-    cooldownExceptions: given.cooldown_exceptions ?? before.cooldownExceptions,
+    cooldownDays: given.minimum_age_days === undefined ? before.cooldownDays : (given.minimum_age_days ?? 0),
+    cooldownExceptions: given.minimum_age_exceptions ?? before.cooldownExceptions,
     blocked: given.blocked?.map(blockOf) ?? before.blocked,
     reservedNames: given.reserved_names ?? before.reservedNames,
     mergedNames: given.merged_names ?? before.mergedNames,
-    ...((given.hold_new_versions ?? before.holdsNew) ? { holdsNew: true } : {}),
+    ...((given.quarantine_new_versions ?? before.holdsNew) ? { holdsNew: true } : {}),
   }
   return isDeepStrictEqual(rules, NO_RULES) ? undefined : rules
 }
@@ -90,14 +95,14 @@ export function checkNewBlocks(format: Format | undefined, before: RepositoryRul
 }
 
 export function rulesJson(rules: RepositoryRules = NO_RULES) {
-  return {
-    cooldown_days: rules.cooldownDays,
-    cooldown_exceptions: rules.cooldownExceptions,
+  return withFormerFields(FORMER_RULE_NAMES, {
+    minimum_age_days: rules.cooldownDays,
+    minimum_age_exceptions: rules.cooldownExceptions,
     blocked: ownBlocks(rules),
     reserved_names: rules.reservedNames,
     merged_names: rules.mergedNames,
-    hold_new_versions: rules.holdsNew === true,
-  }
+    quarantine_new_versions: rules.holdsNew === true,
+  })
 }
 
 export function givesRules(given: Given): boolean {

@@ -90,7 +90,7 @@ async function run(
   const record = (outcome: string): Promise<void> | undefined =>
     audit?.({
       who: typeof note.user === 'string' ? note.user : principal.name,
-      action: endpoint.name,
+      action: endpoint.auditAction ?? endpoint.name,
       subject: request.path,
       outcome,
       requestId: request.id,

@@ -7,6 +7,7 @@ import type { FileRecord } from '../records/packages.js'
 import type { TokenRecord, UserRecord } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { stalenessBound } from '../snapshots/snapshot.js'
+import { FORMER_PUBLISH_NAMES, withFormerSchemas } from './former-names.js'
 import { pageOf } from './page.js'
 import { ruleFields, rulesJson } from './rules.js'
 
@@ -176,7 +177,9 @@ export const uploadShape = z.object({ id: z.string(), offset: z.number(), size: 
 export const publishedShape = z
   .object({
     published: z.array(z.object({ package: z.string(), version: z.string() })),
-    held: z.string().optional().meta({ description: 'Why nobody can download it until it is released' }),
+    ...withFormerSchemas(FORMER_PUBLISH_NAMES, {
+      quarantine_reason: z.string().optional().meta({ description: 'Why nobody can download it until it is approved' }),
+    }),
     companions: z
       .object({ prefix: z.string(), fields: z.record(z.string(), z.string()) })
       .nullable()

@@ -8,7 +8,7 @@
  */
 import { RegistryError } from '../errors.js'
 import type { Digest } from '../records/files.js'
-import type { VersionKey, VersionReview } from '../records/packages.js'
+import type { ReviewReason, VersionKey, VersionReview } from '../records/packages.js'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../records/repositories.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from './reason.js'
 
@@ -16,6 +16,10 @@ import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } fr
 export const REVIEW_DIGEST = '68656c6420666f7220726576696577'.padEnd(64, '0') as Digest
 
 const REVIEW_RULE: BlockRule = { digest: REVIEW_DIGEST, reason: 'it is held for review, or was rejected' }
+
+/** Reviews store these two sentences and are searched for them, so the stored wording stays. `wordingOf` has the one that people read. */
+export const AWAITS_APPROVAL: ReviewReason = { reason: 'every new version waits until it is released' }
+export const NEEDS_QUARANTINED: ReviewReason = { reason: 'it needs a version that is held' }
 
 export const NO_RULES: RepositoryRules = {
   cooldownDays: 0,
@@ -55,11 +59,16 @@ export function reviewReasons(key: string): ReasonSource {
 export function reviewRefusal(key: string, shown: VersionKey, review: VersionReview): VersionRefusal {
   return review.state === 'rejected'
     ? { rule: 'rejected', reason: `${labelOf(shown)} was rejected in ${key}: ${reasonsOf(review)}` }
-    : { rule: 'held', reason: `${labelOf(shown)} is held for review in ${key}: ${reasonsOf(review)}` }
+    : { rule: 'held', reason: `${labelOf(shown)} is quarantined in ${key}: ${reasonsOf(review)}` }
 }
 
 export function reasonsOf({ reasons }: Pick<VersionReview, 'reasons'>): string {
-  return reasons.map(({ validator, reason }) => (validator ? `${validator}: ${reason}` : reason)).join('; ')
+  return reasons.map(({ validator, reason }) => (validator ? `${validator}: ${reason}` : wordingOf(reason))).join('; ')
+}
+
+export function wordingOf(stored: string): string {
+  if (stored === AWAITS_APPROVAL.reason) return 'every new version waits until it is approved'
+  return stored === NEEDS_QUARANTINED.reason ? 'it needs a version that is quarantined' : stored
 }
 
 export function isReviewRefusal(error: unknown): error is RegistryError {

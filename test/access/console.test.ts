@@ -79,9 +79,9 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   },
   '/browse/{repository}/rules': {
     shows: 'sees a repository',
-    does: all('administers a repository', 'create unblock allow cooldown hold merging names'),
+    does: all('administers a repository', 'create unblock allow minimum-age quarantine merging names'),
   },
-  '/browse/{repository}/review': { shows: 'audits a repository', does: { decide: 'administers a repository' } },
+  '/browse/{repository}/quarantine': { shows: 'audits a repository', does: { decide: 'administers a repository' } },
   '/browse/{repository}/withheld': {
     shows: 'audits a repository',
     does: { allow: 'administers a repository' },

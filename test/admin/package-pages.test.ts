@@ -212,14 +212,11 @@ describe('the history of a package', () => {
     assert.match(page, /1\.0\.0<\/a><\/s> <span class="tag bad">yanked<\/span> <small>Clients no longer choose/)
   })
 
-  it('tells that a version was held for review', async () => {
+  it('tells that a version was quarantined', async () => {
     await create('reviewed', 'npm')
     await fleet.api('PATCH', `${API}/reviewed`, { hold_new_versions: true })
     await publish('reviewed', 'leaf', '1.0.0')
-    assert.match(
-      (await historyOf('reviewed', 'leaf')).join('\n'),
-      /^admin sent 1\.0\.0, which was held for review[^\n]*$/,
-    )
+    assert.match((await historyOf('reviewed', 'leaf')).join('\n'), /^admin sent 1\.0\.0, which was quarantined[^\n]*$/)
   })
 
   it('is reduced to the publishes at a node, which says so', async () => {

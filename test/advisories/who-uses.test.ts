@@ -320,8 +320,8 @@ describe('who uses a version', () => {
 
     it('the block of a digest that no repository holds says that platforms stay available', async () => {
       const unseen = `sha256:${'7'.repeat(64)}`
-      assert.match(await change(`multi@${unseen}`, '--block', 'Bad'), new RegExp(`No repository holds ${unseen}`))
-      assert.doesNotMatch(await change(`multi@${digests.v1}`, '--block', 'Bad'), /No repository holds/)
+      assert.match(await change(`multi@${unseen}`, '--block', 'Bad'), new RegExp(`No repository stores ${unseen}`))
+      assert.doesNotMatch(await change(`multi@${digests.v1}`, '--block', 'Bad'), /No repository stores/)
     })
 
     it('the page and the command for a tag mention a block of the whole name', async () => {
@@ -338,8 +338,8 @@ describe('who uses a version', () => {
       await change('multi:v1', '--block', 'Bad')
       await change(`multi:v2@${digests.v2}`, '--block', 'Bad')
       assert.deepEqual((await change('multi:v2', '--unblock')).trim().split('\n').slice(1), [
-        `Released ${digests.v2}`,
-        `Released ${digests.second}`,
+        `Unblocked ${digests.v2}`,
+        `Unblocked ${digests.second}`,
         `Another block still refuses ${digests.shared}`,
       ])
       await change(`multi@${digests.shared}`, '--unblock')

@@ -10,7 +10,7 @@ import { installing, pluginSource } from '../support/plugin.js'
 type CallApi = (method: string, path: string, body?: unknown) => Promise<unknown>
 
 /** Names of the forms that show what is saved. Other forms create something, or do something to it. */
-const EDITING = ['edit', 'system', 'describe', 'change', 'save', 'cooldown', 'names', 'keys']
+const EDITING = ['edit', 'system', 'describe', 'change', 'save', 'minimum-age', 'names', 'keys']
 
 const PLUGIN = pluginSource(
   {

@@ -63,10 +63,10 @@ describe('the pace of messages', () => {
 it('a held version is named first among thousands of published ones', () => {
   const published = Array.from({ length: 3000 }, (_, i) => event('version.published', { package: `pad-${i % 1000}` }))
   const { title, lines } = messageOf(...published, event('version.held'))
-  assert.equal(title, '1 version held, 3,000 versions published in npm-local')
+  assert.equal(title, '1 version quarantined, 3,000 versions published in npm-local')
   const shown = lines(String)
   assert.deepEqual(shown[0], {
-    text: 'left 1.0.0 is held in npm-local: unsigned',
+    text: 'left 1.0.0 is quarantined in npm-local: unsigned',
     page: '/browse/npm-local/why/left?version=1.0.0',
   })
   assert.deepEqual([shown.length, shown.at(-1)?.text], [8, '… and 2,982 more versions published'])

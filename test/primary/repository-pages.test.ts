@@ -193,10 +193,13 @@ describe('the pages about repositories', () => {
     }
   })
 
-  it('the waiting time and the reserved names are told in a sentence while somebody types', async () => {
+  it('the minimum age and the reserved names are told in a sentence while somebody types', async () => {
     const effect = async (fields: Record<string, string>) =>
       (await admin.post('/browse/away/rules?effect=yes', fields)).text
-    assert.match(await effect({ do: 'cooldown', days: '3', exceptions: 'a\nb' }), /wait 3 days .*except for a and b\.$/)
+    assert.match(
+      await effect({ do: 'minimum-age', days: '3', exceptions: 'a\nb' }),
+      /wait 3 days .*except for a and b\.$/,
+    )
     assert.equal(await effect({ do: 'names', reserved: '@acme/*' }), 'Other registries are never asked for @acme/*.')
   })
 

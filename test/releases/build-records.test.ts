@@ -127,9 +127,9 @@ describe('build records', () => {
     const npm = (key: string, ...words: string[]) =>
       run(pipeline(7), '--repository', key, '--', 'npm', '--silent', '--otp=hunter2', ...words)
     const installed = await npm('all', 'install', '--no-audit', '--prefix', folder)
-    assert.match(installed.err, /Recorded in build 1: 1 taken in, 0 given out\n$/)
+    assert.match(installed.err, /Recorded in build 1: 1 input, 0 outputs\n$/)
     const published = await npm('own', 'publish', folder)
-    assert.match(published.err, /Recorded in build 1: 0 taken in, 1 given out\n$/)
+    assert.match(published.err, /Recorded in build 1: 0 inputs, 1 output\n$/)
     assert.equal((await run(pipeline(7), 'sh', '-c', 'exit 3')).code, 3)
 
     const build = await newest()
@@ -156,7 +156,7 @@ describe('build records', () => {
     const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     assert.match((await session.get('/browse/own/package/web')).text, /Built by.*\/admin\/builds\/1">shop\/web #7/)
     assert.match((await session.get('/browse/cache/package/left')).text, /Used by builds.*\/admin\/builds\/1"/)
-    assert.match((await session.get('/admin/builds/1')).text, /Gave out.*package\/web.*Took in.*package\/left/s)
+    assert.match((await session.get('/admin/builds/1')).text, /Outputs.*package\/web.*Inputs.*package\/left/s)
     assert.match((await session.get('/admin/builds?commit=0123')).text, /shop\/web #7.*failed/)
     assert.match((await command(tokens.ci, ['build', 'list'])).out, /^1 +shop\/web +7 +0123456789ab +ci .* 3 +web@1/m)
     assert.match((await command(tokens.ci, ['build', 'show', '1'])).out, /^web@1\.0\.0 +own .*^left@1\.0\.0 +cache /ms)
@@ -168,7 +168,7 @@ describe('build records', () => {
     assert.doesNotMatch((await command(tokens.admin, ['who-uses', 'left@2.0.0'])).out, /BUILD/)
     assert.doesNotMatch((await command(tokens.eve, ['who-uses', 'left@1.0.0'])).out, /BUILD/)
     const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
-    assert.match((await session.get('/admin/who-uses?q=left')).text, /Builds that took it in.*shop\/web #7/s)
+    assert.match((await session.get('/admin/who-uses?q=left')).text, /Builds that used it.*shop\/web #7/s)
   })
 
   it('shows a build to those who see one of its outputs, and of its inputs only what they may see', async () => {
@@ -227,7 +227,7 @@ describe('build records', () => {
     assert.equal((await builds()).length, count)
 
     const named = ['--output', 'own/plain@1.0.0', '--output', 'images/app:v1', '--lock-file', 'all:package-lock.json']
-    assert.match((await record(tokens.ci, ...named)).out, /1 taken in, 2 given out\n$/)
+    assert.match((await record(tokens.ci, ...named)).out, /1 input, 2 outputs\n$/)
     const { inputs, files } = await newest()
     assert.deepEqual(labels(inputs), ['cache left@1.0.0'])
     assert.deepEqual(labels(files), ['own plain@1.0.0', `images app@sha256:${sha256(JSON.stringify(image))}`])

@@ -157,7 +157,7 @@ describe('a promotion that is refused', () => {
       ['npm-r2', { quota_bytes: 10 }, { quota_bytes: null }, /quota of 10 /],
       ['npm-r2', { blocked: [{ name: 'web', reason: 'Not here' }] }, { blocked: [] }, /Not here/],
       ['npm-r1', { blocked: [{ name: 'web', reason: 'It is broken' }] }, { blocked: [] }, /It is broken/],
-      ['npm-r2', { hold_new_versions: true }, { hold_new_versions: false }, /npm-r2 holds every new version/],
+      ['npm-r2', { hold_new_versions: true }, { hold_new_versions: false }, /npm-r2 quarantines every new version/],
     ] as const) {
       await configure(key, settings)
       await refusedFor(reason)
@@ -303,7 +303,7 @@ describe('conditions', () => {
     await staged.fleet.api('PUT', '/api/v1/repositories/oci-e2/signature-policy', { signers })
     assert.match(
       await admin.refused('release promote signed'),
-      /1 of 1 versions lack verified provenance.*would be held in oci-e2/,
+      /1 of 1 versions lack verified provenance.*would be quarantined in oci-e2/,
     )
 
     const critical = {

@@ -359,7 +359,7 @@ describe('bills of materials', () => {
     for (let i = 0; i < 2; i++) {
       const { code, out } = await run('get', 'images', 'shop', 'damaged', '--format', 'spdx')
       assert.equal(code, 1)
-      assert.match(out, /libcrypto3[\s\S]*This bill is incomplete\.\\nThe layer sha256:\w+ was not read to its end/)
+      assert.match(out, /libcrypto3[\s\S]*This SBOM is incomplete\.\\nThe layer sha256:\w+ was not read to its end/)
     }
   })
 

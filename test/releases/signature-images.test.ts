@@ -125,7 +125,7 @@ describe('signatures of images as policy', () => {
     it('an image is held until it is signed with the trusted key, also through a node', async () => {
       const [node] = signed.fleet.nodeUrls
       const { digest, size } = await push('keyed/app', 'first', 'latest')
-      assert.match(await pull('keyed/app', 'latest'), /^403 .*held.*It has no signature; sign it by its digest/)
+      assert.match(await pull('keyed/app', 'latest'), /^403 .*quarantined.*It has no signature; sign it by its digest/)
       assert.match(await signed.send('GET', `keyed/v2/app/blobs/${digestOf(Buffer.from('first'))}`), /^403/)
       await sign('sign', 'keyed/app:latest', KEYED.replace('cosign.key', 'other.key'))
       assert.match(await pull('keyed/app', digest), /^403 .*not made with a trusted key/)
@@ -169,7 +169,7 @@ describe('signatures of images as policy', () => {
       const { digest } = await push('open/app', 'unsigned', 'one')
       assert.equal(await pull('mirror/keyed/app', 'latest'), '200')
       assert.equal(await pull('mirror/keyed/app', manifests[0].digest), '200')
-      assert.match(await pull('mirror/open/app', 'one'), /^403 .*held.*has no signature/)
+      assert.match(await pull('mirror/open/app', 'one'), /^403 .*quarantined.*has no signature/)
       await sign('sign', `open/app@${digest}`, KEYED)
       await signed.staged.admin.run('signatures verify mirror')
       assert.equal(await pull('mirror/open/app', 'one'), '200')
@@ -310,7 +310,7 @@ describe('signatures of images as policy', () => {
         await push('notary/tool', 'with a subject', undefined, { subject: image }),
         await push('notary/tool', 'under the tag of a signature', `${image.digest.replace(':', '-')}.sig`),
       ]
-      for (const { digest } of disguised) assert.match(await pull('notary/tool', digest), /^403 .*held/)
+      for (const { digest } of disguised) assert.match(await pull('notary/tool', digest), /^403 .*quarantined/)
     })
 
     it('the verdict follows when a signature is deleted', async () => {

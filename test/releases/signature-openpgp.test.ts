@@ -46,9 +46,12 @@ describe('OpenPGP keys as policy', missing(GPG), () => {
   it('a Maven version is held until each of its files has a good signature', async () => {
     await signed.create('jars', 'maven', policy)
     const put = (path: string, body: string | Buffer) => signed.send('PUT', `jars/${path}`, body)
-    assert.match(await put(POM, PROJECT), /^201 .*held.*lib-1.0.pom has no signature; deploy its .asc file/)
-    assert.match(await put(JAR, 'classes'), /^201 .*held/)
-    assert.match(await put(`${POM}.asc`, await detached('bob', PROJECT)), /^201 .*held.*lib-1.0.jar has no signature/)
+    assert.match(await put(POM, PROJECT), /^201 .*quarantined.*lib-1.0.pom has no signature; deploy its .asc file/)
+    assert.match(await put(JAR, 'classes'), /^201 .*quarantined/)
+    assert.match(
+      await put(`${POM}.asc`, await detached('bob', PROJECT)),
+      /^201 .*quarantined.*lib-1.0.jar has no signature/,
+    )
     for (const [signature, sentence] of [
       [await detached('eve', 'classes'), /The key [0-9A-F]{16} is not trusted/],
       [await detached('ann', 'other classes'), /about other bytes/],
@@ -82,7 +85,7 @@ describe('OpenPGP keys as policy', missing(GPG), () => {
       await signed.settled(key)
     }
     assert.equal(await signed.pull(`plain/${POM}`), '200')
-    assert.match(await signed.pull(`reviewed/${POM}`), /^403 .*every new version waits until it is released\. See/)
+    assert.match(await signed.pull(`reviewed/${POM}`), /^403 .*every new version waits until it is approved\. See/)
   })
 
   it("a remote Maven repository verifies each file with the upstream's signature", async () => {
@@ -187,7 +190,7 @@ describe('OpenPGP keys as policy', missing(GPG), () => {
     await signed.create('charts', 'helm', policy)
     assert.match(await post(await packaged('eve', '1.0.0')), /^403 .*is not trusted/)
     const late = await packaged('ann', '1.0.0')
-    assert.match(await post({ chart: late.chart }), /^201 .*held.*helm package --sign/)
+    assert.match(await post({ chart: late.chart }), /^201 .*quarantined.*helm package --sign/)
     assert.match(await signed.pull('charts/charts/app-1.0.0.tgz'), /^403/)
     assert.match(await signed.send('POST', 'charts/api/prov', late.prov), /^201 \{/)
     assert.equal(await signed.pull('charts/charts/app-1.0.0.tgz'), '200')

@@ -286,12 +286,12 @@ describe('snapshots in a fleet', () => {
     assert.deepEqual([upstream.count('/far/reed'), upstream.count('/far/rush')], [listings, 0])
   })
 
-  it('a file that arrives after the snapshot is held for review where its source would have held it', async () => {
+  it('a file that arrives after the snapshot is quarantined where its source would have held it', async () => {
     await remote('wary', 'npm', { hold_new_versions: true })
     offer('wary', 'sedge', { '1.0.0': 30 })
     await ask('wary/sedge')
     await take('wary', 'wary-then')
-    assert.match(await ask('wary-then/sedge/-/sedge-1.0.0.tgz'), /^403 .*held for review in wary-then/)
+    assert.match(await ask('wary-then/sedge/-/sedge-1.0.0.tgz'), /^403 .*quarantined in wary-then/)
     assert.equal((await run('held', 'release', 'wary-then', 'sedge@1.0.0')).code, 0)
     assert.equal(await ask('wary-then/sedge/-/sedge-1.0.0.tgz'), '200 1.0.0')
   })

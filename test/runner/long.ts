@@ -18,7 +18,7 @@ const LONG = [
   'formats/matrix.',
   'fuzz/readers.',
   'fuzz/requests.',
-  'held.',
+  'quarantine.',
   'history.',
   'import/',
   'matrix.',

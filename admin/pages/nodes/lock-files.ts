@@ -60,7 +60,7 @@ ${table(['Lock file', 'Ready', 'Checked'], rows, 'No lock file has been checked 
       const { id } = surveyShape.parse(await rest.send('POST', api`/repositories/${key}/lock-surveys`, lock, query))
       if (name !== undefined)
         await rest.send('POST', api`/repositories/${key}/lock-files`, lock, { name, file: query.file })
-      return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'Asked what is held of this lock file.' }
+      return { redirect: adminPath`/nodes/lock-files/${id}`, notice: 'Asked what is stored of this lock file.' }
     },
   },
   maxFormBytes: 12 * 1024 * 1024,
@@ -135,7 +135,7 @@ function placeTable({ versions, places, is_fetching }: Survey, { administers }: 
     return row(
       html`${one.id === 'primary' ? 'Primary' : html`<a href="${adminPath`/nodes/${one.id}`}">${one.name}</a>`}${one.site !== null && html` <small>${one.site}</small>`}`,
       html`<span class="state ${look}">${is_fetching && one.state === 'working' ? 'fetching' : words}</span>${one.problem !== null && html` <small>${one.problem}</small>`}`,
-      html`<meter min="0" max="${versions}" value="${one.held}" aria-label="Held"></meter> ${one.held} of ${versions} (${share}\u00a0%)`,
+      html`<meter min="0" max="${versions}" value="${one.held}" aria-label="Stored"></meter> ${one.held} of ${versions} (${share}\u00a0%)`,
       one.fetched_bytes === 0 ? '—' : bytes(one.fetched_bytes),
       administers &&
         one.state === 'complete' &&

@@ -49,7 +49,7 @@ const repositories: AdminPage = {
       title: 'Storage',
       content: html`<section class="card disk"><p class="value">${bytes(free)} free of ${bytes(total)}</p>
 <meter max="${total}" value="${total - free}" low="${0.8 * total}" high="${0.95 * total}" optimum="0" aria-label="Used part of the disk"></meter>
-<p class="note">${diskWords(disk, nowMs)} The database, backups and other programs may use the same disk.${store !== null && html` With removed files that can still be restored, Cairn held ${bytes(store.bytes)} at the last <a href="${adminPath`/jobs/schedules/garbage`}">garbage collection</a>, ${ago(store.at, nowMs)}.`}</p></section>
+<p class="note">${diskWords(disk, nowMs)} The database, backups and other programs may use the same disk.${store !== null && html` With removed files that can still be restored, Cairn stored ${bytes(store.bytes)} at the last <a href="${adminPath`/jobs/schedules/garbage`}">garbage collection</a>, ${ago(store.at, nowMs)}.`}</p></section>
 ${orderLinks(path, ORDERS, order)}
 ${table(['Repository', ...columns], rows, 'These repositories are empty.')}${pager(path, { order }, found, after)}`,
     }

@@ -50,7 +50,7 @@ const list: AdminPage = {
       row(buildLink(build), result(build), outputLinks(build), shortCommit(build), ago(build.started_at, nowMs)),
     )
     const empty = html`No build was found. <code>cairn run</code> and <code>cairn build record</code> record them, and so does a publish from CI without secrets.`
-    const builds = table(['Build', 'Result', 'Gave out', 'Commit', 'Started'], rows, empty)
+    const builds = table(['Build', 'Result', 'Outputs', 'Commit', 'Started'], rows, empty)
     return { title: 'Builds', content: html`${form}${listing(builds, pager(PATH, filter, page, after))}` }
   },
 }
@@ -153,7 +153,7 @@ async function outputsOf({ rest, params, query, path }: PageContext): Promise<Ht
   const page = await rest.get(api`/builds/${params.name ?? ''}/outputs`, buildOutputList, { limit: SHOWN, after })
   const rows = page.items.map((file) => row(...fileCells(file), file.is_verified ? 'at the publish' : 'afterwards'))
   const more = page.next !== null && html`<p><a href="${path}?${queryOf({ outputs: page.next })}">More outputs</a></p>`
-  return html`<section><h2>Gave out</h2>${table(['Output', 'Repository', 'File', 'SHA-256', 'Linked'], rows, 'Nothing that you may see.')}${more}</section>`
+  return html`<section><h2>Outputs</h2>${table(['Output', 'Repository', 'File', 'SHA-256', 'Linked'], rows, 'Nothing that you may see.')}${more}</section>`
 }
 
 async function inputsOf({ rest, params, query, path }: PageContext): Promise<Html> {
@@ -161,7 +161,7 @@ async function inputsOf({ rest, params, query, path }: PageContext): Promise<Htm
   const asked = { limit: SHOWN, after: after ?? undefined }
   const page = await rest.get(api`/builds/${params.name ?? ''}/inputs`, buildInputList, asked)
   const rows = page.items.map((file) => row(...fileCells(file)))
-  return html`<section><h2>Took in</h2>${table(['Input', 'Repository', 'File', 'SHA-256'], rows, 'Nothing that you may see.')}${pager(path, {}, page, after)}</section>`
+  return html`<section><h2>Inputs</h2>${table(['Input', 'Repository', 'File', 'SHA-256'], rows, 'Nothing that you may see.')}${pager(path, {}, page, after)}</section>`
 }
 
 function fileCells(file: z.output<typeof buildInputShape>): [Content, ...Content[]] {

@@ -34,7 +34,7 @@ export const sbomPages: readonly AdminPage[] = [
 ]
 
 export function repositorySboms({ hasAccounts }: PageContext, key: string): Content {
-  return hasAccounts && html`<p class="note">Bill of materials: ${generated(address.repository(key), {})}</p>`
+  return hasAccounts && html`<p class="note">SBOM: ${generated(address.repository(key), {})}</p>`
 }
 
 export function releaseSboms(name: string): Html {
@@ -60,7 +60,7 @@ export async function versionSboms({ rest, hasAccounts }: PageContext, version: 
     return links.length === 0 ? [] : [[label, links]]
   })
   const own = properties(['Made by Cairn', generated(page, asked)], ...ofPlatforms.slice(0, MOST_SHOWN), ...uploaded)
-  return html`<section><h2>Bills of materials</h2>${own}</section>`
+  return html`<section><h2>SBOMs</h2>${own}</section>`
 }
 
 /** `page`: the address of the repository or the release. */

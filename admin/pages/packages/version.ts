@@ -29,10 +29,10 @@ export function isImage({ id, facts, parts }: PackageVersion): boolean {
 
 const REFUSED = {
   blocked: 'blocked',
-  cooldown: 'waiting',
+  cooldown: 'too new',
   reserved: 'reserved',
   withdrawn: 'withdrawn',
-  held: 'held for review',
+  held: 'quarantined',
   rejected: 'rejected',
   malware: 'malware',
   vulnerable: 'vulnerable',

@@ -51,9 +51,9 @@ async function change(
 ): Promise<FormResult> {
   const asked = { q: form.get('q') ?? '', format: of || undefined }
   const reply = blockedShape.parse(await rest.send('POST', api`/who-uses/${verb}`, { ...asked, ...more }))
-  const { repositories, blocked_images: blocked = [], released_images: released } = reply
-  const images = released
-    ? imagesAfterUnblock(released, blocked)
+  const { repositories, blocked_images: blocked = [], unblocked_images: unblocked } = reply
+  const images = unblocked
+    ? imagesAfterUnblock(unblocked, blocked)
     : blocked.length > 0 && ` The block covers ${digestsInWords(blocked)}.`
   const where =
     repositories.length > 3 ? count(repositories.length, 'repository', 'repositories') : inWords(repositories)
@@ -91,11 +91,11 @@ function answer(q: string, uses: Uses, context: PageContext): Content {
     context.administers && blocking(q, uses, context),
     projects.length > 0 &&
       html`<p>Projects: ${projects.map((key, i) => html`${i > 0 && ', '}<a href="${adminPath`/projects/${key}`}">${key}</a>`)}</p>`,
-    section('In the repositories', heldTable(uses, context)),
+    section('In the repositories', storedTable(uses, context)),
     images.length > 0 && section('Images that contain it', imageTable(uses)),
     dependents.length > 0 && section('Packages that need it', dependentTable(uses)),
     indirect.length > 0 && section('Packages that need it through others', indirectTable(uses)),
-    builds.length > 0 && section('Builds that took it in', buildTable(uses, context)),
+    builds.length > 0 && section('Builds that used it', buildTable(uses, context)),
     lockFiles.length > 0 && section('Lock files that name it', lockFileTable(uses, context)),
     context.audits && section('Who downloaded it', downloaderTable(uses, context)),
   ]
@@ -174,7 +174,7 @@ function versionLink({ repository, package: name, version, is_certain }: Version
   return html`<a href="${address.package(repository, name, version)}">${name}</a> ${text}${!is_certain && html` <small>perhaps</small>`}`
 }
 
-function heldTable({ held }: Uses, { nowMs }: PageContext): Content {
+function storedTable({ held }: Uses, { nowMs }: PageContext): Content {
   const rows = held.map((one) =>
     row(
       versionLink(one),
@@ -219,10 +219,10 @@ function indirectTable({ indirect_dependents: dependents }: Uses): Content {
 
 function buildTable({ builds }: Uses, { nowMs }: PageContext): Content {
   const rows = builds.map((one) => {
-    const took = one.took.map((input, i) => html`${i > 0 && ', '}${versionLink(input)}`)
-    return row(buildLink(one), took, outputLinks(one), ago(one.started_at, nowMs))
+    const inputs = one.inputs.map((input, i) => html`${i > 0 && ', '}${versionLink(input)}`)
+    return row(buildLink(one), inputs, outputLinks(one), ago(one.started_at, nowMs))
   })
-  return table(['Build', 'Took in', 'Gave out', 'Started'], rows, '')
+  return table(['Build', 'Inputs', 'Outputs', 'Started'], rows, '')
 }
 
 function lockFileTable({ lock_files: files }: Uses, { nowMs }: PageContext): Content {

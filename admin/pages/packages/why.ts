@@ -20,9 +20,9 @@ const RULES: Record<string, string> = {
   access: 'rights',
   reserved: 'a reserved name',
   blocked: 'a rule of the repository',
-  cooldown: 'a waiting time for new versions',
+  cooldown: 'a minimum age for new versions',
   withdrawn: 'the upstream',
-  held: 'a review that is still open',
+  held: 'the quarantine',
   rejected: 'a review',
   malware: 'an advisory about malware',
   vulnerable: 'an advisory about a vulnerability',
@@ -31,8 +31,8 @@ const RULES: Record<string, string> = {
 /** The tab of the repository where a decision can be changed. Default: that of the rules. */
 const CHANGED_AT: Record<string, [tab: string, text: string]> = {
   access: ['access', 'See who has access'],
-  held: ['review', 'Review it'],
-  rejected: ['review?state=rejected', 'See what was rejected'],
+  held: ['quarantine', 'Review it'],
+  rejected: ['quarantine?state=rejected', 'See what was rejected'],
 }
 
 export const whyPages: readonly AdminPage[] = [

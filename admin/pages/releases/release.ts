@@ -40,7 +40,7 @@ const one: AdminPage = {
     )
     return {
       title: `Release ${release.name}`,
-      content: html`${properties(['Stages', release.stages.join(' → ')], ['Contents', `${count(release.version_count, 'version')}, ${bytes(release.bytes)}`], ['Bill of materials', releaseSboms(release.name)])}
+      content: html`${properties(['Stages', release.stages.join(' → ')], ['Contents', `${count(release.version_count, 'version')}, ${bytes(release.bytes)}`], ['SBOM', releaseSboms(release.name)])}
 ${release.next.map((next) => nextSection(next, context))}
 <section><h2>Contents</h2>${contents(release, context)}</section>
 <section><h2>History</h2>${table(['What', 'Who', 'When'], history, '')}${rollbacks}</section>`,

@@ -83,9 +83,9 @@ export async function unblock({ rest, params, of }: FormSubmission): Promise<For
 }
 
 /** The sentences that follow the notice of a lifted block. They are empty unless the block was about images. */
-export function imagesAfterUnblock(released: readonly string[], kept: readonly string[]): string {
+export function imagesAfterUnblock(unblocked: readonly string[], kept: readonly string[]): string {
   return [
-    released.length > 0 ? ` Released ${digestsInWords(released)}.` : '',
+    unblocked.length > 0 ? ` Unblocked ${digestsInWords(unblocked)}.` : '',
     kept.length > 0 ? ` Other blocks still refuse ${digestsInWords(kept)}.` : '',
   ].join('')
 }

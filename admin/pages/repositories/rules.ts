@@ -1,4 +1,4 @@
-/** Package rules of a repository: blocks, the waiting time, reserved names, reviews, and the versions that they withhold at the moment. */
+/** Package rules of a repository: blocks, the minimum age, reserved names, quarantine, and the versions that they withhold at the moment. */
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -27,29 +27,29 @@ const rules: AdminPage = {
       title,
       ...(administers && { create: { text: 'Block a version', form: blockForm(known.key, context) } }),
       content: html`<section><h2>Blocks</h2>${blockList(known.blocked, context)}</section>
-${known.repo_type !== 'local' && [waitingSection(known, context), nameSection(known, context)]}
+${known.repo_type !== 'local' && [minimumAgeSection(known, context), nameSection(known, context)]}
 ${known.repo_type === 'virtual' && mergingSection(known, context)}
-${known.repo_type !== 'virtual' && [holdingSection(known, context), signatureSection(known)]}
+${known.repo_type !== 'virtual' && [quarantineSection(known, context), signatureSection(known)]}
 ${await withheldSection(known.key, context)}
 <p>${tellMeWhen(context, { repository: known.key, about: 'rules' })}</p>`,
     }
   },
   effects: {
     create: blockEffect,
-    cooldown: (form) => waitingInWords(daysOf(form), linesOf(form, 'exceptions')),
+    'minimum-age': (form) => minimumAgeInWords(daysOf(form), linesOf(form, 'exceptions')),
     names: (form) => namesInWords(linesOf(form, 'reserved'), linesOf(form, 'merged')),
   },
   handlers: {
     create: block,
     unblock,
     allow: (submission) => allowNow(submission, 'rules'),
-    cooldown: (submission) => {
+    'minimum-age': (submission) => {
       const { form } = submission
-      const body = { cooldown_days: daysOf(form), cooldown_exceptions: linesOf(form, 'exceptions') }
-      return change(submission, 'the waiting time', body)
+      const body = { minimum_age_days: daysOf(form), minimum_age_exceptions: linesOf(form, 'exceptions') }
+      return change(submission, 'the minimum age', body)
     },
-    hold: (submission) =>
-      change(submission, 'the review of new versions', { hold_new_versions: submission.form.has('on') }),
+    quarantine: (submission) =>
+      change(submission, 'the quarantine of new versions', { quarantine_new_versions: submission.form.has('on') }),
     merging: (submission) =>
       change(submission, 'the merging of remote members', { merge_remote_members: submission.form.has('on') }),
     names: (submission) => {
@@ -75,16 +75,16 @@ function daysOf(form: URLSearchParams): number {
   return Number(filledValue(form, 'days') ?? 0)
 }
 
-function waitingInWords(days: number, exceptions: readonly string[]): string {
+function minimumAgeInWords(days: number, exceptions: readonly string[]): string {
   if (!(days > 0)) return 'New versions from other registries can be used at once.'
   const except = exceptions.length > 0 ? `, except for ${inWords(exceptions)}` : ''
   return `New versions from other registries wait ${count(days, 'day')} before anybody gets them${except}.`
 }
 
-function waitingSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
-  const { cooldown_days: days, cooldown_exceptions: exceptions = [] } = known
+function minimumAgeSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
+  const { minimum_age_days: days, minimum_age_exceptions: exceptions = [] } = known
   const form = () =>
-    forms.form('cooldown', { button: 'Save the waiting time' }, (fields) => [
+    forms.form('minimum-age', { button: 'Save the minimum age' }, (fields) => [
       fields.text('days', 'Days to wait', {
         type: 'number',
         value: String(days ?? 0),
@@ -98,8 +98,8 @@ function waitingSection(known: RepositoryJson, { administers, forms }: PageConte
         }),
       ),
     ])
-  return html`<section><h2>Waiting time</h2><p>${waitingInWords(days ?? 0, exceptions)}</p>
-${administers && closed('Change the waiting time', form(), forms.wasRefused('cooldown'))}</section>`
+  return html`<section><h2>Minimum age</h2><p>${minimumAgeInWords(days ?? 0, exceptions)}</p>
+${administers && closed('Change the minimum age', form(), forms.wasRefused('minimum-age'))}</section>`
 }
 
 function namesInWords(reserved: readonly string[], merged: readonly string[]): string {
@@ -139,12 +139,12 @@ function mergingSection(known: RepositoryJson, { administers, forms }: PageConte
 ${administers && forms.form('merging', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
 }
 
-function holdingSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
-  const isOn = known.hold_new_versions === true
-  const button = isOn ? 'Stop holding new versions' : 'Hold every new version'
-  return html`<section><h2>Review</h2>
-<p>${isOn ? 'Nobody can download a new version until an administrator of this repository releases it.' : 'New versions need no review.'} <a href="${address.repository(known.key)}/review">Held and rejected versions</a></p>
-${administers && forms.form('hold', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
+function quarantineSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
+  const isOn = known.quarantine_new_versions === true
+  const button = isOn ? 'Stop quarantining new versions' : 'Quarantine every new version'
+  return html`<section><h2>Quarantine</h2>
+<p>${isOn ? 'Nobody can download a new version until an administrator of this repository approves it.' : 'New versions need no review.'} <a href="${address.repository(known.key)}/quarantine">Quarantined and rejected versions</a></p>
+${administers && forms.form('quarantine', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
 }
 
 function signatureSection({ key }: RepositoryJson): Content {

@@ -59,7 +59,7 @@ export function policySection(
 ${lacksRoot && html`<p class="notice">No keyless signature can be verified until an administrator of the registry pins a trust root, under Settings.</p>`}
 <p>${mode === 'enforce' ? `New versions need ${wanted} from one of these signers${except}.` : `Every version gets in. Cairn only reports whether it has ${wanted} from one of these signers${except}.`}</p>
 ${sentences(listed, '')}
-${configures(key) && [closed('Change the policy', form(), forms.wasRefused('mode')), forms.form('off', { button: 'Remove the policy', danger: 'Remove the policy, and release what it holds' })]}</section>`
+${configures(key) && [closed('Change the policy', form(), forms.wasRefused('mode')), forms.form('off', { button: 'Remove the policy', danger: 'Remove the policy, and approve what it has quarantined' })]}</section>`
 }
 
 export function signerForm(key: string, { policy, schemes }: SignatureSettings, { forms }: PageContext): Html {
@@ -122,7 +122,7 @@ function existing(policy: Policy | null): Policy {
 function modeField(fields: FieldBuilder, mode: Policy['mode']): Html {
   const choices = [
     ['report', 'Only report', 'See what the policy says first. Every version gets in'],
-    ['enforce', 'Enforce', 'New versions are refused, or held until their signature arrives'],
+    ['enforce', 'Enforce', 'New versions are refused, or quarantined until their signature arrives'],
   ] as const
   return fields.radios('mode', 'Versions without a good signature', choices, mode)
 }

@@ -7,7 +7,7 @@ export type RepositoryTab =
   | 'files'
   | 'connect'
   | 'upload'
-  | 'review'
+  | 'quarantine'
   | 'removed'
   | 'upstream'
   | 'rules'
@@ -30,8 +30,8 @@ export interface RepositoryStanding {
   removes: boolean
   /** May see or change how the repository works. */
   configures: boolean
-  /** It holds every new version, or has versions that wait for a reviewer. */
-  isReviewing: boolean
+  /** The repository quarantines every new version, or has quarantined versions. */
+  hasQuarantine: boolean
 }
 
 interface Tab {
@@ -51,7 +51,7 @@ const TABS: readonly Tab[] = [
   { name: 'files', text: 'Files', isFor: everybody },
   { name: 'connect', text: 'Connect', isFor: everybody },
   { name: 'upload', text: 'Upload', isFor: ({ publishes }) => publishes },
-  { name: 'review', text: 'Review', isFor: ({ configures, isReviewing }) => configures && isReviewing },
+  { name: 'quarantine', text: 'Quarantine', isFor: ({ configures, hasQuarantine }) => configures && hasQuarantine },
   { name: 'removed', text: 'Removed', isFor: ({ removes }) => removes },
   { name: 'upstream', text: 'Upstream', isFor: (standing) => changing(standing) && standing.type === 'remote' },
   { name: 'rules', text: 'Rules', isFor: configuring },

@@ -180,7 +180,7 @@ ${paused_until !== null && html`<small>asked again at ${moment(paused_until, tru
 ${quota_used_until !== null && html`<small>some requests wait until ${moment(quota_used_until, true)}</small>`}`
 }
 
-function rulesOf({ cooldown_days: days, blocked }: z.output<typeof upstreamShape>): string {
+function rulesOf({ minimum_age_days: days, blocked }: z.output<typeof upstreamShape>): string {
   const words = [days > 0 && `waits ${count(days, 'day')}`, blocked > 0 && `${blocked} blocked`].filter(Boolean)
   return words.join(', ') || 'none'
 }

@@ -36,11 +36,11 @@ export async function withheldSection(key: string, context: PageContext): Promis
 ${found.next !== null && html`<p><a href="${address.repository(key)}/withheld">All withheld versions</a></p>`}</section>`
 }
 
-/** Ends the waiting time of one version. `page`: the one that has the button. */
+/** Excepts one version from the minimum age. `page`: the one that has the button. */
 export async function allowNow({ rest, params, of }: FormSubmission, page: 'rules' | 'withheld'): Promise<FormResult> {
-  const { key, cooldown_exceptions = [] } = await repositoryOf(rest, params)
-  const exceptions = [...new Set([...cooldown_exceptions, of])]
-  await rest.send('PATCH', api`/repositories/${key}`, { cooldown_exceptions: exceptions })
+  const { key, minimum_age_exceptions = [] } = await repositoryOf(rest, params)
+  const exceptions = [...new Set([...minimum_age_exceptions, of])]
+  await rest.send('PATCH', api`/repositories/${key}`, { minimum_age_exceptions: exceptions })
   return { redirect: `${address.repository(key)}/${page}`, notice: `${of} need not wait any longer.` }
 }
 
@@ -52,7 +52,7 @@ function withheldTable(
   const rows = items.map(({ package: name, version, rule, reason, until }) =>
     row(
       html`<a href="${address.why(key, name, version)}">${name} ${nameOf({ version, tags: [] })}</a>`,
-      rule === 'cooldown' ? html`<span class="tag wait">waiting</span>` : html`<span class="tag bad">${rule}</span>`,
+      rule === 'cooldown' ? html`<span class="tag wait">too new</span>` : html`<span class="tag bad">${rule}</span>`,
       reason,
       moment(until),
       administers &&

@@ -10,7 +10,7 @@ type ShownSetting = ShownPlugin['settings'][number]
 
 const WHEN_BROKEN = [
   ['refuse', 'Refuse the version', 'Nothing gets in unchecked'],
-  ['hold', 'Hold it for a review', 'Publishers can go on'],
+  ['hold', 'Quarantine it', 'Publishers can go on'],
   ['pass', 'Let it pass', 'Nodes can also publish on lease, unchecked'],
 ] as const
 

@@ -137,7 +137,7 @@ async function lastTrial({ rest, params, nowMs }: LiveContext): Promise<LivePart
   return {
     isChanging: false,
     content:
-      section(html`<p>${link} saw ${count(versions, 'version')} ${ago(job.ended_at, nowMs)}: ${pass} would pass, ${refuse} would be refused and ${hold} held.${fail > 0 && ` The plugin failed for ${fail}.`}${!is_complete && ' The trial ended early because of that.'}${findings.length < versions - pass && ` The first ${findings.length} are listed.`}</p>
+      section(html`<p>${link} saw ${count(versions, 'version')} ${ago(job.ended_at, nowMs)}: ${pass} would pass, ${refuse} would be refused and ${hold} quarantined.${fail > 0 && ` The plugin failed for ${fail}.`}${!is_complete && ' The trial ended early because of that.'}${findings.length < versions - pass && ` The first ${findings.length} are listed.`}</p>
 ${rows.length > 0 && table(['Version', 'Repository', 'Verdict', 'Reason'], rows, '')}`),
   }
 }

@@ -78,9 +78,9 @@ function daysOf(form: URLSearchParams): number {
 
 function ageInWords(days: number, exceptions: readonly string[]): string {
   if (!(days > 0))
-    return 'New versions from other registries can be used at once, unless a repository has a waiting time.'
+    return 'New versions from other registries can be used at once, unless a repository has a minimum age.'
   const except = exceptions.length > 0 ? `, except for ${inWords(exceptions)}` : ''
-  return `New versions from other registries wait ${count(days, 'day')}${except}. A repository’s own waiting time replaces this.`
+  return `New versions from other registries wait ${count(days, 'day')}${except}. A repository’s own minimum age replaces this.`
 }
 
 function downloadersInWords(days: number): string {

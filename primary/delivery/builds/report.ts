@@ -59,7 +59,7 @@ export async function recordBuild(
     const free = own?.filter((file) => !taken?.has(file))
     if (free && (free.length > 0 || taken?.size === 0)) outputs.push(...free)
     else if (!('repository' in named)) leftOut++
-    else if (own) throw new RegistryError('conflict', `Another build has given out ${labelOf(named)}`)
+    else if (own) throw new RegistryError('conflict', `${labelOf(named)} is an output of another build`)
     else throw new RegistryError('forbidden', `You have not published ${labelOf(named)} to ${named.repository}`)
   }
   return parts.table.add(head, { step, inputs, outputs, leftOut })

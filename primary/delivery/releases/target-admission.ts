@@ -1,5 +1,5 @@
 /**
- * Asks the validators of a repository about versions that a promotion brings, as a publish would. A version that would be held for review
+ * Asks the validators of a repository about versions that a promotion brings, as a publish would. A version that would be quarantined for review
  * stops the promotion, since clients would otherwise see only a part of the release.
  */
 import { RegistryError } from '../../../protocol/errors.js'
@@ -35,7 +35,7 @@ export class TargetAdmission {
     const { context, notesOf, by: publisher, validations } = this.#parts
     const { repository, format, panel } = context
     if (arrived.length > 0 && repository.rules?.holdsNew)
-      return [`${repository.key} holds every new version; let the stage ask for approvals instead`]
+      return [`${repository.key} quarantines every new version; let the stage ask for approvals instead`]
     try {
       format.promotion?.check?.(repository, manifest)
     } catch (error) {
@@ -47,7 +47,7 @@ export class TargetAdmission {
     const { refusals, holds } = await validations.run(async () =>
       arrived.length > 0 ? panel.ask(draft) : { refusals: await panel.askAboutTags(draft), holds: [] },
     )
-    const [verb, reasons] = refusals.length > 0 ? ['is refused', refusals] : ['would be held', holds]
+    const [verb, reasons] = refusals.length > 0 ? ['is refused', refusals] : ['would be quarantined', holds]
     if (reasons.length === 0) return []
     return [`${labelOf(shownAs(format, manifest))} ${verb} in ${repository.key}: ${reasonsOf({ reasons })}`]
   }

@@ -4,9 +4,9 @@ import type { EventType, RegistryEvent } from '../../events/event.js'
 /** The events that people can ask for, in the order of a message: what needs a person comes first. */
 export const TOPICS = {
   'version.affected': { when: 'an advisory affects a version', counted: ['version affected', 'versions affected'] },
-  'version.held': { when: 'a version is held for review', counted: ['version held', 'versions held'] },
+  'version.held': { when: 'a version is quarantined', counted: ['version quarantined', 'versions quarantined'] },
   'version.rejected': { when: 'a version is rejected', counted: ['version rejected', 'versions rejected'] },
-  'version.released': { when: 'a held version is released', counted: ['version released', 'versions released'] },
+  'version.released': { when: 'a quarantined version is approved', counted: ['version approved', 'versions approved'] },
   'version.blocked': { when: 'a rule blocks versions', counted: ['blocking rule added', 'blocking rules added'] },
   'version.published': { when: 'a version is published', counted: ['version published', 'versions published'] },
   'version.removed': { when: 'a version is removed', counted: ['version removed', 'versions removed'] },

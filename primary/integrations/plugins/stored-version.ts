@@ -51,7 +51,7 @@ export async function releaseHeld(parts: StoredVersionParts, plugin: string, ask
       const files = [...storedFiles(version.files), ...version.review.arrived]
       if (version.review.state !== 'held' || (checked && !files.every(({ digest }) => checked.includes(digest))))
         continue
-      const decision = { by: `plugin:${plugin}`, reason: `released by the plugin ${plugin}` }
+      const decision = { by: `plugin:${plugin}`, reason: `approved by the plugin ${plugin}` }
       await release(context, version, { ...decision, fingerprint: fingerprintOf(version) })
     }
   } catch (error) {

@@ -2,7 +2,7 @@
 import type { PluginFunction, PluginManifest, PluginRight } from './manifest.js'
 
 const FUNCTIONS: Readonly<Record<Exclude<PluginFunction, 'onEvent'>, string>> = {
-  validate: 'See new versions before anybody can download them, and refuse or hold them',
+  validate: 'See new versions before anybody can download them, and refuse or quarantine them',
   onDownloads: 'See how often each file is downloaded',
   facts: "See the versions that people look at, and add facts to a package's page",
 }
@@ -10,7 +10,7 @@ const FUNCTIONS: Readonly<Record<Exclude<PluginFunction, 'onEvent'>, string>> = 
 const RIGHTS: Readonly<Record<PluginRight, string>> = {
   'read-files': 'Read the files of the versions that it sees',
   store: 'Keep data in a store of its own',
-  release: 'Release held versions, whatever they are held for',
+  release: 'Approve quarantined versions, whatever they are quarantined for',
 }
 
 const KIND_OF = {

@@ -114,7 +114,7 @@ export class Admission implements Ledger, ValidatorHost {
 
   /** Why nodes may not publish in the repository by themselves; undefined: they may. */
   forbidsLeases(repository: RepositoryRecord): string | undefined {
-    if (repository.rules?.holdsNew) return `${repository.key} holds every new version`
+    if (repository.rules?.holdsNew) return `${repository.key} quarantines every new version`
     const validator = this.#panel.of(repository).find(({ mustAgree }) => mustAgree)
     return validator && `The validator ${validator.name} must agree to every version in ${repository.key}`
   }

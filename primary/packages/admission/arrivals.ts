@@ -8,9 +8,8 @@ import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Position, Step } from '../../../protocol/records/changes.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
-import { reviewRefusal, withholds } from '../../../protocol/rules/review.js'
+import { AWAITS_APPROVAL, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
-import { AWAITS_RELEASE } from './panel.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
 
 interface ArrivedFile extends VersionKey {
@@ -90,7 +89,7 @@ async function judge(
   if (refusals.length > 0) return { state: 'rejected', reasons: refusals, ...decided }
   if (released?.arrived.every(({ path }) => path !== file.path) && !panel.reconsiders(released.by)) return undefined
   const isNew = storedFiles(manifest.files).length === 1
-  const reasons = repository.rules?.holdsNew && isNew ? [AWAITS_RELEASE, ...holds] : holds
+  const reasons = repository.rules?.holdsNew && isNew ? [AWAITS_APPROVAL, ...holds] : holds
   return reasons.length === 0 ? undefined : { state: 'held', reasons, ...decided }
 }
 

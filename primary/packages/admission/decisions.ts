@@ -107,7 +107,7 @@ export async function releaseSteps(
   const key = { package: version.package, version: version.version }
   // A remote repository fetches lost files again.
   if (context.repository.type === 'local')
-    await requireBytes(context, version, await filesWithParts(context, version), 'cannot be released')
+    await requireBytes(context, version, await filesWithParts(context, version), 'cannot be approved')
   const review = decided(context, version, 'released', decision)
   const note = noteOf(context.format, version, review)
   // The release of an upstream's file must be known when the file is requested again.
@@ -178,5 +178,5 @@ export async function needsHeld(
 }
 
 export function notHeld({ repository }: AdmissionContext, key: VersionKey): RegistryError {
-  return new RegistryError('missing', `${labelOf(key)} is not held in ${repository.key}`, { code: 'not_held' })
+  return new RegistryError('missing', `${labelOf(key)} is not quarantined in ${repository.key}`, { code: 'not_held' })
 }

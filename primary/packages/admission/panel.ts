@@ -13,11 +13,6 @@ export interface PanelVerdict {
   holds: ReviewReason[]
 }
 
-/** The reason of a repository that holds every new version. */
-export const AWAITS_RELEASE: ReviewReason = { reason: 'every new version waits until it is released' }
-
-export const NEEDS_HELD: ReviewReason = { reason: 'it needs a version that is held' }
-
 const MAX_REASON_CHARACTERS = 800
 /** A publish that loses against another writer of its package is proposed again when its turn comes. */
 const RETRY = { max: 1000, ttl: 30_000 }

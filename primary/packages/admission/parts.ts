@@ -8,9 +8,8 @@ import { isMark, markOf, REVIEW_PATH } from '../../../protocol/metadata/review-m
 import { rowKey } from '../../../protocol/metadata/rows.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey, VersionReview } from '../../../protocol/records/packages.js'
-import { withholds } from '../../../protocol/rules/review.js'
+import { AWAITS_APPROVAL, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
-import { AWAITS_RELEASE } from './panel.js'
 import { storedFiles } from './versions.js'
 
 export function isPart({ parts }: Format, name: string): boolean {
@@ -29,7 +28,7 @@ export function withNewPartsWithheld({ repository, format, now }: AdmissionConte
   if (!repository.rules?.holdsNew || repository.type !== 'local') return steps
   return steps.map((step) => {
     if (step.kind !== 'publish' || !isPart(format, step.manifest.package)) return step
-    const mark = markOf({ state: 'part', reasons: [AWAITS_RELEASE], since: now(), by, arrived: [] })
+    const mark = markOf({ state: 'part', reasons: [AWAITS_APPROVAL], since: now(), by, arrived: [] })
     return { ...step, manifest: { ...step.manifest, files: [...step.manifest.files, mark] } }
   })
 }

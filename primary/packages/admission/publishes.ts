@@ -19,11 +19,17 @@ import type {
   VersionReview,
 } from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import { reasonsOf, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
+import {
+  AWAITS_APPROVAL,
+  NEEDS_QUARANTINED,
+  reasonsOf,
+  reviewRefusal,
+  withholds,
+} from '../../../protocol/rules/review.js'
 import type { CandidateDraft } from './candidate.js'
 import type { AdmissionContext } from './context.js'
 import { type PackageView, packageView } from './package-view.js'
-import { AWAITS_RELEASE, NEEDS_HELD, type PanelVerdict } from './panel.js'
+import type { PanelVerdict } from './panel.js'
 import { freeingSteps, partsIn, withholdingSteps, withNewPartsWithheld } from './parts.js'
 import { listingSteps, withListingHeld } from './revisions.js'
 import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
@@ -153,7 +159,7 @@ class PublishAdmission {
     if (refusals.length > 0 && mayRefuse) throw await this.#refuse(before, after, refusals)
     if (refusals.length > 0 && !returned) return { state: 'rejected', reasons: refusals, since: now(), by, arrived }
     const needs = await this.#heldParts(after)
-    const own = repository.rules?.holdsNew ? [AWAITS_RELEASE] : needs.length > 0 ? [NEEDS_HELD] : []
+    const own = repository.rules?.holdsNew ? [AWAITS_APPROVAL] : needs.length > 0 ? [NEEDS_QUARANTINED] : []
     const all = [...(earlier?.reasons ?? []), ...own, ...refusals, ...holds]
     const reasons = [...new Map(all.map((one) => [one.validator, one])).values()]
     if (reasons.length === 0) return undefined

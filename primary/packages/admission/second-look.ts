@@ -3,10 +3,10 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { ReviewReason } from '../../../protocol/records/packages.js'
-import { reasonsOf } from '../../../protocol/rules/review.js'
+import { NEEDS_QUARANTINED, reasonsOf } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
 import { decide, fingerprintOf, needsHeld, type ReviewedVersion, releaseSteps } from './decisions.js'
-import { NEEDS_HELD, oneLine } from './panel.js'
+import { oneLine } from './panel.js'
 
 export interface SecondLook {
   validator: string
@@ -38,7 +38,13 @@ async function reasonsAfter(
   version: ReviewedVersion,
   { validator, holds, reason }: SecondLook,
 ): Promise<ReviewReason[]> {
-  const others = version.review.reasons.filter((one) => one.validator !== validator && one.reason !== NEEDS_HELD.reason)
+  const others = version.review.reasons.filter(
+    (one) => one.validator !== validator && one.reason !== NEEDS_QUARANTINED.reason,
+  )
   const isWaiting = others.every((one) => one.validator !== undefined) && (await needsHeld(context, version))
-  return [...(isWaiting ? [NEEDS_HELD] : []), ...others, ...(holds ? [{ validator, reason: oneLine(reason) }] : [])]
+  return [
+    ...(isWaiting ? [NEEDS_QUARANTINED] : []),
+    ...others,
+    ...(holds ? [{ validator, reason: oneLine(reason) }] : []),
+  ]
 }

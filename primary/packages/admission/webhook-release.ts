@@ -2,12 +2,13 @@
  * Lets webhooks that are plugins decide about a held version. It is released when each of them has allowed each of its new files, unless a
  * validator holds it, too. One that blocks it rejects it.
  */
+
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
+import { AWAITS_APPROVAL } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
 import { decide, findUnderReview, needsHeld, type ReviewedVersion, reject, releaseSteps } from './decisions.js'
-import { AWAITS_RELEASE } from './panel.js'
 
 export interface WebhookAnswer extends VersionKey {
   webhook: string
@@ -48,7 +49,7 @@ async function allowSteps(context: AdmissionContext, version: ReviewedVersion, a
     })
   if (allowed.length === review.allowed?.length) return []
   // A validator that ends its own hold, as when a signature arrives, then releases the version.
-  const others = review.reasons.filter(({ reason }) => reason !== AWAITS_RELEASE.reason)
+  const others = review.reasons.filter(({ reason }) => reason !== AWAITS_APPROVAL.reason)
   const isLast = isAllowed && others.length > 0 && others.every(({ validator }) => context.panel.reconsiders(validator))
   const mark = markOf({ ...review, allowed, reasons: isLast ? others : review.reasons })
   return [{ kind: 'add', package: version.package, version: version.version, files: [mark] }]

@@ -45,7 +45,7 @@ export interface PublishedName {
 export interface PublishedFile {
   published: PublishedName[]
   /** Why the version is held for review; undefined: it is not. */
-  held: string | undefined
+  quarantineReason: string | undefined
   /** What the file tells about others that are uploaded with it. */
   companions: { prefix: string; fields: Record<string, string> } | undefined
 }
@@ -80,16 +80,16 @@ export async function publishBareFile(
     field: (field) => (Object.hasOwn(fields, field) ? fields[field]?.trim() || undefined : undefined),
   }
   const published: PublishedName[] = []
-  let held: string | undefined
+  let quarantineReason: string | undefined
   for await (const sent of support.requests(file)) {
     const reply = await options.handleFor(principal, asRequest(request, base, sent, stored))
     refuseFailure(reply)
-    held = reply.headers?.[HELD_HEADER] ?? held
+    quarantineReason = reply.headers?.[HELD_HEADER] ?? quarantineReason
     if (sent.publishes) published.push(sent.publishes)
   }
   return {
     published: published.length > 0 ? published : await versionsWith(options, record, stored.digest),
-    held,
+    quarantineReason,
     companions: await support.companions?.(file),
   }
 }

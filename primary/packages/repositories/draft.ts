@@ -146,13 +146,16 @@ export function checkRules(
 ): void {
   if (!rules) return
   if (type === 'local' && rules.cooldownDays > 0)
-    throw new RegistryError('invalid', 'A cooldown is for what upstreams publish: set it on a remote or virtual one')
+    throw new RegistryError('invalid', 'A minimum age is for what upstreams publish: set it on a remote or virtual one')
   if (type === 'local' && rules.reservedNames.length > 0)
     throw new RegistryError('invalid', 'A local repository looks nothing up: reserve names on a remote or virtual one')
   if (type !== 'virtual' && rules.mergedNames.length > 0)
     throw new RegistryError('invalid', 'Only a virtual repository has members whose names it can merge')
   if (type === 'virtual' && rules.holdsNew)
-    throw new RegistryError('invalid', 'A virtual repository has no versions of its own: hold them in its members')
+    throw new RegistryError(
+      'invalid',
+      'A virtual repository has no versions of its own: quarantine them in its members',
+    )
   new RuleSet(key, rules, grammar?.(format))
 }
 

@@ -2,9 +2,11 @@
  * Changes repositories and their members. A repository's administrators may describe and publish it; its quota, addresses,
  * upstream and rules are reserved for system administrators.
  */
+
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { FORMER_RULE_NAMES, withCurrentNames } from '../../../protocol/api/former-names.js'
 import { API, seenMembers } from '../../../protocol/api/reads.js'
 import { changedRules, checkNewBlocks, givesRules, ruleFields } from '../../../protocol/api/rules.js'
 import {
@@ -178,7 +180,7 @@ export function repositoryEndpoints(parts: {
           metadataTtlSeconds: metadata_ttl_seconds ?? undefined,
           maxStalenessSeconds: body.max_staleness_seconds ?? undefined,
           credential: upstream_auth ? credentialOf(upstream_auth) : undefined,
-          rules: changedRules(undefined, body),
+          rules: changedRules(undefined, withCurrentNames(FORMER_RULE_NAMES, body)),
           settings: body.settings,
           formerNames: body.former_names,
           hosts: body.hosts,
@@ -258,7 +260,9 @@ export function repositoryEndpoints(parts: {
           hosts: body.hosts,
           mirrorOf: body.mirror_of,
           mergesUpstreams: body.merge_remote_members,
-          ...(givesRules(body) ? { rules: changedRules(repository.rules, body) ?? null } : {}),
+          ...(givesRules(body)
+            ? { rules: changedRules(repository.rules, withCurrentNames(FORMER_RULE_NAMES, body)) ?? null }
+            : {}),
         }
         return shown(await repositories.update(repository.key, changes, principal.name))
       },

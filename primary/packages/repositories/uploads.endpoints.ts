@@ -2,9 +2,11 @@
  * Uploads of bare files: in one request, or in parts that can be continued after a broken connection. The upload belongs to its user and
  * repository. Its id contains the size of the file, so that nothing has to be kept beside the bytes.
  */
+
 import { createHash, randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { FORMER_PUBLISH_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
 import { API } from '../../../protocol/api/reads.js'
 import { publishedShape, uploadShape } from '../../../protocol/api/shapes.js'
 import type { Upload } from '../../../protocol/blobs/store.js'
@@ -219,8 +221,13 @@ function fileNameOf(text: string): string {
 
 function publishedJson({
   published,
-  held,
+  quarantineReason,
   companions,
 }: Awaited<ReturnType<typeof publishBareFile>>): z.input<typeof publishedShape> {
-  return { published, ...(held === undefined ? {} : { held }), companions: companions ?? null }
+  return {
+    published,
+    ...(quarantineReason !== undefined &&
+      withFormerFields(FORMER_PUBLISH_NAMES, { quarantine_reason: quarantineReason })),
+    companions: companions ?? null,
+  }
 }

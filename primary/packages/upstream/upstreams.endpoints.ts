@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { FORMER_RULE_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
 import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
 import {
@@ -55,7 +56,7 @@ export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsPart
             repository: record.key,
             format: record.format,
             has_credentials: owners.has(record.scope),
-            cooldown_days: record.rules?.cooldownDays ?? 0,
+            ...withFormerFields(FORMER_RULE_NAMES, { minimum_age_days: record.rules?.cooldownDays ?? 0 }),
             blocked: ownBlocks(record.rules).length,
             hosts,
           })),

@@ -1,4 +1,4 @@
-/** The advisories that affect versions held here, and these versions. Everything is counted from the versions that the principal may see. */
+/** The advisories that affect versions stored here, and these versions. Everything is counted from the versions that the principal may see. */
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { noRepository } from '../../../protocol/access/refusal.js'
@@ -38,7 +38,7 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
       name: 'advisories.list',
       method: 'GET',
       path: PATH,
-      summary: 'Lists the advisories that affect versions held here, the most severe ones first',
+      summary: 'Lists the advisories that affect versions stored here, the most severe ones first',
       access: 'anyone',
       query: pageQuery.extend({
         repository: z.string().max(128).optional(),
@@ -59,7 +59,7 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
       name: 'advisories.versions',
       method: 'GET',
       path: `${PATH}/{id}/versions`,
-      summary: 'Lists the versions held here that an advisory affects, or may affect',
+      summary: 'Lists the versions stored here that an advisory affects, or may affect',
       access: 'anyone',
       query: pageQuery,
       reply: affectedVersionList,

@@ -28,7 +28,7 @@ export interface AdvisoriesParts {
   updates: SourceUpdates
 }
 
-/** A version that is held here, as people know it, with the advisories that affect it or may. */
+/** A version that is stored here, as people know it, with the advisories that affect it or may. */
 export interface AffectedVersion extends VersionKey {
   repository: RepositoryRecord
   /** One of its files. */
@@ -56,7 +56,7 @@ export class Advisories {
     return this.known.lists.withId(id)
   }
 
-  /** For any version, held here or not, and regardless of policy. */
+  /** For any version, stored here or not, and regardless of policy. */
   verdict(advisory: Advisory, format: string, version: AdvisedVersion): AdvisoryVerdict {
     const found = this.#parts.formats.find(({ name }) => name === format)
     return found ? verdictOn(advisory, found, subjectOf(found, version)) : 'clear'
@@ -86,7 +86,7 @@ export class Advisories {
         return [...checks.values()].filter(({ problem }) => problem !== null).length
       },
     )
-    metrics.gauge('cairn_versions_malicious', 'Versions held here that a malware advisory affects.', () =>
+    metrics.gauge('cairn_versions_malicious', 'Versions stored here that a malware advisory affects.', () =>
       this.known.lists.digests().length === 0 ? 0 : this.#parts.matcher.table.countMalicious(),
     )
   }

@@ -35,7 +35,7 @@ export function safeguardEndpoints({ metadata, ledger }: SafeguardParts): ApiEnd
       name: 'safeguards.update',
       method: 'PATCH',
       path: `${API}/safeguards`,
-      summary: 'Changes the rules of the whole registry. They hold at every node',
+      summary: 'Changes the rules of the whole registry. They apply at every node',
       access: 'administrator',
       body: z.strictObject(safeguardsShape.partial().shape),
       reply: safeguardsShape,

@@ -82,7 +82,7 @@ export async function attachSbom(change: SbomChange): Promise<{ id: string; kind
   const holder = (await holdersOf(view, version)).at(-1)
   const artifact = holder?.files.find((file) => !isAttachment(file))
   if (!holder || !artifact)
-    throw new RegistryError('conflict', 'The version has no file that a bill could be kept with')
+    throw new RegistryError('conflict', 'The version has no file that an SBOM could be kept with')
   requireAccess(gate, principal, 'write', repository, artifact.path)
   const { signal } = request
   // A document that turns out to be no SBOM gets no name, and the garbage collector removes it.
@@ -114,7 +114,7 @@ async function addFile(
     const attached = (await repository.version(name, version))?.files.filter(isAttachment) ?? []
     if (attached.some((file) => file.path === path)) return undefined
     if (attached.length >= MOST_PER_VERSION)
-      throw new RegistryError('conflict', `A version has at most ${MOST_PER_VERSION} bills; detach one first`)
+      throw new RegistryError('conflict', `A version has at most ${MOST_PER_VERSION} SBOMs; detach one first`)
     return { steps: [{ kind: 'add', package: name, version, files: [{ path, digest, size, root, hashes }] }] }
   })
 }
@@ -127,7 +127,7 @@ export async function detachSbom({ gate, view, version, principal }: SbomChange,
   if (!holder)
     throw new RegistryError(
       'conflict',
-      `This bill is in the manifest ${sbom.referrer}; delete that with a client for images`,
+      `This SBOM is in the manifest ${sbom.referrer}; delete that with a client for images`,
     )
   await target.commit([{ kind: 'withdraw', package: holder.package, version: holder.version, path }], principal)
 }

@@ -213,7 +213,7 @@ async function imageFor(view: CatalogueView, whole: ShownVersion, platform: stri
 
 async function requireSbom(view: CatalogueView, version: ShownVersion, id: string): Promise<AttachedSbom> {
   const sbom = (await attachedSboms(view, version)).find(({ file }) => idOfSbom(file) === id)
-  if (!sbom) throw new RegistryError('missing', `The version has no bill ${id}`, { code: 'sbom_missing' })
+  if (!sbom) throw new RegistryError('missing', `The version has no SBOM ${id}`, { code: 'sbom_missing' })
   return sbom
 }
 

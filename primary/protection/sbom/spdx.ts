@@ -48,7 +48,7 @@ class SpdxWriter {
     const creation = {
       created: timestampOf(remarks.at),
       creators: [`Tool: cairn-${version}`],
-      comment: gaps.length === 0 ? undefined : ['This bill is incomplete.', ...gaps].join('\n'),
+      comment: gaps.length === 0 ? undefined : ['This SBOM is incomplete.', ...gaps].join('\n'),
     }
     yield `,\n"creationInfo":${JSON.stringify(creation)}`
   }

@@ -31,10 +31,10 @@ const statement = z.object({ predicate: z.custom(isObject) })
 /** Returns the standard that the SBOM follows. Throws `invalid`, `too_large`. */
 export const readSbom = reader({
   module,
-  what: 'The bill of materials',
+  what: 'The SBOM',
   mostBytes: SBOM_BYTES,
   read(document: Buffer, _: undefined): SbomKind {
-    const value = valueIn(document.toString().replace(/^\uFEFF/, ''), 'The bill of materials')
+    const value = valueIn(document.toString().replace(/^\uFEFF/, ''), 'The SBOM')
     const kind = checked(cyclonedx, value).data ? 'cyclonedx' : checked(spdx, value).data && 'spdx'
     if (kind) return kind
     throw new RegistryError('invalid', 'The document is neither CycloneDX nor SPDX in JSON', { code: 'invalid_sbom' })
@@ -53,7 +53,7 @@ export const readAttestedSbom = reader({
       statement,
       signed ? valueIn(Buffer.from(signed.payload, 'base64'), 'The attestation') : outer,
     )
-    if (!data) throw new RegistryError('invalid', 'The attestation has no bill in JSON', { code: 'invalid_sbom' })
+    if (!data) throw new RegistryError('invalid', 'The attestation has no SBOM in JSON', { code: 'invalid_sbom' })
     return Buffer.from(`${JSON.stringify(data.predicate)}\n`)
   },
 })

@@ -32,7 +32,8 @@ const MOST_LOGGED = 100
 export function verifyJob(parts: VerifyJobParts): JobKind {
   return jobKind({
     name: VERIFY_JOB,
-    summary: 'Verifies the signatures of the versions in a repository again, and releases the held ones that pass',
+    summary:
+      'Verifies the signatures of the versions in a repository again, and approves the quarantined ones that pass',
     input: z.strictObject({ repository: z.string().max(200) }),
     run: async ({ repository: key }, job) => {
       const repository = parts.metadata.repository(key)

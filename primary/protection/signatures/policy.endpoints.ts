@@ -44,7 +44,7 @@ export function signaturePolicyEndpoints(parts: SignaturePolicyParts): ApiEndpoi
       method: 'PUT',
       path: PATH,
       summary:
-        'Replaces the signature policy. Stored versions get new verdicts; those that may be used stay so, and held ones that pass are released',
+        'Replaces the signature policy. Stored versions get new verdicts; those that may be used stay so, and quarantined ones that pass are approved',
       access: { repository: 'admin' },
       body: signaturePolicyShape,
       reply: signatureSettingsShape,
@@ -65,7 +65,7 @@ export function signaturePolicyEndpoints(parts: SignaturePolicyParts): ApiEndpoi
       name: 'signature_policy.remove',
       method: 'DELETE',
       path: PATH,
-      summary: 'Removes the signature policy, and releases the versions that only it holds',
+      summary: 'Removes the signature policy, and approves the versions that only it has quarantined',
       access: { repository: 'admin' },
       reply: 'empty',
       handle: async ({ repository, principal }) => {

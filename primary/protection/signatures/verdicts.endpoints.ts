@@ -120,7 +120,7 @@ function previewEndpoint({ signatures, admission, formats }: VerdictEndpointPart
     name: 'signatures.preview',
     method: 'POST',
     path: `${PATH}/preview`,
-    summary: 'Lists what a signature policy would say about the stored versions. Holds and releases nothing',
+    summary: 'Lists what a signature policy would say about the stored versions. Quarantines and approves nothing',
     access: { repository: 'admin' },
     asks: true,
     body: z.strictObject({
@@ -147,7 +147,7 @@ function verifyEndpoint({ jobs }: VerdictEndpointParts): ApiEndpoint {
     method: 'POST',
     path: `${PATH}/verify`,
     summary:
-      'Starts a job that verifies all stored versions again, asks an upstream for missing signatures, and releases held versions that pass',
+      'Starts a job that verifies all stored versions again, asks an upstream for missing signatures, and approves quarantined versions that pass',
     access: { repository: 'admin' },
     reply: z.object({ job: z.string() }),
     status: 202,

@@ -2,8 +2,10 @@
  * Blocks what somebody asked about in every repository of its format, with ordinary rules. They stand on each repository's page, and nodes
  * of every release enforce them.
  */
+
 import type { z } from 'zod'
 import type { VersionSpan } from '../../../protocol/advisories/advisory.js'
+import { FORMER_UNBLOCK_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
 import { MAX_RULES } from '../../../protocol/api/rules.js'
 import type { blockedShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -103,17 +105,17 @@ export async function unblock(parts: BlockParts, question: UseQuestion, by: stri
     const kept = blockedDigests(image, without(record, lifted))
     const digests = [...blockedDigests(image, lifted)]
     return {
-      released: digests.filter((digest) => !kept.has(digest)),
+      unblocked: digests.filter((digest) => !kept.has(digest)),
       kept: [...digestsOf(image), ...digests].filter((digest) => kept.has(digest)),
     }
   })
   const repositories = await change(parts, question, by, () => [], liftedIn)
   if (images.length === 0) return { repositories }
-  return {
+  return withFormerFields(FORMER_UNBLOCK_NAMES, {
     repositories,
-    released_images: [...new Set(images.flatMap(({ released }) => released))],
+    unblocked_images: [...new Set(images.flatMap(({ unblocked }) => unblocked))],
     blocked_images: [...new Set(images.flatMap(({ kept }) => kept))],
-  }
+  })
 }
 
 async function change(

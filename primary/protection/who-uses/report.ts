@@ -77,7 +77,7 @@ export async function reportUses(
   ]
   const formats = [
     ...[...found.stored, ...consumers, ...found.lockFiles].map(({ affected }) => affected.format.name),
-    ...builds.flatMap(({ took }) => took.map(({ format }) => format)),
+    ...builds.flatMap(({ inputs }) => inputs.map(({ format }) => format)),
   ]
   const isNamed = question.advisories.length > 0 || question.packages.length === 1
   const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)

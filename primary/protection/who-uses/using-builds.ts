@@ -1,7 +1,9 @@
 /** The builds that have an affected version among their inputs, even if the version has been removed since. */
+
 import type { z } from 'zod'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
+import { FORMER_BUILD_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
 import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
 import type { BuildReader, StoredInput } from '../../delivery/builds/reader.js'
 import type { AffectedPackage } from './affected-packages.js'
@@ -26,8 +28,11 @@ export async function usingBuilds(
   const matching = new Map(inputs.filter((input) => isCertain(input) !== undefined).map((input) => [input.id, input]))
   return (await reader.builds({ inputs: [...matching.keys()], limit })).map((build) => {
     const files = build.matchingInputs.flatMap((id) => matching.get(id) ?? [])
-    const took = files.map((input) => ({ ...reader.versionJson(input), is_certain: isCertain(input) === true }))
-    return { ...reader.buildJson(build), took: [...new Map(took.map((one) => [JSON.stringify(one), one])).values()] }
+    const versions = files.map((input) => ({ ...reader.versionJson(input), is_certain: isCertain(input) === true }))
+    return withFormerFields(FORMER_BUILD_NAMES, {
+      ...reader.buildJson(build),
+      inputs: [...new Map(versions.map((one) => [JSON.stringify(one), one])).values()],
+    })
   })
 }
 

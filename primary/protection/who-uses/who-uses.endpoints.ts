@@ -49,7 +49,7 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       method: 'GET',
       path: `${API}/who-uses`,
       summary:
-        'Says where a version is held, what needs or contains it, and how it was downloaded, as far as you may see',
+        'Says where a version is stored, what needs or contains it, and how it was downloaded, as far as you may see',
       access: 'authenticated',
       query: asked.extend({ limit: z.coerce.number().int().min(1).max(MOST).default(200) }),
       reply: whoUsesShape,

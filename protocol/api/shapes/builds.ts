@@ -1,7 +1,9 @@
 /** Build records in REST: what a build reports, and what readers get. */
+
 import { z } from 'zod'
 import { LONGEST_FACT } from '../../builds.js'
 import { BUILD_FACTS } from '../../records/workload.js'
+import { FORMER_BUILD_NAMES, withFormerSchemas } from '../former-names.js'
 import { pageOf } from '../page.js'
 import { time, typedMoment } from '../shapes.js'
 
@@ -88,7 +90,7 @@ export const buildShape = z
       .int()
       .nullable()
       .meta({ description: 'Of the last step that failed, else 0. null: none was reported' }),
-    outputs: z.array(version).meta({ description: 'The first of the versions that it gave out' }),
+    outputs: z.array(version).meta({ description: 'The first of its output versions' }),
     output_versions: z.int(),
   })
   .meta({ id: 'Build' })
@@ -115,4 +117,10 @@ export const versionBuildsShape = z.object({
   has_more: z.boolean(),
 })
 
-export const usingBuildShape = buildShape.extend({ took: z.array(version.extend({ is_certain: z.boolean() })) })
+export const usingBuildShape = buildShape.extend(
+  withFormerSchemas(FORMER_BUILD_NAMES, {
+    inputs: z
+      .array(version.extend({ is_certain: z.boolean() }))
+      .meta({ description: 'Only the inputs that the question is about' }),
+  }),
+)

@@ -8,7 +8,7 @@ export const rule = z.enum(['access', ...REFUSING])
 export const refusalShape = z.object({
   rule: rule.exclude(['access']),
   reason: z.string().meta({ description: 'One sentence' }),
-  until: time.nullable().meta({ description: 'When a cooldown ends' }),
+  until: time.nullable().meta({ description: 'When the version reaches the minimum age' }),
 })
 
 export const memberShape = z
@@ -21,7 +21,7 @@ export const memberShape = z
     allowed: z.boolean().meta({ description: 'Would it give it out' }),
     rule: rule.nullable().meta({ description: 'What forbids it' }),
     reason: z.string(),
-    until: time.nullable().meta({ description: 'When a cooldown ends' }),
+    until: time.nullable().meta({ description: 'When the version reaches the minimum age' }),
     versions: z.number().nullable().meta({ description: 'How many of the package may be used' }),
     age_seconds: z.number().nullable().meta({ description: 'Since the upstream last said so; null: not known here' }),
     stale: z

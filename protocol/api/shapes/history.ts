@@ -37,7 +37,7 @@ export const historyEntryShape = z
     reason: z
       .string()
       .nullable()
-      .meta({ description: 'Why the versions were deprecated, withdrawn, blocked, held or rejected' }),
+      .meta({ description: 'Why the versions were deprecated, withdrawn, blocked, quarantined or rejected' }),
   })
   .meta({ id: 'PackageHistoryEntry' })
 

@@ -6,7 +6,8 @@ const days = z.int().min(0).max(3650)
 export const safeguardsShape = z
   .object({
     minimum_age_days: days.meta({
-      description: 'Younger versions of upstreams are refused, unless the remote repository has its own cooldown_days',
+      description:
+        'Younger versions of upstreams are refused, unless the remote repository has its own minimum_age_days',
     }),
     exceptions: z.array(z.string().trim().min(1).max(300)).max(1000).meta({
       description: 'Names (globs) or name@version that need not wait, and may be newer than nothing_newer_than',

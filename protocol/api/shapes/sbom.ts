@@ -6,7 +6,7 @@ export const sbomFormat = z.enum(['cyclonedx', 'spdx'])
 export const sbomList = z.object({
   items: z.array(
     z.object({
-      id: z.string().nullable().meta({ description: 'null: Cairn makes this bill' }),
+      id: z.string().nullable().meta({ description: 'null: Cairn makes this SBOM' }),
       origin: z.enum(['generated', 'attached', 'attestation']),
       format: sbomFormat,
       subject: z.string().meta({ description: 'The version that it is about, which may be one image of an index' }),

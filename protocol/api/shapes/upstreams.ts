@@ -1,5 +1,7 @@
 /** Replies of REST about upstreams and their health. */
+
 import { z } from 'zod'
+import { FORMER_RULE_NAMES, withFormerSchemas } from '../former-names.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
 
@@ -26,7 +28,7 @@ export const upstreamShape = z
     repository: z.string(),
     format: z.string(),
     has_credentials: z.boolean(),
-    cooldown_days: z.number(),
+    ...withFormerSchemas(FORMER_RULE_NAMES, { minimum_age_days: z.number() }),
     blocked: z.number().meta({ description: 'Number of rules that block versions' }),
     hosts: z.array(hostShape).meta({ description: 'The upstream, then its mirrors' }),
   })

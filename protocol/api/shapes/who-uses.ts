@@ -1,5 +1,7 @@
-/** The REST replies about the users of a version and about saved lock files. */
+/** The REST replies about the uses of a version and about saved lock files. */
+
 import { z } from 'zod'
+import { FORMER_UNBLOCK_NAMES, withFormerSchemas } from '../former-names.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
 import { usingBuildShape } from './builds.js'
@@ -32,16 +34,18 @@ export const whoUsesShape = z
   .object({
     advisories: z.array(z.object({ id: z.string(), summary: z.string(), severity: z.string() })),
     formats: z.array(z.string()).meta({ description: 'The formats in which something was found, or that were named' }),
-    held: z.array(
-      version.extend({
-        is_certain: certain,
-        refusal: refusalShape.nullable(),
-        downloads: z.number(),
-        downloaded_since: z.string().nullable(),
-        downloaded_at: time.nullable(),
-        nodes: z.array(z.string()).nullable().meta({ description: 'Nodes that have it. null: they were not asked' }),
-      }),
-    ),
+    held: z
+      .array(
+        version.extend({
+          is_certain: certain,
+          refusal: refusalShape.nullable(),
+          downloads: z.number(),
+          downloaded_since: z.string().nullable(),
+          downloaded_at: time.nullable(),
+          nodes: z.array(z.string()).nullable().meta({ description: 'Nodes that have it. null: they were not asked' }),
+        }),
+      )
+      .meta({ description: 'The matching versions that repositories store' }),
     silent_nodes: z.int().meta({ description: 'Nodes that are away, or did not answer within two seconds' }),
     images: z.array(
       version.extend({ tags: z.array(z.string()), contains: uses, path: z.string(), is_certain: certain }),
@@ -54,7 +58,10 @@ export const whoUsesShape = z
       .meta({
         description: '`through` leads down to a direct dependent; `range` and `kind` are about its first entry',
       }),
-    builds: z.array(usingBuildShape).default([]).meta({ description: 'Builds that took it in, the newest first' }),
+    builds: z
+      .array(usingBuildShape)
+      .default([])
+      .meta({ description: 'Builds that have it as an input, the newest first' }),
     lock_files: z.array(lockFileShape.extend({ names: uses, is_certain: certain })),
     projects: z.array(z.string()),
     downloaders: z
@@ -99,7 +106,9 @@ export const blockedShape = z.object({
     .optional()
     .meta({ description: 'Digests of the image and its platforms that are blocked now, by this block or another' }),
   unseen_images: z.array(z.string()).optional().meta({
-    description: 'Blocked digests that no repository holds. If one is an index, its platforms are not blocked',
+    description: 'Blocked digests that no repository stores. If one is an index, its platforms are not blocked',
   }),
-  released_images: z.array(z.string()).optional().meta({ description: 'Digests whose last block was lifted' }),
+  ...withFormerSchemas(FORMER_UNBLOCK_NAMES, {
+    unblocked_images: z.array(z.string()).optional().meta({ description: 'Digests whose last block was lifted' }),
+  }),
 })

@@ -41,7 +41,7 @@ describe('held versions of npm', () => {
     await publish(ann, '1.0.0')
     await publish(ann, '1.1.0', 'next')
     const reply = await publish(ann, '2.0.0')
-    assert.equal(reply.headers.get('npm-notice'), 'left@2.0.0 is held for review in own: gate: look at it')
+    assert.equal(reply.headers.get('npm-notice'), 'left@2.0.0 is quarantined in own: gate: look at it')
     await publish(ann, '2.1.0', 'next')
     await publish(ann, '3.0.0')
     assert.deepEqual((await packument(ann))['dist-tags'], { latest: '1.0.0', next: '1.1.0' })

@@ -1,4 +1,4 @@
-/** Held versions as people use them: by command, by REST, at the console and with webhooks, at a primary with a node. */
+/** Quarantined versions as people use them: by command, by REST, at the console and with webhooks, at a primary with a node. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { cairn } from './deploy/scripted.js'
@@ -7,15 +7,15 @@ import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/flee
 import { packed, publishDocument } from './support/npm-package.js'
 import { openReceiver } from './support/receiver.js'
 
-const WAITS = 'every new version waits until it is released'
+const WAITS = 'every new version waits until it is approved'
 
-describe('a repository that holds every new version', () => {
+describe('a repository that quarantines every new version', () => {
   let fleet: TestFleet
   let node: string
   before(async () => {
     fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
     node = fleet.nodeUrls[0] ?? ''
-    await run('repo', 'create', 'own', '--format', 'npm', '--public', '--hold')
+    await run('repo', 'create', 'own', '--format', 'npm', '--public', '--quarantine')
   })
   after(() => fleet?.close())
 
@@ -45,28 +45,33 @@ describe('a repository that holds every new version', () => {
     return `${reply.status} ${reply.ok ? (await reply.arrayBuffer()).byteLength : await reply.text()}`
   }
   const labels = async (...flags: string[]) =>
-    (await json('held', 'list', 'own', ...flags)).map(({ label }: { label: string }) => label)
+    (await json('quarantine', 'list', 'own', ...flags)).map(({ label }: { label: string }) => label)
 
   it('reviewers list, release and reject versions, which the trail and webhooks tell', async (t) => {
     const receiver = await openReceiver()
     t.after(() => receiver.close())
     await run('webhook', 'create', 'watcher', '--to', receiver.url)
-    const sentence = `left@1.0.0 is held for review in own: ${WAITS}`
+    const sentence = `left@1.0.0 is quarantined in own: ${WAITS}`
     assert.equal((await publish('left', '1.0.0')).headers.get('x-cairn-held'), sentence)
     await publish('left', '1.1.0')
     for (const url of [node, fleet.primaryUrl])
-      assert.match(await download(url, 'left', '1.0.0'), /^403 .*is held for review/)
+      assert.match(await download(url, 'left', '1.0.0'), /^403 .*is quarantined/)
     const explained = await json('explain', 'own', 'left@1.0.0')
     assert.deepEqual([explained.rule, explained.reason], ['held', sentence])
-    assert.match(await run('held', 'list', 'own'), new RegExp(`^left@1.1.0 .* admin +${WAITS}$`, 'm'))
-    const page = (await fleet.api('GET', '/api/v1/repositories/own/held?limit=1')) as { next: string; total: number }
-    const rest = (await fleet.api('GET', `/api/v1/repositories/own/held?after=${page.next}`)) as { items: object[] }
+    assert.match(await run('quarantine', 'list', 'own'), new RegExp(`^left@1.1.0 .* admin +${WAITS}$`, 'm'))
+    const page = (await fleet.api('GET', '/api/v1/repositories/own/quarantine?limit=1')) as {
+      next: string
+      total: number
+    }
+    const rest = (await fleet.api('GET', `/api/v1/repositories/own/quarantine?after=${page.next}`)) as {
+      items: object[]
+    }
     assert.deepEqual([page.total, rest.items.length], [2, 1])
 
-    const partly = await program('held', 'release', 'own', 'left@1.0.0', 'left@9.0.0')
-    assert.deepEqual([partly.out.trim(), partly.code === 0], ['Released left@1.0.0', false])
-    assert.match(partly.err, /left@9.0.0 is not held in own/)
-    await run('held', 'reject', 'own', 'left@1.1.0', '--reason', 'it phones home')
+    const partly = await program('quarantine', 'approve', 'own', 'left@1.0.0', 'left@9.0.0')
+    assert.deepEqual([partly.out.trim(), partly.code === 0], ['Approved left@1.0.0', false])
+    assert.match(partly.err, /left@9.0.0 is not quarantined in own/)
+    await run('quarantine', 'reject', 'own', 'left@1.1.0', '--reason', 'it phones home')
     assert.deepEqual([await labels(), await labels('--rejected')], [[], ['left@1.1.0']])
     await until(async () => (await download(node, 'left', '1.1.0')).includes('was rejected in own: it phones home'))
     assert.match(await download(node, 'left', '1.0.0'), /^200 /)
@@ -112,34 +117,37 @@ describe('a repository that holds every new version', () => {
 
   it('the console has a tab while there is something to review, and decides about the chosen versions', async () => {
     const visitor = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
-    const hasTab = async () => (await visitor.get('/browse/shown/files')).text.includes('/browse/shown/review')
+    const hasTab = async () => (await visitor.get('/browse/shown/files')).text.includes('/browse/shown/quarantine')
     await run('repo', 'create', 'shown', '--format', 'generic')
     assert.equal(await hasTab(), false)
-    assert.equal((await visitor.post('/browse/shown/rules', { do: 'hold', on: 'yes' })).status, 303)
+    assert.equal((await visitor.post('/browse/shown/rules', { do: 'quarantine', on: 'yes' })).status, 303)
     for (const name of ['a', '<b>'])
       await fleet.api('PUT', `/api/v1/repositories/shown/artifacts/${encodeURIComponent(name)}`, 'text')
-    await visitor.post('/browse/shown/rules', { do: 'hold' })
+    await visitor.post('/browse/shown/rules', { do: 'quarantine' })
     assert.equal(await hasTab(), true)
-    const { text } = await visitor.get('/browse/shown/review')
+    const { text } = await visitor.get('/browse/shown/quarantine')
     assert.ok(text.includes(WAITS) && text.includes('&#60;b') && !text.includes('<b>'))
     const unescaped = (given = '') => given.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)))
     const [first = '', second = ''] = [...text.matchAll(/name="of" value="([^"]+)"/g)].map(([, box]) => unescaped(box))
     assert.equal((await visitor.get(unescaped(/href="([^"]+path=a)"/.exec(text)?.[1]))).text, '"text"')
-    assert.equal((await visitor.post('/browse/shown/review', { do: 'decide', of: 'nonsense' })).status, 400)
-    await visitor.post('/browse/shown/review', { do: 'decide', of: first, verdict: 'reject', reason: 'bold' })
-    await visitor.post('/browse/shown/review', { do: 'decide', of: second })
-    assert.match((await visitor.get('/browse/shown/review?state=rejected')).text, /bold/)
+    assert.equal((await visitor.post('/browse/shown/quarantine', { do: 'decide', of: 'nonsense' })).status, 400)
+    await visitor.post('/browse/shown/quarantine', { do: 'decide', of: first, verdict: 'reject', reason: 'bold' })
+    await visitor.post('/browse/shown/quarantine', { do: 'decide', of: second })
+    assert.match((await visitor.get('/browse/shown/quarantine?state=rejected')).text, /bold/)
     assert.equal((await json('explain', 'shown', 'a')).allowed, true)
     assert.equal(await hasTab(), false)
     await publish('left', '3.0.0')
-    assert.match((await visitor.get('/browse/own/package/left')).text, /3\.0\.0.*held for review/)
+    assert.match((await visitor.get('/browse/own/package/left')).text, /3\.0\.0.*quarantined/)
   })
 
   it('holding and leases exclude each other', async () => {
-    assert.match((await program('lease', 'create', 'own', 'a*', '--node', 'node-1')).err, /own holds every new version/)
+    assert.match(
+      (await program('lease', 'create', 'own', 'a*', '--node', 'node-1')).err,
+      /own quarantines every new version/,
+    )
     await run('repo', 'create', 'leased', '--format', 'npm')
     await run('lease', 'create', 'leased', 'a*', '--node', 'node-1')
-    assert.match((await program('repo', 'update', 'leased', '--hold')).err, /end lease/)
+    assert.match((await program('repo', 'update', 'leased', '--quarantine')).err, /end lease/)
   })
 
   it('a version stays held when the rules are replaced, and at a node that restarts without the primary', async () => {
@@ -150,6 +158,6 @@ describe('a repository that holds every new version', () => {
     await fleet.stopPrimary()
     await fleet.stopNode(0)
     await fleet.startNode(0)
-    await until(async () => /^403 .*is held for review/.test(await download(node, 'stays', '1.0.0')))
+    await until(async () => /^403 .*is quarantined/.test(await download(node, 'stays', '1.0.0')))
   })
 })

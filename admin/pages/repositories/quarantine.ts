@@ -1,6 +1,6 @@
-/** The versions that wait for a reviewer, with their reasons and files, and the forms that release or reject them. */
+/** The quarantined versions, with their reasons and files, and the forms that approve or reject them. */
 import type { z } from 'zod'
-import { decidedShape, heldList, type heldShape } from '../../../protocol/api/shapes/held.js'
+import { decidedShape, type quarantinedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
@@ -11,22 +11,25 @@ import { address } from '../address.js'
 import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
 import { inWords } from './sections.js'
 
-type HeldVersion = z.output<typeof heldShape>
+type QuarantinedVersion = z.output<typeof quarantinedShape>
 
 const NAMED = 3
 
-const review: AdminPage = {
-  path: '/browse/{repository}/review',
-  tab: 'review',
+const quarantine: AdminPage = {
+  path: '/browse/{repository}/quarantine',
+  tab: 'quarantine',
   maxFormBytes: 512 * 1024,
   show: async (context) => {
     const { rest, params, query, forms, path, nowMs, configures } = context
     const key = params.repository ?? ''
     if (query.has('path')) return { download: await download(key, context) }
     const [state, after] = [query.get('state') === 'rejected' ? 'rejected' : undefined, query.get('after')]
-    const found = await rest.get(api`/repositories/${key}/held`, heldList, { state, after: after ?? undefined })
+    const found = await rest.get(api`/repositories/${key}/quarantine`, quarantineList, {
+      state,
+      after: after ?? undefined,
+    })
     const chosen =
-      configures(key) && found.items.length > 0 ? forms.selection('decide', 'Release', { state }) : undefined
+      configures(key) && found.items.length > 0 ? forms.selection('decide', 'Approve', { state }) : undefined
     const rows = found.items.map((one) =>
       row(
         html`${chosen?.box(boxOf(one), one.label)} ${shortened(one.label)}`,
@@ -40,22 +43,22 @@ const review: AdminPage = {
       ),
     )
     const other = state
-      ? html`<a href="${path}">Versions that wait</a>`
+      ? html`<a href="${path}">Quarantined versions</a>`
       : html`<a href="${path}?state=rejected">Rejected versions</a>`
     const columns = ['Version', 'Reason', 'Files', state ? 'Rejected by' : 'Published by', 'Since']
     return {
-      title: `Review in ${key}`,
-      content: html`<p class="note">${found.total > 0 && `Nobody can download ${count(found.total, state ? 'rejected version' : 'held version')}. `}${other}</p>
-${table(columns, rows, state ? 'No version was rejected.' : 'No version waits for a review.')}
+      title: `Quarantine of ${key}`,
+      content: html`<p class="note">${found.total > 0 && `Nobody can download ${count(found.total, state ? 'rejected version' : 'quarantined version')}. `}${other}</p>
+${table(columns, rows, state ? 'No version was rejected.' : 'No version is quarantined.')}
 ${chosen && [chosen.form, !state && REJECTION]}${pager(path, { state }, found, after)}`,
     }
   },
   handlers: { decide },
 }
 
-export const reviewPages: readonly AdminPage[] = [review]
+export const quarantinePages: readonly AdminPage[] = [quarantine]
 
-/** These fields belong to the form of the boxes. In a field of one line, the Enter key would release. */
+/** These fields belong to the form of the boxes. In a field of one line, the Enter key would approve. */
 const REJECTION = html`<details class="change"><summary>Reject the chosen versions</summary><div class="fields">
 <div class="field"><label for="rejection">Reason, which everybody is told who asks for them</label><textarea id="rejection" name="reason" rows="2" maxlength="800" form="chosen-decide"></textarea></div>
 </div><p><button name="verdict" value="reject" form="chosen-decide">Reject chosen</button></p></details>`
@@ -65,26 +68,26 @@ async function decide({ rest, params: { repository: key = '' }, form, chosen }: 
   const versions: object[] = []
   await chosen(async (box) => versions.push(Object.fromEntries(new URLSearchParams(box))))
   const body = { versions, reason: rejects ? filledValue(form, 'reason') : undefined }
-  const reply = await rest.send('POST', api`/repositories/${key}/held/${rejects ? 'reject' : 'release'}`, body)
+  const reply = await rest.send('POST', api`/repositories/${key}/quarantine/${rejects ? 'reject' : 'approve'}`, body)
   const { decided, failed } = decidedShape.parse(reply)
   const what =
     decided.length > NAMED ? count(decided.length, 'version') : inWords(decided.map(({ label }) => shortened(label)))
-  const done = `${rejects ? 'Rejected' : 'Released'} ${what}.`
+  const done = `${rejects ? 'Rejected' : 'Approved'} ${what}.`
   if (failed[0]) throw new RegistryError('conflict', `${done} ${failed[0].reason}`)
-  return { redirect: `${address.repository(key)}/review`, notice: done }
+  return { redirect: `${address.repository(key)}/quarantine`, notice: done }
 }
 
 /** A box stands for the files that the reviewer has seen. */
-function boxOf({ package: name, version, fingerprint }: HeldVersion): string {
+function boxOf({ package: name, version, fingerprint }: QuarantinedVersion): string {
   return String(new URLSearchParams({ package: name, version, fingerprint }))
 }
 
 function download(key: string, { rest, query }: PageContext) {
   const asked = Object.fromEntries(['package', 'version', 'path'].map((name) => [name, query.get(name) ?? undefined]))
-  return rest.raw(api`/repositories/${key}/held/file`, asked)
+  return rest.raw(api`/repositories/${key}/quarantine/file`, asked)
 }
 
-function fileList(page: string, { package: name, version, files }: HeldVersion): Content {
+function fileList(page: string, { package: name, version, files }: QuarantinedVersion): Content {
   const isPartlyNew = files.some(({ is_new }) => !is_new)
   const items = files.map(
     (file) =>

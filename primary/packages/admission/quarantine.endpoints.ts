@@ -1,4 +1,4 @@
-/** Versions that are held for review: the list with the reasons, their files, and the decisions. Administrators of a repository decide. */
+/** Quarantined versions: the list with the reasons, their files, and the decisions. Administrators of a repository decide. */
 
 import type pg from 'pg'
 import { z } from 'zod'
@@ -6,15 +6,16 @@ import type { Gate } from '../../../protocol/access/gate.js'
 import { isWorkload } from '../../../protocol/access/ownership.js'
 import { requireAccess } from '../../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { withFormerRoute } from '../../../protocol/api/former-names.js'
 import { after, cursorAt, limit, placeOf } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
-import { decidedShape, heldList, type heldShape } from '../../../protocol/api/shapes/held.js'
+import { decidedShape, type quarantinedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import { hasReviews } from '../../../protocol/rules/review.js'
+import { hasReviews, wordingOf } from '../../../protocol/rules/review.js'
 import { tagOf } from '../../events/sentence.js'
 import type { Admission } from './admission.js'
 import type { AdmissionContext } from './context.js'
@@ -30,7 +31,7 @@ import {
 import { countUnderReview, listUnderReview } from './review-list.js'
 import { includesFile, noteOf, shownAs } from './versions.js'
 
-export interface HeldParts {
+export interface QuarantineParts {
   pool: Pick<pg.Pool, 'query'>
   gate: Gate
   blobs: Pick<Blobs, 'open' | 'has'>
@@ -58,26 +59,32 @@ const versions = z
   .max(MOST_DECIDED)
 const reason = z.string().trim().min(1).max(800)
 
+const DECISIONS = {
+  approve: 'Approves quarantined or rejected versions, so that they can be downloaded',
+  reject: 'Rejects quarantined versions. Clients that ask for one are told the reason',
+}
+
 type NamedVersion = VersionKey & Pick<ReviewDecision, 'fingerprint'>
 
-export function heldEndpoints(parts: HeldParts): ApiEndpoint[] {
+export function quarantineEndpoints(parts: QuarantineParts): ApiEndpoint[] {
+  const former = `${API}/repositories/{key}/held`
   return [
-    listEndpoint(parts),
-    fileEndpoint(parts),
-    decisionEndpoint(parts, 'release', 'Releases held or rejected versions, so that they can be downloaded'),
-    decisionEndpoint(parts, 'reject', 'Rejects held versions. Clients that ask for one are told the reason'),
+    ...withFormerRoute(listEndpoint(parts), 'held.list', former),
+    ...withFormerRoute(fileEndpoint(parts), 'held.file', `${former}/file`),
+    ...withFormerRoute(decisionEndpoint(parts, 'approve'), 'held.release', `${former}/release`),
+    ...withFormerRoute(decisionEndpoint(parts, 'reject'), 'held.reject', `${former}/reject`),
   ]
 }
 
-function listEndpoint({ pool, admission }: HeldParts): ApiEndpoint {
+function listEndpoint({ pool, admission }: QuarantineParts): ApiEndpoint {
   return endpoint({
-    name: 'held.list',
+    name: 'quarantine.list',
     method: 'GET',
-    path: `${API}/repositories/{key}/held`,
-    summary: 'Lists the versions that wait for a reviewer, or those that were rejected, by package',
+    path: `${API}/repositories/{key}/quarantine`,
+    summary: 'Lists the quarantined versions (state `held`), or those that were rejected, by package',
     access: { repository: 'audit' },
     query: z.strictObject({ state: z.enum(['held', 'rejected']).default('held'), limit, after }),
-    reply: heldList,
+    reply: quarantineList,
     handle: async ({ repository, query }) => {
       const [name, version] = query.after === undefined ? ['', ''] : placeOf(query.after, z.tuple([text, text]))
       if (!hasReviews(repository)) return { items: [], next: null, total: 0 }
@@ -86,7 +93,7 @@ function listEndpoint({ pool, admission }: HeldParts): ApiEndpoint {
       const found = await listUnderReview(pool, which, { after: { package: name, version }, limit: query.limit + 1 })
       const last = found.length > query.limit ? found[query.limit - 1] : undefined
       return {
-        items: found.slice(0, query.limit).map((one) => heldJson(format, one)),
+        items: found.slice(0, query.limit).map((one) => quarantinedJson(format, one)),
         next: last ? cursorAt([last.package, last.version]) : null,
         total: await countUnderReview(pool, which),
       }
@@ -94,13 +101,13 @@ function listEndpoint({ pool, admission }: HeldParts): ApiEndpoint {
   })
 }
 
-function fileEndpoint({ gate, blobs, admission }: HeldParts): ApiEndpoint {
+function fileEndpoint({ gate, blobs, admission }: QuarantineParts): ApiEndpoint {
   return endpoint({
-    name: 'held.file',
+    name: 'quarantine.file',
     method: 'GET',
-    path: `${API}/repositories/{key}/held/file`,
+    path: `${API}/repositories/{key}/quarantine/file`,
     summary:
-      'The bytes of a file of a held or rejected version, for reviewers and scanners. Needs the rights to audit and to read',
+      'The bytes of a file of a quarantined or rejected version, for reviewers and scanners. Needs the rights to audit and to read',
     access: { repository: 'audit' },
     query: z.strictObject({ ...named, path: text.min(1).max(4096) }),
     reply: 'raw',
@@ -128,18 +135,18 @@ function fileEndpoint({ gate, blobs, admission }: HeldParts): ApiEndpoint {
   })
 }
 
-function decisionEndpoint({ admission }: HeldParts, verb: 'release' | 'reject', summary: string): ApiEndpoint {
+function decisionEndpoint({ admission }: QuarantineParts, verb: keyof typeof DECISIONS): ApiEndpoint {
   return endpoint({
-    name: `held.${verb}`,
+    name: `quarantine.${verb}`,
     method: 'POST',
-    path: `${API}/repositories/{key}/held/${verb}`,
-    summary: `${summary}. Fails only if none of them can be decided`,
+    path: `${API}/repositories/{key}/quarantine/${verb}`,
+    summary: `${DECISIONS[verb]}. Fails only if none of them can be decided`,
     access: { repository: 'admin' },
     body: z.strictObject({ versions, reason: reason.optional() }),
     reply: decidedShape,
     handle: async ({ repository, principal, body, note }) => {
       if (isWorkload(principal))
-        throw new RegistryError('forbidden', 'The token of a CI job cannot decide about held versions')
+        throw new RegistryError('forbidden', 'The token of a CI job cannot decide about quarantined versions')
       const by = principal.name
       const context = admission.contextOf(repository)
       const given = body.reason ?? `${by} gave no reason`
@@ -148,7 +155,7 @@ function decisionEndpoint({ admission }: HeldParts, verb: 'release' | 'reject', 
       const decideAbout = async ({ fingerprint: seen, ...asked }: NamedVersion) => {
         try {
           for (const found of await requireUnderReview(context, asked)) {
-            await (verb === 'release' ? release : reject)(context, found, { by, reason: given, fingerprint: seen })
+            await (verb === 'approve' ? release : reject)(context, found, { by, reason: given, fingerprint: seen })
             decided.push({ package: found.package, version: found.version, label: labelFor(context.format, found) })
           }
         } catch (error) {
@@ -183,31 +190,31 @@ async function requireUnderReview(context: AdmissionContext, asked: VersionKey):
   return found
 }
 
-function heldJson(format: Format, held: ReviewedVersion): z.input<typeof heldShape> {
-  const { state, reasons, since, by, tags = [], arrived } = held.review
+function quarantinedJson(format: Format, reviewed: ReviewedVersion): z.input<typeof quarantinedShape> {
+  const { state, reasons, since, by, tags = [], arrived } = reviewed.review
   return {
-    package: held.package,
-    version: held.version,
-    label: labelFor(format, held),
+    package: reviewed.package,
+    version: reviewed.version,
+    label: labelFor(format, reviewed),
     state: state === 'rejected' ? 'rejected' : 'held',
-    reasons: reasons.map(({ validator = null, reason: said }) => ({ validator, reason: said })),
+    reasons: reasons.map(({ validator = null, reason: said }) => ({ validator, reason: wordingOf(said) })),
     since,
     by,
     tags,
-    files: noteOf(format, held, held.review).files.map((file) => ({
+    files: noteOf(format, reviewed, reviewed.review).files.map((file) => ({
       path: file.path,
       size: file.size,
       sha256: file.digest,
       is_new: includesFile(arrived, file),
     })),
-    fingerprint: fingerprintOf(held),
+    fingerprint: fingerprintOf(reviewed),
   }
 }
 
-function labelFor(format: Format, held: ReviewedVersion): string {
+function labelFor(format: Format, reviewed: ReviewedVersion): string {
   // The revisions of one version are told apart by their recorded names.
-  const shown = format.grammar?.release?.(held.package) ? held : shownAs(format, held)
-  const tag = tagOf({ version: shown.version, tags: held.review.tags })
+  const shown = format.grammar?.release?.(reviewed.package) ? reviewed : shownAs(format, reviewed)
+  const tag = tagOf({ version: shown.version, tags: reviewed.review.tags })
   return tag === undefined ? labelOf(shown) : `${shown.package}:${tag}`
 }
 

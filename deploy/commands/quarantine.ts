@@ -1,4 +1,4 @@
-/** `cairn held …`: reviews the versions that are held in a repository. */
+/** `cairn quarantine …`: reviews quarantined versions. It calls the former routes, which a primary of the previous version has, too. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
 import { record, records } from '../client.js'
@@ -6,10 +6,10 @@ import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { clientCommand } from './options.js'
 import { commandGroup, rest } from './rest.js'
 
-export function heldCommand(terminal: Terminal): Command {
-  return commandGroup('held', 'review versions that nobody can download until they are released', terminal, [
+export function quarantineCommand(terminal: Terminal): Command {
+  return commandGroup('quarantine', 'review versions that nobody can download until they are approved', terminal, [
     rest('list <key>', 'GET /repositories/{key}/held?limit=1000', {
-      summary: 'list the held versions of a repository, with the reasons',
+      summary: 'list the quarantined versions of a repository, with the reasons',
       options: { '--rejected': { about: 'list the rejected ones instead', field: 'state', value: () => 'rejected' } },
       columns: {
         VERSION: 'label',
@@ -21,19 +21,29 @@ export function heldCommand(terminal: Terminal): Command {
             .join('; '),
       },
     }),
-    decision(terminal, 'release', 'Released', 'release held or rejected versions, so that they can be downloaded'),
-    decision(terminal, 'reject', 'Rejected', 'reject held versions; clients that ask for one are told the reason'),
-  ])
+    decision(
+      terminal,
+      'approve',
+      'Approved',
+      'approve quarantined or rejected versions, so that they can be downloaded',
+    ).alias('release'),
+    decision(
+      terminal,
+      'reject',
+      'Rejected',
+      'reject quarantined versions; clients that ask for one are told the reason',
+    ),
+  ]).alias('held')
 }
 
 function decision(terminal: Terminal, verb: string, done: string, summary: string): Command {
   return clientCommand(verb, summary)
     .argument('<key>')
-    .argument('<versions...>', 'as `cairn held list` shows them, such as left@1.0.0')
+    .argument('<versions...>', 'as `cairn quarantine list` shows them, such as left@1.0.0')
     .option('--reason <text>', 'recorded in the audit trail')
     .action(async (key: string, versions: string[], flags: ClientFlags & { reason?: string }) => {
       const client = await connect(flags, terminal)
-      const path = `/api/v1/repositories/${encodeURIComponent(key)}/held/${verb}`
+      const path = `/api/v1/repositories/${encodeURIComponent(key)}/held/${verb === 'approve' ? 'release' : verb}`
       const reply = record(await client.json('POST', path, { versions, reason: flags.reason }))
       print(terminal, flags, reply, () =>
         records(reply.decided)

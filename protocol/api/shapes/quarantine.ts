@@ -1,24 +1,24 @@
-/** Replies of REST about versions that are held for review. */
+/** Replies of REST about quarantined versions. */
 import { z } from 'zod'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
 
-export const heldShape = z
+export const quarantinedShape = z
   .object({
     package: z.string(),
     version: z.string().meta({ description: 'As recorded: a digest for images and charts, a revision for Conan' }),
     label: z.string().meta({ description: 'The package and version as people know them' }),
-    state: z.enum(['held', 'rejected']),
+    state: z.enum(['held', 'rejected']).meta({ description: '`held`: quarantined' }),
     reasons: z.array(z.object({ validator: z.string().nullable(), reason: z.string() })),
     since: time,
     by: z.string().meta({ description: 'Who published it, or who rejected it' }),
-    tags: z.array(z.string()).meta({ description: 'Tags that name it when it is released' }),
+    tags: z.array(z.string()).meta({ description: 'Tags that name it when it is approved' }),
     files: z.array(z.object({ path: z.string(), size: z.number(), sha256: z.string(), is_new: z.boolean() })),
     fingerprint: z.string().meta({ description: 'Changes when the version gets other files' }),
   })
   .meta({ id: 'HeldVersion' })
 
-export const heldList = pageOf(heldShape).extend({
+export const quarantineList = pageOf(quarantinedShape).extend({
   total: z.number().meta({ description: 'Number of versions in this state, on all pages' }),
 })
 
