@@ -91,7 +91,7 @@ describe('webhooks of a registry', () => {
   })
 
   it("the manual's receiver accepts what is signed with its secret, and nothing else", async () => {
-    const manual = await readFile(join(packageRoot(), 'admin/manual/operating/webhooks.md'), 'utf8')
+    const manual = await readFile(join(packageRoot(), 'admin/manual/operating/webhook-events.md'), 'utf8')
     const script = /```js\n(import \{ createHmac[\s\S]*?)```/.exec(manual)?.[1] ?? assert.fail('The manual shows none')
     const path = join(fleet.dir, 'receiver.mjs')
     await writeFile(path, script)
