@@ -1,4 +1,5 @@
 /** `cairn rescue` from beginning to end: records first, then blobs, then the report. */
+
 import { join } from 'node:path'
 import { errorFields, logger } from '../protocol/observe/log.js'
 import type { RecoveryKey } from '../protocol/recovery/key.js'
@@ -7,7 +8,8 @@ import type { PrimarySettings } from '../protocol/settings.js'
 import { LOST } from './backups/rescue/losses.js'
 import { type RescueReport, saveReport } from './backups/rescue/report.js'
 import { type Rescued, refuseIfInUse, rescue } from './backups/rescue/rescue.js'
-import { type PrimaryProgram, startPrimary } from './main.js'
+import { startPrimary } from './main.js'
+import type { PrimaryProgram } from './running.js'
 import { openDatabase } from './storage/open.js'
 
 export interface RescueRun {

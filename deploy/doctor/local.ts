@@ -1,12 +1,13 @@
 /** Examines the primary or node of this machine: by REST if it runs, and otherwise by trying what its start tries. */
+
 import { createHash, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import { Agent, fetch as undiciFetch } from 'undici'
 import { stoppedNodeChecks } from '../../node/membership/stopped.js'
-import { stoppedPrimaryChecks } from '../../primary/doctor/stopped.js'
-import { PRIMARY_DISK } from '../../primary/doctor/storage.js'
+import { FEATURES } from '../../primary/features.js'
+import { PRIMARY_DISK } from '../../primary/storage/checks.js'
 import { type DoctorChecks, examine, failedWith, failure, ok } from '../../protocol/doctor/examine.js'
 import { checkCertificate, checkDisk } from '../../protocol/doctor/machine.js'
 import { NODE_DISK } from '../../protocol/doctor/node-health.js'
@@ -44,7 +45,7 @@ export async function examineLocal(local: LocalPart, terminal: Terminal): Promis
     ...machine,
     ...(local.part === 'node'
       ? stoppedNodeChecks(local.settings)
-      : stoppedPrimaryChecks(local.settings, packageRoot())),
+      : FEATURES.checksWhenStopped(local.settings, packageRoot())),
   })
   return { findings, code: EXIT.unavailable }
 }

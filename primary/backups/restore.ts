@@ -4,6 +4,7 @@
  * recovery key, begins the next epoch, so that nodes take back what they know beyond it. A restore that was interrupted before has changed
  * nothing, and can be repeated.
  */
+
 import { access, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
@@ -16,14 +17,14 @@ import type { PrimarySettings } from '../../protocol/settings.js'
 import { fleetIn } from '../database/log/keys.js'
 import { newestCheckpoint } from '../database/postgres/contents.js'
 import { migrate } from '../database/postgres/migrate.js'
-import { LONG_QUERY } from '../database/postgres/pool.js'
+import { LONG_QUERY, withPool } from '../database/postgres/pool.js'
 import { PostgresRows } from '../database/postgres/rows.js'
 import { inTransaction } from '../database/postgres/transaction.js'
 import { openContent } from '../storage/content/open.js'
 import type { BackupContents } from './contents/backup-contents.js'
 import type { VaultManifest } from './contents/manifest.js'
 import { openBackup } from './contents/sealed-backup.js'
-import { withDatabase, withPool } from './database.js'
+import { withDatabase } from './database.js'
 import { groupedSync } from './place/disk.js'
 import { withVaultLock } from './place/lock.js'
 import { type KeyFiles, readKeys, writeKeys } from './rescue/key-files.js'

@@ -1,4 +1,5 @@
 /** The fleet as the primary runs it: who belongs to it, leases, reports about copies, and the endpoints that nodes call. */
+
 import { formats } from '../../formats/index.js'
 import type { Logger } from '../../protocol/observe/log.js'
 import type { Digest } from '../../protocol/records/files.js'
@@ -9,6 +10,7 @@ import { issueCertificate } from '../../protocol/trust/certificate.js'
 import type { SigningKeys } from '../database/log/signing.js'
 import type { SnapshotPublisher } from '../database/log/snapshots.js'
 import type { RegistryEvent } from '../events/event.js'
+import type { Admission } from '../packages/admission/admission.js'
 import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { PrimaryUpstreams } from '../packages/upstream/open.js'
 import type { AccessControl } from '../people/open.js'
@@ -47,24 +49,22 @@ export interface OpenFleet {
   blobBytes: () => number
 }
 
-export interface OpenFleetParts {
+export interface OpenFleetParts extends Pick<OpenRepositories, 'registry' | 'downloads' | 'traffic' | 'indexer'> {
   storage: PrimaryStorage
   access: AccessControl
   upstreams: PrimaryUpstreams
-  repositories: OpenRepositories
-  snapshots: SnapshotPublisher
+  admission: Admission
+  baselines: SnapshotPublisher
   webhooks: { reportNew(event: Omit<RegistryEvent, 'id' | 'time'>): void }
   log: Logger
   life: Lifetime
 }
 
-export async function openFleet(
-  settings: PrimarySettings,
-  { storage, access, upstreams, repositories, snapshots, webhooks, log, life }: OpenFleetParts,
-): Promise<OpenFleet> {
+export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts): Promise<OpenFleet> {
+  const { storage, access, upstreams, baselines, webhooks, log, life } = parts
   const { pool, state, rows, ledger, blobs, keys, signing, signer, pieceRequests } = storage
   const { accounts, gate } = access
-  const { registry, downloads, traffic, indexer, admission } = repositories
+  const { registry, downloads, traffic, indexer, admission } = parts
 
   const primary = {
     url: `https://${fleetAddress(settings, settings.fleetUrl)}`,
@@ -128,7 +128,7 @@ export async function openFleet(
     members: nodes,
     selfJoined,
     witnesses,
-    snapshots,
+    snapshots: baselines,
     open: (record) => registry.repository(record, gate.anonymous),
     listed: (record) => indexer.listed(record),
     buildIndexes: (record, set) => indexer.include(record, set),

@@ -59,7 +59,7 @@ export async function applyRepositories(
   by: string,
 ): Promise<void> {
   const { metadata } = parts
-  const { repositories } = parts.repositories
+  const { repositories } = parts
   const created = await Journal.createdBy(parts, plan.name)
   const visibility = await ImportVisibility.of(parts, plan.name)
   if (applied) await visibility.noteApplied(applied)
@@ -109,7 +109,7 @@ async function reserveNames(
   const rules = metadata.repository(key)?.rules ?? NO_RULES
   const reservedNames = [...new Set([...rules.reservedNames, ...names])]
   if (reservedNames.length > rules.reservedNames.length)
-    await repositories.repositories.update(key, { rules: { ...rules, reservedNames } }, by)
+    await repositories.update(key, { rules: { ...rules, reservedNames } }, by)
 }
 
 /** The remote repositories of the plan that have no credential yet. */

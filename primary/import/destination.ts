@@ -62,21 +62,21 @@ export class Destination {
     format: Format,
     support: ImportSupport,
   ) {
-    const { metadata, pool, repositories, settings } = parts
+    const { metadata, pool, registry, admission, settings } = parts
     this.record = record
     this.format = format
     this.support = support
     this.signal = signal
     // Every file on its way listens.
     setMaxListeners(0, signal)
-    this.repository = repositories.registry.recorded(record)
+    this.repository = registry.recorded(record)
     this.anyImported = new ImportedRecords(pool, record.scope)
     this.#parts = parts
     this.#principal = principal
     this.#origin = settings.publicUrls[0]?.replace(/\/$/, '') ?? `http://localhost:${settings.port}`
     this.base = `${this.#origin}/repository/${record.key}`
     this.#ledger = {
-      ledger: plan.validate ? repositories.admission : parts.ledger,
+      ledger: plan.validate ? admission : parts.ledger,
       metadata,
       scope: record.scope,
       records: new ImportedRecords(pool, record.scope, plan.name),
@@ -95,7 +95,7 @@ export class Destination {
       ledger,
       send: async (sent) => {
         const request = asRequest(sender, `/repository/${this.record.key}`, sent, file?.stored)
-        refuseFailure(await this.#parts.repositories.registry.handleFor(this.#principal, { ...request, imported }))
+        refuseFailure(await this.#parts.registry.handleFor(this.#principal, { ...request, imported }))
       },
       commit: async (steps, unchanged) => {
         await target.commit(steps, this.#principal, unchanged)

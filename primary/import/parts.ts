@@ -1,4 +1,5 @@
 /** What imports need of the primary. */
+
 import type pg from 'pg'
 import type { Blobs } from '../../protocol/blobs/store.js'
 import type { Format } from '../../protocol/format.js'
@@ -7,12 +8,13 @@ import type { Logger } from '../../protocol/observe/log.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import type { Jobs } from '../jobs/jobs.js'
+import type { Admission } from '../packages/admission/admission.js'
 import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { UpstreamClientOptions } from '../packages/upstream/client.js'
 import type { PostgresCredentials } from '../packages/upstream/credentials.js'
 import type { AccessControl } from '../people/open.js'
 
-export interface ImportParts {
+export interface ImportParts extends Pick<OpenRepositories, 'repositories' | 'registry' | 'indexer'> {
   settings: PrimarySettings
   pool: Pick<pg.Pool, 'query'>
   sealingKey: Uint8Array
@@ -21,7 +23,7 @@ export interface ImportParts {
   /** Without validators and reviews. */
   ledger: Ledger
   formats: readonly Format[]
-  repositories: OpenRepositories
+  admission: Admission
   /** The credentials of remote repositories. */
   credentials: PostgresCredentials
   access: AccessControl

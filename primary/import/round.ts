@@ -84,7 +84,7 @@ export async function runRound(
     job.log(`${repository.name} was copied to ${destination.record.key}`)
   }
   // Clients find what has come once the round has ended.
-  await Promise.race([parts.repositories.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
+  await Promise.race([parts.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
   const failed = (await sumOf(transfers, FAILED)).files
   const files = Math.max(0, progress.done.files - (failed - failedBefore))
   if (!hasPeople && !input.quick && !input.retry) await followPeople(parts, round, 'after copying')

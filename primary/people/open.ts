@@ -2,13 +2,16 @@
  * Opens everything that decides who a client is and what it may do: accounts, the audit trail, identity providers,
  * provisioning through SCIM, and trust rules for CI jobs. They depend on one another, so they are created together.
  */
+
 import { randomUUID } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { Gate } from '../../protocol/access/gate.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
+import type { Principal } from '../../protocol/ports.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { LOCAL_TOKEN_FILE, type PrimarySettings } from '../../protocol/settings.js'
 import { credentialKey } from '../database/sealing.js'
@@ -44,6 +47,8 @@ export interface AccessControl {
   provisionedAccounts: ProvisionedAccounts
   trustRules: TrustRules
   exchange: WorkloadExchange
+  /** Identifies the sender of a request by its Authorization header alone. */
+  signedIn: (request: HttpRequest) => Principal | Promise<Principal>
   /** Set if it was generated at this start. */
   adminPassword: string | undefined
 }
@@ -135,7 +140,22 @@ export async function openAccessControl(
   })
   life.onClose(() => providers.close())
   life.regularly(() => providers.tick(), PROVIDERS_TICK_MS, 'identity providers were not updated')
-  return { accounts, audit, gate, federation, providers, provisionedAccounts, trustRules, exchange, adminPassword }
+  const signedIn = (request: HttpRequest) => {
+    const credentials = request.headers.get('authorization')
+    return credentials === undefined ? gate.anonymous : gate.authenticate(credentials, request.remote)
+  }
+  return {
+    accounts,
+    audit,
+    gate,
+    federation,
+    providers,
+    provisionedAccounts,
+    trustRules,
+    exchange,
+    signedIn,
+    adminPassword,
+  }
 }
 
 function auditTrail(

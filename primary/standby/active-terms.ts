@@ -2,11 +2,12 @@
  * Runs a primary during each term of this process. Each term begins with newly built parts, which take their state from the database, the
  * bucket and the folder of this machine, and ends when another process has taken over.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { Term } from '../database/term.js'
-import type { PrimaryRunning } from '../main.js'
+import type { PrimaryRunning } from '../running.js'
 import type { Election } from './election.js'
 
 /** Pause after a failed start, in which another primary can take over. */

@@ -62,7 +62,7 @@ interface SharedDatabase {
   shareKeys: () => Promise<PrimaryKeys>
 }
 
-interface OpenStorageParts {
+export interface OpenStorageParts {
   log: Logger
   life: Lifetime
   now: () => string

@@ -1,12 +1,14 @@
 /** The way back from an upgrade. The next release is this program with two more migrations, of which the second can be made to fail. */
+
 import assert from 'node:assert/strict'
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { claim } from '../../deploy/claim.js'
 import { packageRoot } from '../../deploy/root.js'
-import { withDatabase, withPool } from '../../primary/backups/database.js'
+import { withDatabase } from '../../primary/backups/database.js'
 import { downgrade } from '../../primary/backups/downgrade/downgrade.js'
+import { withPool } from '../../primary/database/postgres/pool.js'
 import { copyBeforeUpgrade, dropOldCopy, readCopy } from '../../primary/database/upgrade-copy.js'
 import { startPrimary } from '../../primary/main.js'
 import { parseRecoveryKey, type RecoveryKey } from '../../protocol/recovery/key.js'

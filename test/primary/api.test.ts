@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import type { SigningKeys } from '../../primary/database/log/signing.js'
+import { holdersIn } from '../../primary/database/postgres/holders.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import type { OpenBuilds } from '../../primary/delivery/builds/open.js'
@@ -716,6 +717,15 @@ async function build({ pool }: TestDatabase) {
     cacheBytes: 1e6,
   })
   const keys = new LogKeys('test', Buffer.alloc(32))
+  const prover = new Prover({
+    log: {
+      newest: async () => undefined,
+      entry: async () => undefined,
+      tree: new LogTree(async () => Buffer.alloc(0)),
+    },
+    metadata: state,
+    keys,
+  })
   const options = {
     metadata: state,
     gate,
@@ -779,15 +789,11 @@ async function build({ pool }: TestDatabase) {
     backups: { list: async () => [], isOn: false, isLate: false, newestAt: null },
     takeSnapshot: async () => assert.fail(),
     repositoryRestores: { begin: async () => assert.fail() },
-    prover: new Prover({
-      log: {
-        newest: async () => undefined,
-        entry: async () => undefined,
-        tree: new LogTree(async () => Buffer.alloc(0)),
-      },
-      metadata: state,
-      keys,
-    }),
+    prover,
+    authorOf: (number) => prover.authorOf(number),
+    usage: (...scopes) => ledger.usage(...scopes),
+    holders: holdersIn(pool),
+    projects: accounts.projects,
     version: '0.1.0',
     fleet: 'f',
     startedAtMs: 0,

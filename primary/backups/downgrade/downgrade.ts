@@ -2,6 +2,7 @@
  * Takes a stopped primary back to the moment before its last upgrade, with the tables of the earlier release. Like a restore, it prepares
  * them in a schema of their own and switches in one transaction, so an interrupted downgrade has changed nothing.
  */
+
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
@@ -10,11 +11,12 @@ import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.j
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { type DatabaseShape, makeSchema, rowsOf, shapeOf, withClient } from '../../database/postgres/contents.js'
 import { refuseNewer } from '../../database/postgres/migrate.js'
+import { withPool } from '../../database/postgres/pool.js'
 import { DERIVED } from '../../database/tables.js'
 import { isShared } from '../../database/term.js'
 import { COPY_SCHEMA, dropCopy, readCopy, type UpgradeCopy } from '../../database/upgrade-copy.js'
 import { demandPrimary } from '../create.js'
-import { withDatabase, withPool } from '../database.js'
+import { withDatabase } from '../database.js'
 import { beginEpoch } from '../restored/epoch.js'
 import { fillRestoredSchema, RESTORED, rewind, withRestoredSchema } from '../restored/schema.js'
 import type { BegunEpoch } from '../vault.js'

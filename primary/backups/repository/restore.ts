@@ -22,7 +22,6 @@ import { filesOfReview } from '../../packages/admission/review-blobs.js'
 import { formerRepository, isSameRepository, type RestorableRepository } from '../../packages/repositories/former.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
 import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
-import { urlOf } from '../database.js'
 import { type RepositoryQuestion, withBackedUpRepository } from './records.js'
 import { adoptReferences } from './references.js'
 

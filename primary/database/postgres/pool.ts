@@ -157,3 +157,17 @@ export function isAway(error: unknown): boolean {
 function isReadOnly(error: unknown): boolean {
   return error instanceof pg.DatabaseError && error.code === '25006'
 }
+
+export async function withPool<T>(url: string, use: (pool: pg.Pool) => Promise<T>): Promise<T> {
+  const pool = openPool({ url, connections: 4, onLost: () => undefined })
+  try {
+    return await use(pool)
+  } finally {
+    await pool.end()
+  }
+}
+
+/** For work that needs a connection of its own, since those of the pool are tuned for requests. */
+export function urlOf({ options }: Pick<pg.Pool, 'options'>): string {
+  return options.connectionString ?? ''
+}

@@ -12,10 +12,11 @@ import { ReleaseHistory } from './history.js'
 import { Releases } from './releases.js'
 import { Stages } from './stages.js'
 
-export interface OpenReleasesParts {
+export interface OpenReleasesParts extends Pick<OpenRepositories, 'repositories' | 'registry' | 'indexer'> {
   storage: PrimaryStorage
   gate: Gate
-  repositories: OpenRepositories
+  admission: Admission
+  signatures: SignatureVerdicts
   lists: AdvisoryLists
   /** Finds the packages in the images that were published so far. */
   readImages: () => Promise<void>
@@ -25,9 +26,9 @@ export interface OpenReleasesParts {
 /** Versions that validators are asked about at a time. Their deadlines also run while they wait for a thread. */
 const VALIDATIONS = 4
 
-export function assemble({ storage, gate, repositories: opened, lists, readImages, now }: OpenReleasesParts): Releases {
+export function assemble(parts: OpenReleasesParts): Releases {
+  const { storage, gate, repositories, registry, admission, indexer, signatures, lists, readImages, now } = parts
   const { pool, rows, ledger, state: metadata } = storage
-  const { repositories, registry, admission, indexer, signatures } = opened
   const stages = new Stages({ metadata, ledger, repositories, now })
   const history = new ReleaseHistory(pool, metadata)
   const context = new ReleaseContext({ metadata, gate, stages, history, formats, registry, now })

@@ -12,6 +12,7 @@ import type { Surroundings, SurroundingsParts } from './surroundings.js'
 import { trialJob } from './trial.js'
 
 export interface OpenPluginsParts extends SurroundingsParts {
+  downloads: Downloads
   jobs: Pick<Jobs, 'define'>
   life: Lifetime
 }
@@ -24,9 +25,8 @@ export interface OpenPlugins {
 }
 
 export async function openPlugins(parts: OpenPluginsParts): Promise<OpenPlugins> {
-  const { storage, repositories, jobs, life } = parts
+  const { storage, admission, downloads, jobs, life } = parts
   const { pool, state: metadata, signer } = storage
-  const { admission, downloads } = repositories
   const table = new PluginTable(pool, storage.sealingKey)
   const log = new PluginLog(pool, (error) => parts.log.warn(errorFields(error), 'what plugins printed was not stored'))
   let loaded: Promise<Surroundings> | undefined

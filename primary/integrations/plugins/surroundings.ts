@@ -19,7 +19,8 @@ import { releaseHeld, versionFinder } from './stored-version.js'
 
 export interface SurroundingsParts {
   storage: PrimaryStorage
-  repositories: OpenRepositories
+  admission: Admission
+  registry: Registry
   /** How the hosts of plugins are reached. */
   outside: UpstreamClientOptions
   log: Logger
@@ -37,12 +38,12 @@ const CONNECT_MS = 10_000
 const CONNECTIONS = 256
 
 export function surroundings(parts: SurroundingsParts, table: PluginTable, lines: PluginLog): Surroundings {
-  const { storage, repositories, outside, log } = parts
+  const { storage, admission, registry, outside, log } = parts
   const { pool, state: metadata, blobs, sealingKey } = storage
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
   const send = guardedTransport(egress)
   const events = new EventLog({ pool, metadata, formats })
-  const stored = { metadata, blobs, admission: repositories.admission, contents: archiveReader() }
+  const stored = { metadata, blobs, admission, contents: archiveReader() }
   const hostOf = (name: string): HostParts => ({
     send,
     store: storeOf(name, pool, sealingKey),
@@ -57,7 +58,7 @@ export function surroundings(parts: SurroundingsParts, table: PluginTable, lines
       events,
       metadata,
       findVersion: versionFinder(stored),
-      membersOf: (repository) => repositories.registry.members(repository).map(({ record }) => record),
+      membersOf: (repository) => registry.members(repository).map(({ record }) => record),
       print: (line) => add(line, false),
       onFailure: (sentence, isNew) => {
         add(sentence, true)

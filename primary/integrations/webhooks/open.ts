@@ -6,7 +6,8 @@ import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { EventLog } from '../../events/event-log.js'
 import { Egress } from '../../network/egress.js'
-import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { Admission } from '../../packages/admission/admission.js'
+import type { Repositories } from '../../packages/repositories/repositories.js'
 import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
 import { PackageHistory } from '../../people/accounts/audit-packages.js'
 import type { AccessControl } from '../../people/open.js'
@@ -21,7 +22,8 @@ import { Webhooks } from './webhooks.js'
 export interface OpenWebhooksParts extends Omit<AlarmParts, 'report'> {
   storage: PrimaryStorage
   access: AccessControl
-  repositories: OpenRepositories
+  repositories: Repositories
+  admission: Admission
   /** How receivers are reached. */
   outside: UpstreamClientOptions
   log: Logger
@@ -35,7 +37,7 @@ const HISTORY_MS = 1000
 
 export function openWebhooks(
   { publicUrls }: PrimarySettings,
-  { storage, access, repositories, outside, log, life, ...watched }: OpenWebhooksParts,
+  { storage, access, repositories, admission, outside, log, life, ...watched }: OpenWebhooksParts,
 ): Webhooks {
   const { pool, state, keys, signer, sealingKey } = storage
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
@@ -45,11 +47,11 @@ export function openWebhooks(
   access.audit.completeWith(() => history.follow())
   life.regularly(() => history.follow(), HISTORY_MS, 'what happened to packages is not in the audit trail yet')
   const verdicts = {
-    repositories: repositories.repositories,
+    repositories,
     find: (key: string) => state.repository(key),
     formats,
     audit: access.audit.record.bind(access.audit),
-    admission: repositories.admission,
+    admission,
     webhooks: (): Promise<Webhook[]> => webhooks.list(),
   }
   const webhooks = new Webhooks({

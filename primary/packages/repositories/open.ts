@@ -20,15 +20,12 @@ import { Registry } from '../../../protocol/serving/registry.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import type { Jobs } from '../../jobs/jobs.js'
-import { openSignatures } from '../../protection/signatures/open.js'
-import type { SignatureVerdicts } from '../../protection/signatures/verdicts.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { FleetTraffic } from '../../storage/usage/traffic.js'
 import type { Admission } from '../admission/admission.js'
 import type { Indexer } from '../index-sets/indexer.js'
 import { openIndexer } from '../index-sets/open.js'
 import { PostgresSigningKeys } from '../index-sets/signing-keys.js'
-import type { TakeSnapshot } from '../snapshots/take.js'
 import type { PrimaryUpstreams } from '../upstream/open.js'
 import { Downloaders } from './downloaders.js'
 import { type DownloadSums, Downloads } from './downloads.js'
@@ -45,17 +42,12 @@ export interface OpenRepositories {
   repositories: Repositories
   /** Serves them. */
   registry: Registry
-  /** Decides which versions get in. */
-  admission: Admission
-  /** Says whether a version is signed as a policy demands. */
-  signatures: SignatureVerdicts
   downloads: Downloads
   traffic: FleetTraffic
   indexer: Indexer
   signingKeys: PostgresSigningKeys
-  takeSnapshot: TakeSnapshot
   /** Opens a local or remote repository, without the rules about who may read what. */
-  open: (record: RepositoryRecord) => SingleRepository
+  openSingle: (record: RepositoryRecord) => SingleRepository
 }
 
 export interface OpenRepositoriesParts {
@@ -129,15 +121,6 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     buildIndexes: (record, set) => indexer.include(record, set),
   })
   admission.start({ repositories, recorded: (record) => registry.recorded(record) })
-  const signatures = openSignatures({
-    admission,
-    jobs,
-    pool,
-    metadata: state,
-    blobs: storage.blobs,
-    origin: upstreams.origin,
-    now: parts.now,
-  })
   const signingKeys = new PostgresSigningKeys(pool, storage.sealingKey, () => Date.parse(parts.now()))
   const indexer: Indexer = openIndexer({
     state,
@@ -156,13 +139,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
       await indexer.signAgain(repositoryAfter(state, scope)?.scope ?? scope)
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
-  const takeSnapshot: TakeSnapshot = async (...asked) => {
-    const { blobs } = storage
-    const { knownAdvisories: advisories, now } = parts
-    const taking = { pool, metadata: state, blobs, formats, repositories, registry, indexer, advisories, now }
-    return (await import('../snapshots/take.js')).takeSnapshot(taking, ...asked)
-  }
-  return { repositories, registry, admission, signatures, downloads, traffic, indexer, signingKeys, open, takeSnapshot }
+  return { repositories, registry, downloads, traffic, indexer, signingKeys, openSingle: open }
 }
 
 /** Opens local and remote repositories. */

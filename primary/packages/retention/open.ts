@@ -10,25 +10,23 @@ import { Retentions } from './retentions.js'
 import { type CountingNode, Uses } from './uses.js'
 import type { VictimsParts } from './victims.js'
 
-export interface OpenRetentionsParts {
+export interface OpenRetentionsParts extends Pick<OpenRepositories, 'openSingle' | 'downloads' | 'registry'> {
   storage: Pick<PrimaryStorage, 'pool' | 'state' | 'blobs'>
-  repositories: OpenRepositories
-  fleet: { nodes: { list(): Promise<CountingNode[]> } }
+  nodes: { list(): Promise<CountingNode[]> }
   jobs: Jobs
-  keptIn: NonNullable<VictimsParts['keptIn']>
+  releases: { keptIn: NonNullable<VictimsParts['keptIn']> }
 }
 
 export function openRetentions(
   { restoreDays }: Pick<PrimarySettings, 'restoreDays'>,
-  { storage: { pool, state, blobs }, repositories, fleet, jobs, keptIn }: OpenRetentionsParts,
+  { storage: { pool, state, blobs }, openSingle, downloads, registry, nodes, jobs, releases }: OpenRetentionsParts,
 ): Retentions {
-  const { open, downloads, registry } = repositories
   const nowMs = Date.now
   const uses = new Uses({
     pool,
     metadata: state,
     downloads,
-    nodes: () => fleet.nodes.list(),
+    nodes: () => nodes.list(),
     members: (record) => registry.members(record).map((member) => member.record),
     nowMs,
   })
@@ -38,10 +36,10 @@ export function openRetentions(
     metadata: state,
     blobs,
     formats,
-    open,
+    open: openSingle,
     refuses: (record, version) => registry.members(record).some(({ repository }) => repository.judge?.(version)),
     uses,
-    keptIn,
+    keptIn: releases.keptIn,
     restoreDays,
     restoreMs,
     nowMs,

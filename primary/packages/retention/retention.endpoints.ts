@@ -1,24 +1,29 @@
 /** Retention rules of repositories and projects: what they would remove, what they removed, and how it comes back. */
+
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { afterNumber, limit, numberedPage } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
 import { policyShape, removalList, restoreJobShape, victimList } from '../../../protocol/api/shapes/retention.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { ProjectRecord } from '../../../protocol/records/people.js'
 import type { RetentionPolicy, RetentionRule } from '../../../protocol/records/repositories.js'
 import { Retention } from '../../../protocol/retention.js'
 import type { Jobs } from '../../jobs/jobs.js'
-import type { Projects } from '../../people/accounts/projects.js'
 import { seenBy, type UsageEndpointsParts } from '../../storage/usage/usage.endpoints.js'
 import type { Repositories } from '../repositories/repositories.js'
 import type { Retentions } from './retentions.js'
 
 const PATH = `${API}/repositories/{key}/retention` as const
 
+interface ProjectRetentions {
+  update(key: string, changes: { retention: RetentionPolicy | null }, by: string): Promise<ProjectRecord>
+}
+
 export interface RetentionEndpointsParts {
   retentions: Retentions
   repositories: Pick<Repositories, 'update'>
-  projects: Pick<Projects, 'update'>
+  projects: ProjectRetentions
   jobs: Jobs
   restoreDays: number
   metadata: UsageEndpointsParts['metadata']
@@ -146,7 +151,7 @@ function removalEndpoints(retentions: Retentions, jobs: Jobs): ApiEndpoint[] {
   ]
 }
 
-function projectEndpoints(projects: Pick<Projects, 'update'>): ApiEndpoint[] {
+function projectEndpoints(projects: ProjectRetentions): ApiEndpoint[] {
   const path = `${API}/projects/{key}/retention` as const
   return [
     endpoint({

@@ -20,11 +20,10 @@ import { AdvisoryMatcher } from './matcher.js'
 import { AdvisorySources } from './sources.js'
 import { SourceUpdates } from './updates.js'
 
-export interface OpenAdvisoriesParts {
-  known: KnownAdvisories
+export interface OpenAdvisoriesParts extends Pick<OpenRepositories, 'registry' | 'indexer'> {
+  knownAdvisories: KnownAdvisories
   storage: PrimaryStorage
   upstreams: PrimaryUpstreams
-  repositories: OpenRepositories
   jobs: Jobs
   now: () => string
   life: Lifetime
@@ -54,13 +53,13 @@ export async function readAdvisories(
 }
 
 export async function openAdvisories({ data }: PrimarySettings, parts: OpenAdvisoriesParts): Promise<Advisories> {
-  const { known, storage, upstreams, repositories, jobs, now, life } = parts
+  const { knownAdvisories: known, storage, upstreams, registry, jobs, now, life } = parts
   const { pool, state: metadata, ledger, blobs } = storage
   const { lists } = known
   const folder = join(data, 'advisories')
   // Only an import that was interrupted leaves something there.
   await rm(folder, { recursive: true, force: true })
-  const recorded = repositories.registry.recorded.bind(repositories.registry)
+  const recorded = registry.recorded.bind(registry)
   const matcher = new AdvisoryMatcher({ pool, metadata, ledger, known, formats, recorded, ending: life.ending })
   metadata.onChange((change, number) => change.kind !== 'access' && matcher.note(change.scope, number))
   const sources = new AdvisorySources({ metadata, ledger, blobs, lists, matcher, formats, folder, now })
@@ -77,10 +76,15 @@ export async function openAdvisories({ data }: PrimarySettings, parts: OpenAdvis
 }
 
 /** Indexes over whole repositories are stored, so they must be built again when advisories block other versions. */
-function indexRenewal({ known, storage: { state }, repositories }: OpenAdvisoriesParts): () => Promise<void> {
+function indexRenewal({
+  knownAdvisories: known,
+  storage: { state },
+  registry,
+  indexer,
+}: OpenAdvisoriesParts): () => Promise<void> {
   const indexed = new Set(formats.flatMap(({ name, indexSets, advisories }) => (indexSets && advisories ? name : [])))
   const digestOf = (record: RepositoryRecord) =>
-    repositories.registry
+    registry
       .members(record)
       .map((member) => known.advisor(member.record)?.digest)
       .join('')
@@ -93,6 +97,6 @@ function indexRenewal({ known, storage: { state }, repositories }: OpenAdvisorie
     const [before, now] = [built, digestsNow()]
     built = now
     for (const scope of new Set([...before.keys(), ...now.keys()]))
-      if ((before.get(scope) ?? '') !== (now.get(scope) ?? '')) await repositories.indexer.signAgain(scope)
+      if ((before.get(scope) ?? '') !== (now.get(scope) ?? '')) await indexer.signAgain(scope)
   }
 }

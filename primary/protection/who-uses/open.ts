@@ -28,12 +28,12 @@ export type WhoUses = UseReportParts &
     catchUp: () => Promise<void>
   }
 
-export interface WhoUsesParts {
+export interface WhoUsesParts
+  extends Pick<OpenRepositories, 'repositories' | 'registry' | 'downloads'>,
+    Pick<OpenFleet, 'holdings' | 'nodes'> {
   storage: PrimaryStorage
   gate: Gate
-  repositories: OpenRepositories
   advisories: Advisories
-  fleet: OpenFleet
   outside: UpstreamClientOptions
   life: Lifetime
 }
@@ -43,9 +43,8 @@ const RETRY_MS = 3_600_000
 const FORGET_MS = 6 * 3_600_000
 
 export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): WhoUses {
-  const { storage, gate, fleet, life } = parts
+  const { storage, gate, registry, repositories, downloads, holdings, nodes, life } = parts
   const { pool, state: metadata, ledger, blobs } = storage
-  const { registry, repositories, downloads } = parts.repositories
   const { ending } = life
   const onAdded = (keys: string[]) => warnings.markAdded(keys)
   const lockFiles = new SavedLockFiles(pool, onAdded)
@@ -95,7 +94,6 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   )
   life.regularly(() => warnings.notifyUsers(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
   life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
-  const { holdings, nodes } = fleet
   return {
     pool,
     metadata,

@@ -1,4 +1,5 @@
 /** The doctor's checks of the nodes, from their heartbeats, and of the address at which they reach the primary. */
+
 import { Client } from 'undici'
 import {
   advice,
@@ -14,12 +15,12 @@ import { CONTRADICTION } from '../../protocol/doctor/node-health.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { pinned } from '../../protocol/trust/pinned.js'
-import { fleetAddress } from '../fleet/address.js'
-import type { NodeView } from '../fleet/node-views.js'
-import type { OpenFleet } from '../fleet/open.js'
+import { fleetAddress } from './address.js'
+import type { NodeView } from './node-views.js'
+import type { Nodes } from './nodes.js'
 
 export interface MemberParts {
-  fleet: Pick<OpenFleet, 'nodes'>
+  nodes: Pick<Nodes, 'list'>
   version: string
 }
 
@@ -27,8 +28,8 @@ export interface MemberParts {
 const MAX_LAG = 1000
 const ANSWER_MS = 5_000
 
-export async function checkNodes({ fleet, version }: MemberParts): Promise<Diagnosis[]> {
-  const nodes = await fleet.nodes.list()
+export async function checkNodes({ nodes: members, version }: MemberParts): Promise<Diagnosis[]> {
+  const nodes = await members.list()
   const online = nodes.filter(({ state }) => state === 'online').length
   const problems = nodes.flatMap((node) => problemOf(node, version, online) ?? [])
   return orOk(problems, online === 0 ? 'No node has joined to stay' : `Nodes online and up to date: ${online}`)

@@ -1,15 +1,15 @@
 /** The doctor's checks of upstreams, and of the proxy on the way to them. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { type Diagnosis, failure, ok, orOk, reasonOf, warning } from '../../protocol/doctor/examine.js'
-import type { RepositoryRecord } from '../../protocol/records/repositories.js'
-import { abortable } from '../../protocol/runtime/abortable.js'
-import { deadline } from '../../protocol/runtime/deadline.js'
-import { ParallelQueue } from '../../protocol/runtime/parallel.js'
-import type { PrimarySettings } from '../../protocol/settings.js'
-import { bareHost } from '../network/guard.js'
-import type { PrimaryUpstreams } from '../packages/upstream/open.js'
-import type { PrimaryStorage } from '../storage/open.js'
+import { type Diagnosis, failure, ok, orOk, reasonOf, warning } from '../../../protocol/doctor/examine.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { abortable } from '../../../protocol/runtime/abortable.js'
+import { deadline } from '../../../protocol/runtime/deadline.js'
+import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import type { PrimarySettings } from '../../../protocol/settings.js'
+import { bareHost } from '../../network/guard.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import type { PrimaryUpstreams } from './open.js'
 
 export interface UpstreamParts {
   storage: Pick<PrimaryStorage, 'state'>

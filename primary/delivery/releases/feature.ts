@@ -1,0 +1,21 @@
+/** Releases, and their promotion through stages. */
+
+import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import { feature } from '../../feature.js'
+import type { WhoUses } from '../../protection/who-uses/open.js'
+import type { OpenReleasesParts } from './open.js'
+import { openReleases } from './open.js'
+import { releaseEndpoints } from './releases.endpoints.js'
+import { stageEndpoints } from './stages.endpoints.js'
+
+interface ReleasesFeatureParts extends Omit<OpenReleasesParts, 'lists' | 'readImages'> {
+  knownAdvisories: KnownAdvisories
+  whoUses: Pick<WhoUses, 'catchUp'>
+}
+
+export const releasesFeature = feature({
+  open: (parts: ReleasesFeatureParts) => ({
+    releases: openReleases({ ...parts, lists: parts.knownAdvisories.lists, readImages: parts.whoUses.catchUp }),
+  }),
+  endpoints: [stageEndpoints, releaseEndpoints],
+})

@@ -1,0 +1,52 @@
+/**
+ * A primary is a list of features (features.ts), and each feature has one entry, the file `feature.ts` in its folder. The entry says how the
+ * feature is opened, and what it adds to REST, to the doctor and to the metrics. adding-a-feature.md shows how to write one.
+ *
+ * Features share parts by name. `open` names the parts that it needs in the type of its parameter, and returns the parts that it provides.
+ * The compiler refuses a list in which a feature needs a part that no earlier feature provides.
+ */
+import type { DoctorVisit } from '../protocol/api/doctor.js'
+import type { ApiEndpoint } from '../protocol/api/endpoint.js'
+import type { DoctorChecks } from '../protocol/doctor/examine.js'
+import type { Logger } from '../protocol/observe/log.js'
+import type { Metrics } from '../protocol/observe/metrics.js'
+import type { Lifetime } from '../protocol/runtime/lifetime.js'
+import type { PrimarySettings } from '../protocol/settings.js'
+
+/** The parts that exist before any feature is opened. */
+export interface ProcessParts {
+  settings: PrimarySettings
+  /** The package's folder, which holds the migrations. */
+  root: string
+  version: string
+  startedAtMs: number
+  log: Logger
+  life: Lifetime
+  /** ISO 8601. */
+  now: () => string
+  nowMs: () => number
+}
+
+/** Makes endpoints. It runs after all features are open, so it may also use the parts of later ones. */
+export type EndpointMaker = (parts: never) => ApiEndpoint | ApiEndpoint[]
+
+export interface Feature<Needs, Own, Maker> {
+  /** Creates the feature's parts, defines its jobs and starts its periodic work. Nothing answers requests yet. */
+  open?: (parts: Needs) => Own | Promise<Own>
+  /** Runs when both ports answer. */
+  start?: (parts: NoInfer<Needs & Own>) => void | Promise<void>
+  endpoints?: readonly Maker[]
+  observe?: (parts: NoInfer<Needs & Own>, metrics: Metrics) => void
+  /** Quick checks may ask only the database and the bucket, because the console shows them all the time. Thorough ones try other machines. */
+  checks?: (parts: NoInfer<Needs & Own>, visit: DoctorVisit) => DoctorChecks
+  /** Checks for a primary that does not run. They try what its start tries, and change nothing. */
+  checksWhenStopped?: (settings: PrimarySettings, root: string) => DoctorChecks
+  /** A sentence for `/ready` about something that is broken although clients are still served. */
+  impairment?: (parts: NoInfer<Needs & Own>) => string | undefined | Promise<string | undefined>
+}
+
+export function feature<Needs = unknown, Own = unknown, const Makers extends readonly EndpointMaker[] = []>(
+  entry: Feature<Needs, Own, EndpointMaker> & { endpoints?: Makers },
+): Feature<Needs, Own, Makers[number]> {
+  return entry
+}

@@ -1,0 +1,50 @@
+/** The fleet: its nodes and their leases, the port that answers them, and the proofs that their witnesses cosign. */
+
+import { proofEndpoints } from '../../protocol/api/proofs.js'
+import { Prover } from '../../protocol/log/prover.js'
+import { provableLog } from '../database/log/postgres-log.js'
+import type { ProcessParts } from '../feature.js'
+import { feature } from '../feature.js'
+import { checkFleetAddress, checkNodes } from './checks.js'
+import { copiesEndpoint } from './copies.endpoints.js'
+import { leaseEndpoints } from './leases.endpoints.js'
+import { lockSurveyEndpoints } from './lock-surveys.endpoints.js'
+import { meshEndpoints } from './mesh.endpoints.js'
+import { observeFleet } from './metrics.js'
+import { nodeEndpoints } from './nodes.endpoints.js'
+import type { OpenFleetParts } from './open.js'
+import { openFleet } from './open.js'
+import { overviewEndpoint } from './overview.endpoints.js'
+
+async function open(parts: ProcessParts & OpenFleetParts) {
+  const { pool, state: metadata, signer, signing, keys } = parts.storage
+  const { endpoints: fleetPort, ...fleet } = await openFleet(parts.settings, parts)
+  const witnessed = () => fleet.witnesses.newest
+  const prover = new Prover({ log: provableLog(pool, signer), metadata, keys: signing.publicKeys, witnessed })
+  return { ...fleet, fleetPort, fleet: keys.fleet, prover, authorOf: prover.authorOf.bind(prover) }
+}
+
+export const fleetFeature = feature({
+  open,
+  endpoints: [
+    nodeEndpoints,
+    copiesEndpoint,
+    meshEndpoints,
+    lockSurveyEndpoints,
+    leaseEndpoints,
+    proofEndpoints,
+    overviewEndpoint,
+  ],
+  observe: (parts, metrics) => {
+    observeFleet(metrics, parts)
+    metrics.gauge(
+      'cairn_feeds',
+      'Nodes connected to the feed of this primary.',
+      () => parts.storage.pieceRequests.nodes,
+    )
+  },
+  checks: (parts, { isThorough }) => ({
+    ports: () => (isThorough ? checkFleetAddress(parts.settings, parts.storage.keys.tls.pin) : []),
+    nodes: () => checkNodes(parts),
+  }),
+})

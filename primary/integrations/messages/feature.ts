@@ -1,0 +1,26 @@
+/** Messages that people subscribe to, by e-mail or in a chat. */
+import { warning } from '../../../protocol/doctor/examine.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import type { OpenMessagesParts } from './open.js'
+import { openMessages } from './open.js'
+import { subscriptionEndpoints } from './subscriptions.endpoints.js'
+
+export const messagesFeature = feature({
+  open: async (parts: ProcessParts & OpenMessagesParts) => ({
+    subscriptions: await openMessages(parts.settings, parts),
+  }),
+  endpoints: [subscriptionEndpoints],
+  checks: ({ storage, subscriptions }, { principal }) => ({
+    notifications: async () => {
+      const { user } = principal
+      // The code for notifications is loaded only where somebody has subscribed.
+      if (!user || (await storage.pool.query('select from subscription limit 1')).rowCount === 0) return []
+      const all = await (await subscriptions()).list({ ...principal, user }, true)
+      const failing = all.find((one) => one.needsAttention)
+      if (!failing) return []
+      const remedy = 'Check CAIRN_SMTP_URL, or the address of the channel'
+      return [warning(`Notifications fail: ${failing.problem}`, remedy, '/admin/notifications?show=failing')]
+    },
+  }),
+})

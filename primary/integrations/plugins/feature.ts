@@ -1,0 +1,24 @@
+/** Plugins: administrators' own code, which runs in a sandbox. */
+
+import { warning } from '../../../protocol/doctor/examine.js'
+import { feature } from '../../feature.js'
+import type { OpenPluginsParts } from './open.js'
+import { openPlugins } from './open.js'
+import { pluginFactsEndpoint } from './plugin-facts.endpoints.js'
+import { pluginEndpoints } from './plugins.endpoints.js'
+
+export const pluginsFeature = feature({
+  open: async (parts: OpenPluginsParts) => ({ plugins: await openPlugins(parts) }),
+  endpoints: [pluginEndpoints, pluginFactsEndpoint],
+  observe: ({ plugins }, metrics) =>
+    metrics.gauge('cairn_plugins_failing', 'Plugins whose last run failed.', () => plugins.runtime.failing),
+  checks: ({ plugins }) => ({
+    plugins: () =>
+      plugins.installed
+        .list()
+        .filter(({ name }) => plugins.runtime.failureOf(name) !== undefined)
+        .map(({ name }) =>
+          warning(`Plugin ${name} fails`, 'Read its log; repair or disable it', `/admin/plugins/${name}`),
+        ),
+  }),
+})

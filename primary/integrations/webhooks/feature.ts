@@ -1,0 +1,30 @@
+/** Webhooks, which send events to other programs. */
+
+import type { Diagnosis } from '../../../protocol/doctor/examine.js'
+import { warning } from '../../../protocol/doctor/examine.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import type { OpenWebhooksParts } from './open.js'
+import { openWebhooks } from './open.js'
+import { webhookEndpoints } from './webhooks.endpoints.js'
+import type { Webhooks } from './webhooks.js'
+
+export const webhooksFeature = feature({
+  open: (parts: ProcessParts & OpenWebhooksParts) => ({ webhooks: openWebhooks(parts.settings, parts) }),
+  start: ({ webhooks }) => webhooks.start(),
+  endpoints: [webhookEndpoints],
+  observe: ({ webhooks }, metrics) =>
+    metrics.gauge('cairn_webhooks_failing', 'Webhooks whose receiver fails, paused ones included.', () =>
+      webhooks.failing(),
+    ),
+  checks: ({ webhooks }) => ({ webhooks: () => checkWebhooks(webhooks) }),
+})
+
+async function checkWebhooks(webhooks: Webhooks): Promise<Diagnosis[]> {
+  return (await webhooks.list())
+    .filter(({ failingSince, pauseReason }) => failingSince !== undefined || pauseReason !== undefined)
+    .map(({ name, pauseReason }) => {
+      const text = `Webhook ${name} ${pauseReason === undefined ? 'fails' : `is paused: ${pauseReason}`}`
+      return warning(text, 'Repair its receiver, and resume it if it is paused', `/admin/webhooks/${name}`)
+    })
+}

@@ -1,0 +1,34 @@
+/** Long work in the background. Other features define their kinds of jobs while they are opened, and no job runs before all are open. */
+
+import type pg from 'pg'
+import type { Diagnosis } from '../../protocol/doctor/examine.js'
+import { orOk, warning } from '../../protocol/doctor/examine.js'
+import type { ProcessParts } from '../feature.js'
+import { feature } from '../feature.js'
+import { jobEndpoints } from './jobs.endpoints.js'
+import { Jobs } from './jobs.js'
+
+export const jobsFeature = feature({
+  open: ({ pool, log, nowMs }: ProcessParts & { pool: pg.Pool }) => ({ jobs: new Jobs({ pool, log, nowMs }) }),
+  start: ({ jobs, life }) => {
+    jobs.start()
+    life.onClose(() => jobs.close())
+  },
+  endpoints: [jobEndpoints],
+  observe: ({ jobs }, metrics) =>
+    metrics.gauge('cairn_jobs_failed', 'Kinds of jobs whose last run failed.', () => jobs.failing()),
+  checks: ({ jobs }) => ({ jobs: () => checkJobs(jobs) }),
+})
+
+async function checkJobs(jobs: Jobs): Promise<Diagnosis[]> {
+  // The check of consistency reports the scrub.
+  const failed = (await jobs.lastRuns()).filter(({ kind, state }) => state === 'failed' && kind !== 'scrub')
+  const problems = failed.map(({ id, kind, error }) =>
+    warning(
+      `The job ${kind} failed: ${error}`,
+      `Remove the cause, and run \`cairn job retry ${id}\``,
+      `/admin/jobs/${id}`,
+    ),
+  )
+  return orOk(problems, 'No job has failed')
+}

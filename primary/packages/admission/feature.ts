@@ -1,0 +1,32 @@
+/** Validators and the quarantine, which stand between new versions and the ledger. */
+
+import { formats } from '../../../formats/index.js'
+import type { Ledger } from '../../../protocol/ledger.js'
+import { errorFields } from '../../../protocol/observe/log.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import { Admission } from './admission.js'
+import { quarantineEndpoints } from './quarantine.endpoints.js'
+
+interface AdmissionFeatureParts extends ProcessParts {
+  storage: PrimaryStorage
+  /** Takes the versions that were admitted. */
+  publishLedger: Ledger
+}
+
+export const admissionFeature = feature({
+  open: ({ storage: { state, rows, blobs }, publishLedger, now, log, life }: AdmissionFeatureParts) => ({
+    admission: new Admission({
+      metadata: state,
+      rows,
+      ledger: publishLedger,
+      blobs,
+      formats,
+      now,
+      ending: life.ending,
+      onError: (error) => log.warn(errorFields(error), 'a repository was not prepared for its validators'),
+    }),
+  }),
+  endpoints: [quarantineEndpoints],
+})

@@ -1,0 +1,43 @@
+/** Browsing and searching: the catalogue, the read endpoints that nodes serve too, and the history of a package. */
+
+import { join } from 'node:path'
+import { archiveReader } from '../../formats/contents.js'
+import { formats } from '../../formats/index.js'
+import type { ApiEndpoint } from '../../protocol/api/endpoint.js'
+import type { ReadOptions } from '../../protocol/api/reads.js'
+import { readEndpoints } from '../../protocol/api/reads.js'
+import { openCatalogue } from '../../protocol/catalogue/open.js'
+import type { Principal } from '../../protocol/ports.js'
+import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import type { Registry } from '../../protocol/serving/registry.js'
+import { holdersIn } from '../database/postgres/holders.js'
+import type { ProcessParts } from '../feature.js'
+import { feature } from '../feature.js'
+import type { PrimaryStorage } from '../storage/open.js'
+import { packageHistoryEndpoint } from './history/package-history.endpoints.js'
+import type { Downloads } from './repositories/downloads.js'
+
+async function open({
+  settings,
+  storage,
+  registry,
+  log,
+  life,
+}: ProcessParts & { storage: PrimaryStorage; registry: Registry }) {
+  const folder = join(settings.data, 'catalogue')
+  return {
+    catalogue: await openCatalogue({ folder, state: storage.state, registry, formats, log, life }),
+    open: (record: RepositoryRecord, principal: Principal) => registry.repository(record, principal),
+    members: registry.members.bind(registry),
+    merges: registry.merges.bind(registry),
+    file: registry.file.bind(registry),
+    contents: archiveReader(),
+    holders: holdersIn(storage.pool),
+  }
+}
+
+function readEndpointsWithCounts(parts: Omit<ReadOptions, 'downloads'> & { downloads: Downloads }): ApiEndpoint[] {
+  return readEndpoints({ ...parts, downloads: (scope, path) => parts.downloads.total(scope, path) })
+}
+
+export const browsingFeature = feature({ open, endpoints: [readEndpointsWithCounts, packageHistoryEndpoint] })

@@ -1,0 +1,47 @@
+/** Repositories: their settings, the registry that serves them, uploads and removals by REST, and the care for their bytes. */
+
+import { observeDownloads } from '../../../protocol/observe/part-metrics.js'
+import type { Digest } from '../../../protocol/records/files.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import { artifactEndpoints } from './artifacts.endpoints.js'
+import { checkConsistency } from './checks.js'
+import type { OpenRepositoriesParts } from './open.js'
+import { openRepositories } from './open.js'
+import { removedEndpoint } from './removed.endpoints.js'
+import { repositoryEndpoints } from './repositories.endpoints.js'
+import { maintainStore } from './store-maintenance.js'
+import { uploadEndpoints } from './uploads.endpoints.js'
+
+interface RepositoriesFeatureParts extends ProcessParts, OpenRepositoriesParts {
+  baselines: { has(digest: Digest): boolean }
+}
+
+function open(parts: RepositoriesFeatureParts) {
+  const { settings, storage, jobs, baselines } = parts
+  const maintenance = maintainStore(settings, { storage, jobs, keeps: (digest) => baselines.has(digest) })
+  const opened = openRepositories(settings, parts)
+  const { registry } = opened
+  return {
+    ...opened,
+    maintenance,
+    restoreDays: settings.restoreDays,
+    formatRoute: registry.handle.bind(registry),
+    handleFor: registry.handleFor.bind(registry),
+  }
+}
+
+export const repositoriesFeature = feature({
+  open,
+  endpoints: [repositoryEndpoints, artifactEndpoints, removedEndpoint, uploadEndpoints],
+  observe: ({ storage, maintenance, traffic }, metrics) => {
+    metrics.gauge('cairn_repositories', 'Repositories.', () => storage.state.repositories().length)
+    metrics.gauge(
+      'cairn_scrubbed_bytes_total',
+      'Bytes read from disk to look for damage.',
+      () => maintenance.scrubbedBytes,
+    )
+    observeDownloads(metrics, traffic.own)
+  },
+  checks: ({ storage, jobs }) => ({ consistency: () => checkConsistency(storage, jobs) }),
+})

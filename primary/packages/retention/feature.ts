@@ -1,0 +1,12 @@
+/** Retention rules, which remove old versions. */
+
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import type { OpenRetentionsParts } from './open.js'
+import { openRetentions } from './open.js'
+import { retentionEndpoints } from './retention.endpoints.js'
+
+export const retentionFeature = feature({
+  open: (parts: ProcessParts & OpenRetentionsParts) => ({ retentions: openRetentions(parts.settings, parts) }),
+  endpoints: [retentionEndpoints],
+})

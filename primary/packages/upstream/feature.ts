@@ -1,0 +1,31 @@
+/** Upstreams: the other registries from which remote repositories get their packages. */
+
+import { failedWith } from '../../../protocol/doctor/examine.js'
+import { checkReverseProxy } from '../../../protocol/doctor/machine.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import { checkOutgoingProxy, checkUpstreams } from './checks.js'
+import { observeUpstreams } from './metrics.js'
+import type { PrimaryUpstreamsParts } from './open.js'
+import { openUpstreams } from './open.js'
+import { upstreamOptions } from './options.js'
+import { upstreamEndpoints } from './upstreams.endpoints.js'
+
+export const upstreamsFeature = feature({
+  open: async (parts: ProcessParts & PrimaryUpstreamsParts) => ({
+    upstreams: await openUpstreams(parts.settings, parts),
+  }),
+  endpoints: [upstreamEndpoints],
+  observe: ({ upstreams }, metrics) => observeUpstreams(metrics, upstreams.client),
+  checks: (parts, { request, isThorough }) => ({
+    proxies: async () => [
+      ...checkReverseProxy(parts.settings, request),
+      ...(isThorough ? await checkOutgoingProxy(parts.settings) : []),
+    ],
+    upstreams: () => checkUpstreams(parts, isThorough),
+  }),
+  checksWhenStopped: (settings) => ({
+    proxies: () => checkOutgoingProxy(settings),
+    upstreams: () => upstreamOptions(settings).then(() => [], failedWith('Correct the setting')),
+  }),
+})

@@ -1,0 +1,86 @@
+/** People and machines that send requests, what they may do, and the audit trail of what they did. */
+
+import type { Diagnosis } from '../../protocol/doctor/examine.js'
+import { orOk, warning } from '../../protocol/doctor/examine.js'
+import { checkCertificate } from '../../protocol/doctor/machine.js'
+import type { ProcessParts } from '../feature.js'
+import { feature } from '../feature.js'
+import { auditEndpoints } from './accounts/audit.endpoints.js'
+import { authEndpoints } from './accounts/auth.endpoints.js'
+import { expiringEndpoints } from './accounts/expiring.endpoints.js'
+import { ExpiringCredentials } from './accounts/expiring.js'
+import { grantEndpoints } from './accounts/grants.endpoints.js'
+import { groupEndpoints, roleEndpoints } from './accounts/groups.endpoints.js'
+import { nameEndpoint } from './accounts/names.endpoints.js'
+import { passwordLinkEndpoints } from './accounts/password-links.endpoints.js'
+import { projectEndpoints } from './accounts/projects.endpoints.js'
+import { userEndpoints } from './accounts/users.endpoints.js'
+import type { AccessControl, AccessControlParts } from './open.js'
+import { openAccessControl } from './open.js'
+import { tokenEndpoints } from './tokens.endpoints.js'
+
+const EXPIRING_MS = 60_000
+
+export const peopleFeature = feature({
+  open: async (parts: ProcessParts & AccessControlParts) => {
+    const access = await openAccessControl(parts.settings, parts)
+    return { access, ...access, projects: access.accounts.projects, expiring: watchExpiring(parts, access) }
+  },
+  endpoints: [
+    authEndpoints,
+    tokenEndpoints,
+    userEndpoints,
+    passwordLinkEndpoints,
+    grantEndpoints,
+    groupEndpoints,
+    roleEndpoints,
+    projectEndpoints,
+    nameEndpoint,
+    expiringEndpoints,
+    auditEndpoints,
+  ],
+  observe: ({ expiring }, metrics) =>
+    metrics.gauge(
+      'cairn_credentials_due',
+      'Tokens, secrets, certificates and keys of machines that expire soon or have expired.',
+      () => expiring.due.length,
+    ),
+  checks: ({ settings, expiring }) => ({
+    certificates: () => checkCertificate(settings, Date.now()),
+    credentials: () => checkCredentials(expiring),
+  }),
+})
+
+/** Reports credentials of machines before they expire, the certificates of both ports included. */
+function watchExpiring(
+  { settings: { tls }, storage: { pool, keys }, log, life }: ProcessParts & AccessControlParts,
+  { accounts, providers }: AccessControl,
+): ExpiringCredentials {
+  const expiring = new ExpiringCredentials({
+    directory: accounts.directory,
+    providers,
+    pool,
+    certificates: new Map([
+      ...(tls ? [["clients' port", tls.certFile] as const] : []),
+      ["nodes' port", keys.tls.certFile],
+    ]),
+    onDue: ({ credential, of, until }) =>
+      log.warn({ credential, of, until }, 'a credential expires soon, or has expired'),
+    nowMs: Date.now,
+  })
+  life.regularly(() => expiring.refresh(), EXPIRING_MS, 'credentials that expire were not looked for')
+  return expiring
+}
+
+async function checkCredentials(expiring: ExpiringCredentials): Promise<Diagnosis[]> {
+  // The certificate for clients has a check of its own.
+  const due = (await expiring.list()).filter(({ state, of }) => state !== 'valid' && of !== "clients' port")
+  const problems = due.map(({ credential, of, state }) =>
+    warning(
+      `${credential} of ${of} ${state === 'due' ? 'expires soon' : 'has expired'}`,
+      'Renew it',
+      '/admin/expiring',
+    ),
+  )
+  return orOk(problems, 'No token, secret or key of a machine expires soon')
+}

@@ -1,0 +1,27 @@
+/** SCIM, through which a directory provisions accounts and groups. It has an interface of its own beside REST. */
+import { errorFields } from '../../../protocol/observe/log.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import type { AccessControl } from '../open.js'
+import { openScim } from './scim.js'
+
+function open({ storage, access, log, nowMs }: ProcessParts & { storage: PrimaryStorage; access: AccessControl }) {
+  const { accounts, audit, gate, federation, providers, provisionedAccounts, signedIn } = access
+  const scim = openScim({
+    pool: storage.pool,
+    metadata: storage.state,
+    gate,
+    directory: accounts.directory,
+    federation,
+    providers,
+    provisionedAccounts,
+    audit: (entry) => audit.record(entry),
+    authenticate: signedIn,
+    onError: (error, request) => log.error({ id: request.id, ...errorFields(error) }, 'request failed'),
+    nowMs,
+  })
+  return { scim }
+}
+
+export const scimFeature = feature({ open })

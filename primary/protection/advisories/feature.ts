@@ -1,0 +1,32 @@
+/** Advisories. Repositories are opened with their lists, while everything else needs repositories, so the list of features has two entries. */
+
+import { failure } from '../../../protocol/doctor/examine.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import { advisoryEndpoints } from './advisories.endpoints.js'
+import type { OpenAdvisoriesParts } from './open.js'
+import { openAdvisories, readAdvisories } from './open.js'
+import { advisoryExceptionEndpoints, advisoryPolicyEndpoints } from './policy.endpoints.js'
+import { advisorySourceEndpoints } from './sources.endpoints.js'
+
+export const advisoryListsFeature = feature({
+  open: async ({ storage, log, life }: ProcessParts & { storage: PrimaryStorage }) => ({
+    knownAdvisories: await readAdvisories(storage, log, life),
+  }),
+})
+
+const UNREADABLE =
+  'Start a node that has the list, or run `cairn advisory update`. Otherwise remove the source, and add it again'
+
+export const advisoriesFeature = feature({
+  open: async (parts: ProcessParts & OpenAdvisoriesParts) => ({
+    advisories: await openAdvisories(parts.settings, parts),
+  }),
+  endpoints: [advisoryEndpoints, advisorySourceEndpoints, advisoryPolicyEndpoints, advisoryExceptionEndpoints],
+  observe: ({ advisories }, metrics) => advisories.observe(metrics),
+  checks: ({ advisories }) => ({
+    advisories: () => (advisories.problem === undefined ? [] : [failure(advisories.problem, UNREADABLE)]),
+  }),
+  impairment: ({ advisories }) => advisories.problem,
+})

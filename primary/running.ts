@@ -1,0 +1,22 @@
+/** What a primary is started with, and what its starter gets back. */
+
+import type { DestinationStream } from '../protocol/observe/log.js'
+import type { RunningPart } from '../protocol/settings.js'
+import type { BlobRecovery } from './backups/rescue/missing.js'
+
+export interface PrimaryProgram {
+  /** The package's folder, which holds the migrations. */
+  root: string
+  version: string
+  /** Default: standard output. */
+  logTo?: DestinationStream
+}
+
+export interface PrimaryRunning extends RunningPart {
+  /** Set if it was generated at this start: to be shown once. */
+  adminPassword: string | undefined
+  /** Waits until `count` nodes are connected, or the time is up. Returns how many are. */
+  listening(count: number, timeoutMs: number): Promise<number>
+  /** Asks the nodes for blobs that records name and the content store lacks. */
+  fetchMissing(onProgress: (done: BlobRecovery) => void): Promise<BlobRecovery>
+}

@@ -1,0 +1,83 @@
+/** The doctor's checks of the primary's disk and database. */
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import pg from 'pg'
+import type { Diagnosis } from '../../protocol/doctor/examine.js'
+import { advice, failedWith, failure, ok, orOk, reasonOf, timeSpan, warning } from '../../protocol/doctor/examine.js'
+import { checkClock, checkDisk, skewOf } from '../../protocol/doctor/machine.js'
+import { RegistryError } from '../../protocol/errors.js'
+import type { PrimarySettings } from '../../protocol/settings.js'
+import { currentBinaries } from '../database/postgres/binaries.js'
+import { refuseNewer } from '../database/postgres/migrate.js'
+import { withPool } from '../database/postgres/pool.js'
+import type { PrimaryStorage } from './open.js'
+import { diskForecast } from './usage/disk-forecast.js'
+
+export const PRIMARY_DISK = 'Enlarge the disk, or find what takes the space with `cairn usage` and set retention rules'
+const SOON_MS = 30 * 86_400_000
+const USAGE = '/admin/usage'
+
+export async function checkPrimaryDisk({ pool }: PrimaryStorage, data: string): Promise<Diagnosis[]> {
+  const now = await checkDisk(data, PRIMARY_DISK, USAGE)
+  const forecast = await diskForecast(pool, data, Date.now()).catch(() => undefined)
+  const leftMs = (forecast?.fullAtMs ?? Number.POSITIVE_INFINITY) - Date.now()
+  if (leftMs > SOON_MS || now[0]?.state === 'failure') return now
+  return [warning(`The disk will be full in ${timeSpan(leftMs)}`, PRIMARY_DISK, USAGE)]
+}
+
+/** `between`: words for the two clocks. */
+export async function checkDatabaseClock(pool: pg.Pool, between: string): Promise<Diagnosis[]> {
+  const time = async () => (await pool.query<{ now: Date }>('select now()')).rows[0]?.now.getTime() ?? 0
+  return checkClock(await skewOf(time), between)
+}
+
+/** `problem`: what `/ready` has found. */
+export async function checkDatabase(storage: PrimaryStorage, problem: string | undefined): Promise<Diagnosis[]> {
+  if (problem !== undefined && !storage.ledger.isBehind)
+    return [failure(problem, 'Check that Postgres runs, takes writes and has space; the log of the primary says more')]
+  const { rows } = await storage.pool.query<{ name: string }>(
+    "select name from pg_settings where name in ('fsync', 'full_page_writes') and setting = 'off'",
+  )
+  const unsafe = rows.map(({ name }) =>
+    advice(`Postgres runs with ${name} off, so a power cut can damage the database`, `Set ${name} = on`),
+  )
+  return orOk(unsafe, 'The database answers')
+}
+
+/** For a primary that does not run. `root`: the package's folder. */
+export function checkUnopenedDatabase(settings: PrimarySettings, root: string): Promise<Diagnosis[]> {
+  const { databaseUrl } = settings
+  return databaseUrl === undefined
+    ? checkEmbedded().catch(failedWith('Install Postgres 18, or set CAIRN_DATABASE_URL'))
+    : withPool(databaseUrl, (pool) => tryDatabase(pool, settings, root)).catch(unusable)
+}
+
+async function checkEmbedded(): Promise<Diagnosis[]> {
+  currentBinaries()
+  return [ok('The programs of the embedded Postgres are installed')]
+}
+
+async function tryDatabase(pool: pg.Pool, { data, several }: PrimarySettings, root: string): Promise<Diagnosis[]> {
+  const clock = (await checkDatabaseClock(pool, 'this machine and the database')).filter(({ state }) => state !== 'ok')
+  const { rows } = await pool.query<{ read_only: string; is_used: boolean }>(
+    "select current_setting('transaction_read_only') as read_only, to_regclass('head') is not null as is_used",
+  )
+  if (rows[0]?.read_only === 'on')
+    return [failure('The database takes no writes', 'Let CAIRN_DATABASE_URL name the server that is no standby')]
+  if (!rows[0]?.is_used) return [ok('The database answers, and is empty'), ...clock]
+  await refuseNewer(pool, join(root, 'migrations'))
+  const hasLog = (await pool.query('select from head where number > 0')).rowCount === 1
+  if (hasLog && !several && !existsSync(join(data, 'keys'))) {
+    const text = `The database belongs to a registry whose keys are not in ${data}`
+    return [failure(text, 'Start the primary with its own data folder (--data), or restore a backup')]
+  }
+  return [ok('The database answers'), ...clock]
+}
+
+/** The words of Postgres name a wrong password, user or database, and never quote the password. */
+function unusable(error: unknown): Diagnosis[] {
+  const cause = error instanceof RegistryError && error.code === 'database_unavailable' ? error.cause : error
+  const reason = cause instanceof pg.DatabaseError ? cause.message : reasonOf(cause)
+  return [failure(`The database cannot be used: ${reason}`, 'Check Postgres, and CAIRN_DATABASE_URL')]
+}

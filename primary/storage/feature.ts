@@ -1,0 +1,51 @@
+/** The keys, the database with its records, the content store and the signed log. Every other feature builds on these. */
+
+import { join } from 'node:path'
+import { waitingRoom } from '../../protocol/reading/waiting-room.js'
+import { withDiskSpace } from '../database/postgres/disk-space.js'
+import { readiness } from '../database/postgres/readiness.js'
+import type { ProcessParts } from '../feature.js'
+import { feature } from '../feature.js'
+import { checkDatabase, checkDatabaseClock, checkPrimaryDisk, checkUnopenedDatabase } from './checks.js'
+import type { OpenStorageParts } from './open.js'
+import { openStorage } from './open.js'
+
+async function open(parts: ProcessParts & OpenStorageParts) {
+  const { settings, root, life } = parts
+  const storage = await openStorage(settings, root, parts)
+  life.onClose(await waitingRoom.useFolder(join(settings.data, 'reading')))
+  const { pool, state: metadata, ledger, blobs, signing } = storage
+  const embedded = settings.databaseUrl === undefined ? join(settings.data, 'postgres') : undefined
+  const databaseProblem = withDiskSpace(
+    // The check fails while the ledger waits for the database.
+    readiness(() => ledger.check(), 'The database does not answer'),
+    embedded,
+  )
+  return { storage, pool, metadata, ledger, blobs, signing, keys: signing.publicKeys, databaseProblem }
+}
+
+export const storageFeature = feature({
+  open,
+  observe: ({ pool, metadata, ledger, databaseProblem }, metrics) => {
+    metrics.gauge('cairn_log_number', 'Number of the newest change.', () => metadata.head.number)
+    metrics.gauge('cairn_database_up', 'Whether the database answers and has space (1), or not (0).', async () =>
+      Number((await databaseProblem()) === undefined || ledger.isBehind),
+    )
+    metrics.gauge(
+      'cairn_database_behind',
+      'Whether the database lacks committed changes, so that nothing can be written (1), or not (0).',
+      () => Number(ledger.isBehind),
+    )
+    metrics.gauge('cairn_database_queries_waiting', 'Queries that wait for a connection.', () => pool.waitingCount)
+    metrics.gauge('cairn_database_bytes', 'Size of the database.', async () => {
+      const { rows } = await pool.query<{ bytes: string }>('select pg_database_size(current_database()) as bytes')
+      return Number(rows[0]?.bytes ?? 0)
+    })
+  },
+  checks: ({ settings, storage, databaseProblem }) => ({
+    disk: () => checkPrimaryDisk(storage, settings.data),
+    clock: () => checkDatabaseClock(storage.pool, 'the primary and the database'),
+    database: async () => checkDatabase(storage, await databaseProblem()),
+  }),
+  checksWhenStopped: (settings, root) => ({ database: () => checkUnopenedDatabase(settings, root) }),
+})

@@ -1,0 +1,38 @@
+/** Statistics: what takes the space, what was downloaded and published lately, and when the disk will be full. */
+
+import { formats } from '../../../formats/index.js'
+import type { ProcessParts } from '../../feature.js'
+import { feature } from '../../feature.js'
+import type { PrimaryStorage } from '../open.js'
+import { activityEndpoints } from './activity.endpoints.js'
+import { diskEndpoint } from './disk.endpoints.js'
+import { diskForecast } from './disk-forecast.js'
+import { packagesOf } from './known-packages.js'
+import { packageUses } from './package-uses.js'
+import { usageEndpoints } from './usage.endpoints.js'
+import { UsageReports } from './usage-reports.js'
+
+interface UsageParts extends ProcessParts {
+  storage: PrimaryStorage
+  openSingle: ConstructorParameters<typeof UsageReports>[0]['open']
+}
+
+export const usageFeature = feature({
+  open: ({ settings, storage: { pool, state, ledger, usage }, openSingle, nowMs }: UsageParts) => ({
+    reports: new UsageReports({ pool, metadata: state, stored: usage, formats, open: openSingle, nowMs }),
+    usage: (...scopes: string[]) => ledger.usage(...scopes),
+    packageUses: packageUses(pool, usage),
+    packageOf: packagesOf(state),
+    disk: () => diskForecast(pool, settings.data, nowMs()),
+  }),
+  endpoints: [activityEndpoints, usageEndpoints, diskEndpoint],
+  observe: ({ storage: { pool } }, metrics) =>
+    metrics.gauge(
+      'cairn_stored_bytes',
+      'Space that the repositories use. A file counts once in each repository that has it.',
+      async () => {
+        const { rows } = await pool.query<{ bytes: string }>('select sum(stored_bytes) as bytes from repository_use')
+        return Number(rows[0]?.bytes ?? 0)
+      },
+    ),
+})
