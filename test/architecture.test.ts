@@ -16,7 +16,7 @@ const MAY_IMPORT: Record<string, string[]> = {
   deploy: ['deploy', 'primary', 'node', 'formats', 'admin', 'protocol', 'bench'],
 }
 
-/** The folders of primary/, the upper floors first. What puts the program together stands above them all. */
+/** The folders of primary/, the upper floors first. What puts the program together stands above them all, and the type of an entry below. */
 const FLOORS = [
   'import',
   'backups',
@@ -57,6 +57,7 @@ it('folders of primary/ import only folders below them, types included', () => {
     .flatMap(({ path }) =>
       [...readFileSync(join(root, path), 'utf8').matchAll(/\bfrom '(\.[^']+)'/g)]
         .map(([, name = '']) => resolve(path, name))
+        .filter((target) => target !== 'primary/feature.ts')
         .filter((target) => target.startsWith('primary/') && floorOf(target) < floorOf(path))
         .map((target) => `${path} -> ${target}`),
     )

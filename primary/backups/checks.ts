@@ -11,13 +11,13 @@ export async function checkBackups(backups: BackupWatch, readsPlace: boolean): P
   const begin = 'Run `cairn recovery create`, and start the primary with CAIRN_BACKUP'
   if (!backups.isWatched) return [advice('No backups are made', begin, BACKUPS)]
   if (!backups.isOn) return [failure('No more backups are made', 'Start the primary with CAIRN_BACKUP again', BACKUPS)]
-  const mend = 'Check the place that CAIRN_BACKUP names, and run `cairn backup create`'
-  const unreadable = readsPlace && (await backups.refresh().catch(failedWith(mend, BACKUPS)))
+  const remedy = 'Check the place that CAIRN_BACKUP names, and run `cairn backup create`'
+  const unreadable = readsPlace && (await backups.refresh().catch(failedWith(remedy, BACKUPS)))
   if (unreadable) return unreadable.map((one) => ({ ...one, text: `The backups cannot be read: ${one.text}` }))
   const text =
     backups.newestAt === null
       ? 'There is no backup yet'
       : `The newest backup is ${timeSpan(backups.ageSeconds * 1000)} old`
-  if (backups.isLate) return [failure(text, mend, BACKUPS)]
+  if (backups.isLate) return [failure(text, remedy, BACKUPS)]
   return [backups.newestAt === null ? advice(text, 'Run `cairn backup create`', BACKUPS) : ok(text)]
 }

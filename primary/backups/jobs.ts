@@ -1,7 +1,9 @@
 /** Backups as jobs of the primary, and an alarm when the newest one is too old. */
+
 import { z } from 'zod'
 import { RegistryError } from '../../protocol/errors.js'
 import type { BackupSettings, PrimarySettings } from '../../protocol/settings.js'
+import { connectionUrlOf } from '../database/postgres/pool.js'
 import { jobKind } from '../jobs/job.js'
 import type { Jobs } from '../jobs/jobs.js'
 import type { PrimaryStorage } from '../storage/open.js'
@@ -142,7 +144,7 @@ export function defineVaultJobs(
         watch.use(async (vault, { keep }) => {
           const { damaged, lost, ...report } = await addBackup(vault, {
             settings,
-            database: urlOf(storage.pool),
+            database: connectionUrlOf(storage.pool),
             version,
             isFull: full,
             reason: job.by === 'schedule' ? 'schedule' : 'request',

@@ -90,7 +90,7 @@ export class ImportVisibility {
    * is copied into it while it is public.
    */
   async follow(
-    { repositories: { repositories } }: Pick<ImportParts, 'repositories'>,
+    { repositories }: Pick<ImportParts, 'repositories'>,
     plan: ImportPlan,
     offered: ReadonlyMap<string, SourceRepository>,
     by: string,

@@ -17,6 +17,7 @@ import type { PackageFile, RecordedFile } from '../../../protocol/records/files.
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
+import { connectionUrlOf } from '../../database/postgres/pool.js'
 import type { PostgresRows } from '../../database/postgres/rows.js'
 import { filesOfReview } from '../../packages/admission/review-blobs.js'
 import { formerRepository, isSameRepository, type RestorableRepository } from '../../packages/repositories/former.js'
@@ -72,7 +73,7 @@ export async function restoreRepository(
   options: RepositoryRestoreOptions,
 ): Promise<RepositoryRestoreReport> {
   return await withBackedUpRepository(
-    urlOf(parts.pool),
+    connectionUrlOf(parts.pool),
     options,
     async ({ record: before, grants, metadata, point }) => {
       const { as, key, by, backup, signal } = options

@@ -168,6 +168,6 @@ export async function withPool<T>(url: string, use: (pool: pg.Pool) => Promise<T
 }
 
 /** For work that needs a connection of its own, since those of the pool are tuned for requests. */
-export function urlOf({ options }: Pick<pg.Pool, 'options'>): string {
+export function connectionUrlOf({ options }: Pick<pg.Pool, 'options'>): string {
   return options.connectionString ?? ''
 }

@@ -2,14 +2,20 @@
 
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
+import type { FindUsingBuilds } from '../../protection/who-uses/report.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { buildEndpoints } from './builds.endpoints.js'
 import { openBuilds } from './open.js'
+import type { BuildReaderParts } from './reader.js'
+import { BuildReader } from './reader.js'
+import { usingBuilds } from './using-builds.js'
 
 export const buildsFeature = feature({
-  open: ({ storage, log, life }: ProcessParts & { storage: PrimaryStorage }) => {
-    const builds = openBuilds(storage, log, life)
-    return { builds, publishLedger: builds.ledger }
+  open: (parts: ProcessParts & BuildReaderParts & { storage: PrimaryStorage }) => {
+    const builds = openBuilds(parts.storage, parts.log, parts.life)
+    const findUsingBuilds: FindUsingBuilds = (principal, ...asked) =>
+      usingBuilds(new BuildReader(parts, principal), ...asked)
+    return { builds, publishLedger: builds.ledger, findUsingBuilds }
   },
   endpoints: [buildEndpoints],
 })

@@ -1,10 +1,13 @@
 /** Puts the parts of releases together. */
+
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats } from '../../../formats/index.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import type { Admission } from '../../packages/admission/admission.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { SignatureVerdicts } from '../../protection/signatures/verdicts.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { Conditions } from './conditions.js'
 import { ReleaseContext } from './context.js'

@@ -1,7 +1,9 @@
 /** Puts the plugins of a primary together. Without plugins, that costs one query; nothing that runs them is loaded. */
+
 import { errorFields } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { Jobs } from '../../jobs/jobs.js'
+import type { Downloads } from '../../packages/repositories/downloads.js'
 import type { CodeRequest } from './code.js'
 import type { PluginCode } from './plugin.js'
 import { PluginLog } from './plugin-log.js'

@@ -1,10 +1,12 @@
 /** Connects plugins to the registry: to the network, the database, the log and the stored versions. Loaded when a plugin first needs it. */
+
 import { archiveReader } from '../../../formats/contents.js'
 import { formats } from '../../../formats/index.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
+import type { Registry } from '../../../protocol/serving/registry.js'
 import { EventLog } from '../../events/event-log.js'
 import { Egress } from '../../network/egress.js'
-import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { Admission } from '../../packages/admission/admission.js'
 import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { type CodeRequest, obtainCode } from './code.js'

@@ -11,10 +11,9 @@ import type { SbomKind } from '../../../protocol/format/attachment.js'
 import { formatMissingError } from '../../../protocol/format.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../../../protocol/http/request.js'
-import type { Metadata, Principal } from '../../../protocol/ports.js'
+import type { Principal } from '../../../protocol/ports.js'
 import { clientOf } from '../../../protocol/reading/reader.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { OpenReleases } from '../../delivery/releases/open.js'
 import type { BareFilesOptions } from '../../packages/repositories/bare-files.js'
 import type { LayerStore } from '../who-uses/layer-store.js'
 import {
@@ -28,7 +27,6 @@ import {
 } from './attached.js'
 import { cyclonedxOf } from './cyclonedx.js'
 import { LargeSbomTurn } from './large-sboms.js'
-import { releaseSbom } from './release.js'
 import { repositorySbom } from './repository.js'
 import type { Sbom } from './sbom.js'
 import { spdxOf } from './spdx.js'
@@ -37,8 +35,6 @@ import { type SbomSource, versionSbom } from './version.js'
 
 export interface SbomParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
   whoUses: { layers: Pick<LayerStore, 'contentsOf'> }
-  releases: Pick<OpenReleases, 'load'>
-  metadata: Pick<Metadata, 'scope'>
   /** The version of Cairn. */
   version: string
 }
@@ -76,7 +72,7 @@ export class SbomReplies {
     const { repository, principal, request } = this.#call
     const view = CatalogueView.ofHeld(this.#parts, repository, principal)
     const turn = new LargeSbomTurn()
-    const sbom = repositorySbom(sourceOf(this.#parts, view, request, turn), withContents)
+    const sbom = repositorySbom(sbomSourceOf(this.#parts, view, request, turn), withContents)
     return {
       status: 200,
       headers: headersOf(kind, repository.key),
@@ -87,8 +83,9 @@ export class SbomReplies {
   async ofVersion(query: VersionQuery, kind: SbomKind): Promise<Reply> {
     const view = this.#readerView()
     const version = await this.#find(view, query)
-    const sbomIn = (turn: LargeSbomTurn) => versionSbom(sourceOf(this.#parts, view, this.#call.request, turn), version)
-    return wholeReply(this.#parts, sbomIn, kind, nameOf(version))
+    const sbomIn = (turn: LargeSbomTurn) =>
+      versionSbom(sbomSourceOf(this.#parts, view, this.#call.request, turn), version)
+    return wholeSbomReply(this.#parts, sbomIn, kind, nameOf(version))
   }
 
   async list(query: VersionQuery): Promise<z.input<typeof sbomList>> {
@@ -160,23 +157,7 @@ export class SbomReplies {
   }
 }
 
-export async function releaseReply(
-  parts: SbomParts,
-  { principal, request }: Omit<SbomCall, 'repository'>,
-  name: string,
-  kind: SbomKind,
-): Promise<Reply> {
-  const release = await (await parts.releases.load()).get(name, principal)
-  const sbomIn = (turn: LargeSbomTurn) =>
-    releaseSbom(release, (scope) => {
-      const record = parts.metadata.scope(scope)
-      if (!record || !parts.gate.sees(principal, record)) return undefined
-      return sourceOf(parts, CatalogueView.ofHeld(parts, record, principal), request, turn)
-    })
-  return wholeReply(parts, sbomIn, kind, release.name)
-}
-
-function sourceOf(
+export function sbomSourceOf(
   { whoUses, formats }: SbomParts,
   view: CatalogueView,
   { signal }: HttpRequest,
@@ -188,7 +169,7 @@ function sourceOf(
 }
 
 /** For an SBOM whose components are all read, so that its gaps are known. */
-async function wholeReply(
+export async function wholeSbomReply(
   { version }: SbomParts,
   sbomIn: (turn: LargeSbomTurn) => Promise<Sbom>,
   kind: SbomKind,

@@ -5,7 +5,9 @@ import { API } from '../../../protocol/api/reads.js'
 import { attachedSbomShape, sbomFormat, sbomList } from '../../../protocol/api/shapes/sbom.js'
 import type { SbomCall, SbomParts } from './replies.js'
 
-const format = sbomFormat.default('cyclonedx').meta({ description: 'CycloneDX 1.6 or SPDX 2.3, as JSON' })
+export const sbomFormatQuery = sbomFormat
+  .default('cyclonedx')
+  .meta({ description: 'CycloneDX 1.6 or SPDX 2.3, as JSON' })
 const ofVersion = z.strictObject({
   package: z.string().min(1).max(1024),
   version: z.string().min(1).max(512).optional().meta({ description: 'Or a tag. Default: the newest version' }),
@@ -23,7 +25,7 @@ export function sbomEndpoints(parts: SbomParts): ApiEndpoint[] {
       summary: 'The SBOM of a repository: the versions that it holds, as far as you may see and use them',
       access: { repository: 'see' },
       query: z.strictObject({
-        format,
+        format: sbomFormatQuery,
         contents: z.enum(['true', 'false']).default('false').meta({ description: 'Adds the packages in each image' }),
       }),
       reply: 'raw',
@@ -35,19 +37,9 @@ export function sbomEndpoints(parts: SbomParts): ApiEndpoint[] {
       path: `${API}/repositories/{key}/version/sbom`,
       summary: 'The SBOM of a version or an image. X-Cairn-Complete is false if it names gaps',
       access: { repository: 'see' },
-      query: ofVersion.extend({ format }),
+      query: ofVersion.extend({ format: sbomFormatQuery }),
       reply: 'raw',
       handle: async (call) => (await replies(call)).ofVersion(call.query, call.query.format),
-    }),
-    endpoint({
-      name: 'sbom.of_release',
-      method: 'GET',
-      path: `${API}/releases/{name}/sbom`,
-      summary: 'The SBOM of a release: its versions, and the packages in its images',
-      access: 'authenticated',
-      query: z.strictObject({ format }),
-      reply: 'raw',
-      handle: async (call) => (await load()).releaseReply(parts, call, call.params.name, call.query.format),
     }),
     endpoint({
       name: 'sbom.list',

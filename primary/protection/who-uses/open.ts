@@ -18,7 +18,7 @@ import { DependencyIndex } from './dependencies.js'
 import { readImages, retrySlowImages } from './images.js'
 import { LayerStore } from './layer-store.js'
 import { SavedLockFiles } from './lock-files.js'
-import type { UseReportParts } from './report.js'
+import type { FindUsingBuilds, UseReportParts } from './report.js'
 import { UserWarnings, type WarningParts } from './warnings.js'
 
 export type WhoUses = UseReportParts &
@@ -34,6 +34,7 @@ export interface WhoUsesParts
   storage: PrimaryStorage
   gate: Gate
   advisories: Advisories
+  findUsingBuilds: FindUsingBuilds
   outside: UpstreamClientOptions
   life: Lifetime
 }
@@ -105,6 +106,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     downloads,
     holdings,
     nodes,
+    findUsingBuilds: parts.findUsingBuilds,
     layers,
     catchUp,
   }

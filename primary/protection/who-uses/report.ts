@@ -5,12 +5,12 @@ import type pg from 'pg'
 import type { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { refusalJson } from '../../../protocol/api/refusal.js'
+import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
 import type { lockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
-import { BuildReader } from '../../delivery/builds/reader.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import type { Nodes } from '../../fleet/nodes.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'
@@ -22,8 +22,15 @@ import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
 import { type FoundUse, findUses } from './uses.js'
-import { usingBuilds } from './using-builds.js'
 import type { UseVisibility } from './visibility.js'
+
+/** Finds the builds whose inputs are among the packages, or among the stored versions that were found. The newest comes first. */
+export type FindUsingBuilds = (
+  principal: Principal,
+  packages: UseQuestion['packages'],
+  stored: readonly FoundUse[],
+  limit: number,
+) => Promise<z.input<typeof usingBuildShape>[]>
 
 export interface UseReportParts {
   pool: pg.Pool
@@ -35,6 +42,7 @@ export interface UseReportParts {
   downloads: Pick<Downloads, 'flush'>
   holdings: Pick<HoldingsSurvey, 'ask'>
   nodes: Pick<Nodes, 'list'>
+  findUsingBuilds: FindUsingBuilds
 }
 
 type UseReport = z.input<typeof whoUsesShape>
@@ -68,7 +76,7 @@ export async function reportUses(
     isRecorded ? downloadersOf(pool, found.stored, scopesOf, limit + 1) : undefined,
     unreadImages(pool, visibility),
     findIndirect(pool, found.dependents, visibility, limit),
-    usingBuilds(new BuildReader(parts, principal), question.packages, found.stored, limit + 1),
+    parts.findUsingBuilds(principal, question.packages, found.stored, limit + 1),
   ])
   const consumers = [...found.images, ...found.dependents, ...indirect.found]
   const projects = [

@@ -2,12 +2,25 @@
  * The SBOM of a release: its versions, and the packages in its images. A version is described by a stage that still has the released bytes
  * and shows them to the reader. Without one, the release itself tells name and hashes.
  */
+
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
-import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { SbomKind } from '../../../protocol/format/attachment.js'
+import type { Reply } from '../../../protocol/http/reply.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { ReleasedVersion } from '../../../protocol/releases/records.js'
-import { placesOf, type Release } from '../../delivery/releases/history.js'
-import type { Sbom, SbomComponent } from './sbom.js'
-import { componentOf, contentsOf, ownFiles, type SbomSource } from './version.js'
+import type { LargeSbomTurn } from '../../protection/sbom/large-sboms.js'
+import type { SbomCall, SbomParts } from '../../protection/sbom/replies.js'
+import { sbomSourceOf, wholeSbomReply } from '../../protection/sbom/replies.js'
+import type { Sbom, SbomComponent } from '../../protection/sbom/sbom.js'
+import { componentOf, contentsOf, ownFiles, type SbomSource } from '../../protection/sbom/version.js'
+import { placesOf, type Release } from './history.js'
+import type { OpenReleases } from './open.js'
+
+export interface ReleaseSbomParts extends SbomParts {
+  releases: Pick<OpenReleases, 'load'>
+  metadata: Pick<Metadata, 'scope'>
+}
 
 /** undefined: the repository is gone, or the reader does not see it. */
 type SourceOf = (scope: string) => SbomSource | undefined
@@ -15,7 +28,23 @@ type SourceOf = (scope: string) => SbomSource | undefined
 /** Components that stay in memory until they are written. The versions after them are read a second time. */
 const MOST_KEPT = 10_000
 
-export async function releaseSbom(release: Release, sourceOf: SourceOf): Promise<Sbom> {
+export async function releaseSbomReply(
+  parts: ReleaseSbomParts,
+  { principal, request }: Omit<SbomCall, 'repository'>,
+  name: string,
+  kind: SbomKind,
+): Promise<Reply> {
+  const release = await (await parts.releases.load()).get(name, principal)
+  const sbomIn = (turn: LargeSbomTurn) =>
+    releaseSbom(release, (scope) => {
+      const record = parts.metadata.scope(scope)
+      if (!record || !parts.gate.sees(principal, record)) return undefined
+      return sbomSourceOf(parts, CatalogueView.ofHeld(parts, record, principal), request, turn)
+    })
+  return wholeSbomReply(parts, sbomIn, kind, release.name)
+}
+
+async function releaseSbom(release: Release, sourceOf: SourceOf): Promise<Sbom> {
   const gaps: string[] = []
   const described = (version: ReleasedVersion) => {
     const sources = placesOf(release).flatMap(({ scopes }) => sourceOf(scopes[version.format] ?? '') ?? [])

@@ -5,9 +5,9 @@ import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { FORMER_BUILD_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
 import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
-import type { BuildReader, StoredInput } from '../../delivery/builds/reader.js'
-import type { AffectedPackage } from './affected-packages.js'
-import type { FoundUse } from './uses.js'
+import type { AffectedPackage } from '../../protection/who-uses/affected-packages.js'
+import type { FoundUse } from '../../protection/who-uses/uses.js'
+import type { BuildReader, StoredInput } from './reader.js'
 
 /** `stored`: the versions that were found. Advisories may know them by the names of their source packages. The newest build comes first. */
 export async function usingBuilds(
