@@ -4,6 +4,7 @@
 export const GROWING = ['log', 'record', 'checkpoint', 'audit']
 /** They follow from others. A restored primary makes them anew. */
 export const DERIVED = [
+  'log_position',
   'blob_use',
   'package_use',
   'repository_use',

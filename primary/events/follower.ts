@@ -1,76 +1,127 @@
-/**
- * What every receiver of events needs to follow the log: a cursor that survives a restore, a loop that runs when there is work, and backoff.
- * The receiver stores its position itself, together with what it made of the events, so that a crash loses none of them.
- */
+/** One follower of the log (log-reader.ts): when it runs, and how far it is. It never runs twice at a time. */
 import type { Position } from '../../protocol/records/changes.js'
-import type { EventLog, EventPage } from './event-log.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
+import type { LogPages, PageOfChanges } from './log-pages.js'
+import { RECOVERY_MS, WorkLoop } from './work-loop.js'
 
-const FIRST_RETRY_MS = 5_000
-const LONGEST_RETRY_MS = 3_600_000
-/** After a failure of the database. */
-const RECOVERY_MS = 10_000
-
-/** The events after a stored position, which may be of an earlier epoch. A page may be empty. undefined: the log ends there. */
-export async function pageAfter(
-  events: Pick<EventLog, 'head' | 'locate' | 'after'>,
-  position: Position,
-): Promise<EventPage | undefined> {
-  if (position.epoch === events.head.epoch) return events.after(position.number)
-  return { events: [], end: await events.locate(position) }
+export interface FollowerPlan {
+  /** The label of its metric, which anybody may see. */
+  name: string
+  /** The changes of this time are taken in together. */
+  gatherMs: number
+  /** Takes in the pages after the stored position. Returns after how many milliseconds it is due again; undefined: after a change. */
+  run: (follower: Follower) => Promise<number | undefined>
+  onError?: (error: unknown) => void
 }
 
-/** The wait after a failure. It doubles with each earlier attempt. `askedMs`: the wait that the receiver asked for. */
-export function retryMs(attempts: number, askedMs = 0): number {
-  return Math.min(LONGEST_RETRY_MS, Math.max(askedMs, FIRST_RETRY_MS * 2 ** Math.min(attempts, 20)))
+interface FollowerParts {
+  pages: LogPages
+  onError: (error: unknown) => void
+  onClose: () => void
 }
 
-/** Runs its work when it is woken and when the work is due again, never twice at a time. A wake during a run causes another run. */
 export class Follower {
-  readonly #work: () => Promise<number | undefined>
-  readonly #onError: (error: unknown) => void
+  readonly #plan: FollowerPlan
+  readonly #parts: FollowerParts
+  readonly #loop: WorkLoop
+  readonly #turn = new SerialQueue()
+  readonly #stop = new AbortController()
   #timer: NodeJS.Timeout | undefined
-  #running: Promise<void> | undefined
-  #mustLookAgain = false
-  #isOpen = true
+  /** The last change that the follower has taken in. undefined: it has not run yet, or is switched off. */
+  #number: number | undefined
+  /** The end of the log when the last run began, if that run left nothing to do. */
+  #completeAt: number | undefined
 
-  /** `work` returns after how many milliseconds it is due again; undefined: after the next wake. Work that throws is retried. */
-  constructor(work: () => Promise<number | undefined>, onError: (error: unknown) => void) {
-    this.#work = work
-    this.#onError = onError
+  constructor(plan: FollowerPlan, parts: FollowerParts) {
+    this.#plan = plan
+    this.#parts = parts
+    this.#loop = new WorkLoop(
+      () => this.#turn.run(() => this.#run()),
+      (error) => this.isOpen && parts.onError(error),
+    )
+  }
+
+  get name(): string {
+    return this.#plan.name
+  }
+
+  /** The number of changes that the follower has not taken in yet. */
+  get lag(): number {
+    return Math.max(0, this.#parts.pages.head.number - (this.#number ?? Number.POSITIVE_INFINITY))
   }
 
   /** Long work stops when this is false. */
   get isOpen(): boolean {
-    return this.#isOpen
+    return !this.#stop.signal.aborted
   }
 
-  wake(): void {
-    if (!this.#isOpen) return
-    this.#mustLookAgain = true
-    this.#running ??= this.#run().finally(() => {
-      this.#running = undefined
-      if (this.#mustLookAgain) this.wake()
-    })
+  /** Notes how far the follower is, if `pages` cannot know. undefined: it is switched off, and so is not behind. */
+  isAt(number: number | undefined): void {
+    this.#number = number
+  }
+
+  /**
+   * The pages from a stored position to the present end of the log. A position of an earlier epoch first yields an empty page, which ends
+   * at the same place in the current epoch. Throws when the follower is closed.
+   */
+  async *pages(stored: Position): AsyncIterable<PageOfChanges> {
+    const { pages } = this.#parts
+    const { head } = pages
+    this.#number = stored.number
+    for (let at = stored; at.epoch !== head.epoch || at.number < head.number; this.#number = at.number) {
+      this.#stop.signal.throwIfAborted()
+      const page = await pages.after(at)
+      if (!page) return
+      yield page
+      at = page.end
+    }
+  }
+
+  runNow(): void {
+    this.#loop.wake()
+  }
+
+  runSoon(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined
+      this.runNow()
+    }, this.#plan.gatherMs).unref()
+  }
+
+  /** Takes in all changes up to now, and rejects if that fails. Costs nothing if there are none. */
+  async catchUp(): Promise<void> {
+    const { number } = this.#parts.pages.head
+    const isBehind = () => this.#completeAt === undefined || this.#completeAt < number
+    if (isBehind()) await this.inTurn(async (run) => isBehind() && (await run()))
+  }
+
+  /** Runs `work` while the follower does nothing else. `work` may call `run` to take in all changes up to that moment. */
+  inTurn<T>(work: (run: () => Promise<unknown>) => Promise<T>): Promise<T> {
+    return this.#turn.run(() => work(() => this.#runOnDemand()))
   }
 
   async close(): Promise<void> {
-    this.#isOpen = false
+    this.#stop.abort()
     clearTimeout(this.#timer)
-    await this.#running
+    this.#parts.onClose()
+    await this.#loop.close()
+    await this.#turn.run(async () => undefined)
   }
 
-  async #run(): Promise<void> {
-    let waitMs: number | undefined
-    while (this.#mustLookAgain && this.#isOpen) {
-      this.#mustLookAgain = false
-      try {
-        waitMs = await this.#work()
-      } catch (error) {
-        this.#onError(error)
-        waitMs = RECOVERY_MS
-      }
-    }
-    clearTimeout(this.#timer)
-    if (waitMs !== undefined && this.#isOpen) this.#timer = setTimeout(() => this.wake(), waitMs).unref()
+  /** The loop takes over what this run leaves undone. */
+  async #runOnDemand(): Promise<void> {
+    await this.#run().finally(() => this.#completeAt === undefined && this.runSoon())
+  }
+
+  async #run(): Promise<number | undefined> {
+    this.#stop.signal.throwIfAborted()
+    const { number } = this.#parts.pages.head
+    this.#completeAt = undefined
+    const waitMs = await this.#plan.run(this)
+    if (waitMs !== undefined) return waitMs
+    // After a failover, the database lacks the newest changes until they are written back.
+    if ((this.#number ?? number) < number) return RECOVERY_MS
+    this.#completeAt = number
+    return undefined
   }
 }

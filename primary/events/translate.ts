@@ -1,15 +1,16 @@
-/** Translates changes of the log into events. Only the kinds that are named here leave the registry, and only the fields that are listed. */
+/** Writes changes of the log as events. Only the kinds that are named here and in actions.ts leave the registry, and only the fields that are listed. */
 import type { AffectedNote } from '../../protocol/advisories/records.js'
 import { repositoryJson } from '../../protocol/api/shapes.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import { packageUrl } from '../../protocol/format/purl.js'
 import type { Format } from '../../protocol/format.js'
-import { isMark, REVIEW_PATH } from '../../protocol/metadata/review-mark.js'
+import { isMark } from '../../protocol/metadata/review-mark.js'
 import { type Change, FLEET, type Position } from '../../protocol/records/changes.js'
 import type { PackageFile } from '../../protocol/records/files.js'
 import type { ReviewNote } from '../../protocol/records/packages.js'
 import type { BlockRule, RepositoryRecord } from '../../protocol/records/repositories.js'
 import { hasReviews, ownBlocks } from '../../protocol/rules/review.js'
+import { actionOf, reviewActionOf } from './actions.js'
 import type { EventType, RegistryEvent } from './event.js'
 
 export interface TranslationParts {
@@ -47,8 +48,6 @@ async function ofPackage(
   const format = formats.find(({ name }) => name === repository?.format)
   if (!repository || !format) return []
   const { by } = change
-  const isShown = (name: string, version: string) =>
-    !isIndexSet(name) && format.isVersion?.({ package: name, version }) !== false
   const about = (type: EventType, name: string, version: string, more: object = {}): Draft => ({
     type,
     subject: packageUrl(format, { package: name, version }),
@@ -57,13 +56,24 @@ async function ofPackage(
   })
   if ('findings' in change)
     return change.findings.map((found) => about('version.affected', found.package, found.version, findingOf(found)))
+  const review = reviewActionOf(change)
   const note = 'note' in change ? change.note : undefined
-  const reviewed = note
-    ? [about(`version.${note.outcome}`, note.shown.package, note.shown.version, reviewOf(note))]
-    : []
-  // What remote repositories record are copies of what others published. A decision changes no files.
-  if (repository.type !== 'local' || (note && note.outcome !== 'held')) return reviewed
-  return [...ofStep(change, later, { format, isShown, about }), ...reviewed]
+  const reviewed = review && note ? [about(review.type, review.package, review.version ?? '', reviewOf(note))] : []
+  // What remote repositories record are copies of what others published.
+  const action = repository.type === 'local' ? actionOf(change) : undefined
+  if (!action) return reviewed
+  const { type, package: name, tag, paths } = action
+  const version = action.version ?? ''
+  if (isIndexSet(name) || format.isVersion?.({ package: name, version }) === false) return reviewed
+  if (change.kind === 'publish') {
+    const { manifest, tags = [] } = change
+    const shown = format.grammar?.version?.(manifest.meta) ?? version
+    const published = { tags: note?.tags ?? [...tags, ...tagsAfter(change, later)], ...filesOf(manifest.files) }
+    const tagged = tags.map((tag) => about('tag.moved', name, shown, { tag }))
+    return [about(type, name, shown, published), ...tagged, ...reviewed]
+  }
+  const files = change.kind === 'add' ? filesOf(change.files) : paths && { files: paths.map((path) => ({ path })) }
+  return [about(type, name, version, tag === undefined ? files : { version: action.version, tag }), ...reviewed]
 }
 
 /** A release spans several repositories, so its events belong to none. */
@@ -71,46 +81,6 @@ function ofRelease(change: Change): Draft[] {
   if (change.kind !== 'access' || change.subject !== 'release' || !change.record) return []
   const { id, release, stage, from, versions, by } = change.record
   return [{ type: `release.${id}`, subject: release, data: { release, stage, from, version_count: versions, by } }]
-}
-
-interface Describing {
-  format: Format
-  isShown: (name: string, version: string) => boolean
-  about: (type: EventType, name: string, version: string, more?: object) => Draft
-}
-
-function ofStep(change: Change, later: readonly Change[], { format, isShown, about }: Describing): Draft[] {
-  const tagged = (name: string, tag: string, version: string | null) =>
-    about('tag.moved', name, version ?? '', { version, tag })
-  switch (change.kind) {
-    case 'publish': {
-      const { manifest, tags = [] } = change
-      const { package: name, version } = manifest
-      if (!isShown(name, version)) return []
-      const shown = format.grammar?.version?.(manifest.meta) ?? version
-      return [
-        about('version.published', name, shown, {
-          tags: change.note?.tags ?? [...tags, ...tagsAfter(change, later)],
-          ...filesOf(manifest.files),
-        }),
-        ...tags.map((tag) => tagged(name, tag, shown)),
-      ]
-    }
-    case 'add':
-      if (!isShown(change.package, change.version) || change.files.every(isMark)) return []
-      return [about('files.added', change.package, change.version, filesOf(change.files))]
-    case 'withdraw':
-      if (!isShown(change.package, change.version) || change.path === REVIEW_PATH) return []
-      return [about('files.removed', change.package, change.version, { files: [{ path: change.path }] })]
-    case 'remove':
-    case 'restore':
-      if (!isShown(change.package, change.version)) return []
-      return [about(change.kind === 'remove' ? 'version.removed' : 'version.restored', change.package, change.version)]
-    case 'tag':
-      return isShown(change.package, change.version ?? '') ? [tagged(change.package, change.tag, change.version)] : []
-    default:
-      return []
-  }
 }
 
 function tagsAfter({ at, scope, manifest }: Change & { kind: 'publish' }, later: readonly Change[]): string[] {

@@ -20,6 +20,7 @@ import type { UpstreamClientOptions } from '../packages/upstream/client.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { FIRST_ADMINISTRATOR, PrimaryAccounts } from './accounts/accounts.js'
 import { Audit } from './accounts/audit.js'
+import { PackageAudit } from './accounts/audit-packages.js'
 import { BreachedPasswords } from './accounts/breached.js'
 import { Syslog } from './accounts/syslog.js'
 import { WorkloadExchange } from './ci/exchange.js'
@@ -160,7 +161,7 @@ export async function openAccessControl(
 
 function auditTrail(
   { syslog: url, breakGlass }: PrimarySettings,
-  { pool }: PrimaryStorage,
+  { pool, logReader }: PrimaryStorage,
   log: Logger,
   life: Lifetime,
 ): Audit {
@@ -170,12 +171,16 @@ function auditTrail(
     log.info({ dropped }, 'the syslog server receives audit rows again')
   const syslog = url === undefined ? undefined : new Syslog({ url: new URL(url), onOutage, onRecovery })
   if (syslog) life.onClose(() => syslog.close())
-  return new Audit(pool, {
+  const audit = new Audit(pool, {
     onRecorded: (row) => {
       syslog?.send(row)
       if (row.who === breakGlass) log.error({ alarm: true, audit: row }, 'the emergency account is in use')
     },
   })
+  const { follower } = new PackageAudit({ pool, audit, logReader })
+  life.onClose(() => follower.close())
+  audit.completeWith(() => follower.catchUp())
+  return audit
 }
 
 /** Creates an administrator's token for programs on this machine (`cairn up`), readable only by the owner of the data. */

@@ -26,8 +26,11 @@ async function open(parts: ProcessParts & OpenStorageParts) {
 
 export const storageFeature = feature({
   open,
-  observe: ({ pool, metadata, ledger, databaseProblem }, metrics) => {
+  observe: ({ storage, pool, metadata, ledger, databaseProblem }, metrics) => {
     metrics.gauge('cairn_log_number', 'Number of the newest change.', () => metadata.head.number)
+    metrics.gauge('cairn_log_follower_lag', 'Changes that a follower of the log has not taken in yet.', () =>
+      storage.logReader.lags(),
+    )
     metrics.gauge('cairn_database_up', 'Whether the database answers and has space (1), or not (0).', async () =>
       Number((await databaseProblem()) === undefined || ledger.isBehind),
     )

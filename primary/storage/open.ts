@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import type pg from 'pg'
+import { formats } from '../../formats/index.js'
 import type { ContentStore } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
@@ -23,13 +24,13 @@ import { Supervisor } from '../database/postgres/supervisor.js'
 import { credentialKey } from '../database/sealing.js'
 import { refuseIfShared } from '../database/term.js'
 import { copyBeforeUpgrade, dropOldCopy } from '../database/upgrade-copy.js'
+import { LogReader } from '../events/log-reader.js'
 import { type OpenedContent, openContent } from './content/open.js'
 import { PieceRequests } from './content/piece-requests.js'
 import { packagesOf } from './usage/known-packages.js'
 import { StoredUsage } from './usage/stored-usage.js'
 
 const POOL_CONNECTIONS = 16
-const USAGE_MS = 10_000
 const OLD_COPY_MS = 3_600_000
 /** How long requests and tasks may go on after the primary begins to stop. Then the connections to the database are cut. */
 const STOP_MS = 10_000
@@ -46,6 +47,8 @@ export interface PrimaryStorage {
   rows: PostgresRows
   state: MetadataState
   ledger: PostgresLedger
+  /** Everything that follows the log registers here. */
+  logReader: LogReader
   usage: StoredUsage
   /** Fetches pieces of blobs that are missing or damaged here from the connected nodes. */
   pieceRequests: PieceRequests
@@ -94,7 +97,16 @@ export async function openStorage(
     onNewKey: role?.shareKeys,
   })
   const tail = await LogTail.open(join(settings.data, 'log'), keys.fleet)
-  const usage = new StoredUsage({ pool, metadata: state, packageOf: packagesOf(state), nowMs: Date.now })
+  const logReader = new LogReader({
+    pool,
+    metadata: state,
+    formats,
+    onError: (error, follower) =>
+      life.ending.aborted ||
+      log.warn({ follower, ...errorFields(error) }, 'a follower of the log has failed, and will be retried'),
+  })
+  life.onClose(() => logReader.close())
+  const usage = new StoredUsage({ pool, logReader, metadata: state, packageOf: packagesOf(state), nowMs: Date.now })
   const kept = {
     end: () => tail.end?.checkpoint,
     restore: async () => {
@@ -104,7 +116,6 @@ export async function openStorage(
     },
   }
   const ledger = new PostgresLedger(pool, state, now, kept, usage, recent)
-  life.regularly(() => usage.catchUp(), USAGE_MS, 'the use of space was not counted')
   life.onClose(() => ledger.close())
   await ledger
     .check()
@@ -134,6 +145,9 @@ export async function openStorage(
     throw new RegistryError('corrupt', sentence, { cause, code: cause.code })
   })
   life.onClose(() => signer.close())
+  signer.onBatch(({ items }) => {
+    if (items.length > 0) logReader.wake()
+  })
   return {
     keysDir,
     keys,
@@ -142,6 +156,7 @@ export async function openStorage(
     rows,
     state,
     ledger,
+    logReader,
     usage,
     pieceRequests,
     blobs: content.blobs,

@@ -1,17 +1,17 @@
 /** The audit trail's rows about packages, which are read from the log. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { formats } from '../../formats/index.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
-import { EventLog } from '../../primary/events/event-log.js'
+import type { LogReader } from '../../primary/events/log-reader.js'
 import { Audit, type DatedEntry } from '../../primary/people/accounts/audit.js'
 import { AuditCheck } from '../../primary/people/accounts/audit-check.js'
-import { PackageHistory } from '../../primary/people/accounts/audit-packages.js'
+import { PackageAudit } from '../../primary/people/accounts/audit-packages.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
 import type { Digest, RecordedFile } from '../../protocol/records/files.js'
 import { repositoryRecord } from '../contracts/metadata.js'
+import { logReaderOf } from '../support/log-reader.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 
 const MINUTE_MS = 60_000
@@ -22,6 +22,7 @@ describe('the history of packages in the audit trail', () => {
   let ledger: PostgresLedger
   let state: MetadataState
   let audit: Audit
+  let logReader: LogReader | undefined
   let nowMs = Date.parse('2026-03-01T12:00:00Z')
   before(async () => {
     database = await testDatabase()
@@ -31,6 +32,7 @@ describe('the history of packages in the audit trail', () => {
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: maven.key, record: maven }], by: 'admin' })
   })
   after(async () => {
+    await logReader?.close()
     await ledger?.close()
     await database?.close()
   })
@@ -46,13 +48,13 @@ describe('the history of packages in the audit trail', () => {
   }
   const add = (by: string, name: string, path: string) =>
     change(by, { kind: 'add', package: name, version: '1', files: [file(`${name}/${path}`)] })
-  /** A process. */
+  /** A process, in place of the one before. */
   const open = (record = (...entries: DatedEntry[]) => audit.record(...entries)) => {
-    const events = new EventLog({ pool: database.pool, metadata: state, formats })
-    const { signal: ending } = new AbortController()
-    const history = new PackageHistory({ pool: database.pool, audit: { record }, events, ending })
-    audit.completeWith(() => history.follow())
-    return history
+    void logReader?.close()
+    logReader = logReaderOf(database.pool, state)
+    const { follower } = new PackageAudit({ pool: database.pool, audit: { record }, logReader })
+    audit.completeWith(() => follower.catchUp())
+    return follower
   }
   const told = async (filter = {}) =>
     (await audit.list({ limit: 100, ...filter })).map(({ who, action, subject }) => `${who} ${action} ${subject}`)
@@ -91,15 +93,15 @@ describe('the history of packages in the audit trail', () => {
   it('tells an upload of several files once, and names whoever adds files to it', async () => {
     await publish('ann', 'b:lib')
     await add('ann', 'b:lib', 'pom')
-    await open().follow()
+    await open().catchUp()
     // Another process knows the upload from the trail.
     const history = open()
     await add('ann', 'b:lib', 'sources')
     await add('eve', 'b:lib', 'evil')
-    await history.follow()
+    await history.catchUp()
     nowMs += 11 * MINUTE_MS
     await add('ann', 'b:lib', 'late')
-    await history.follow()
+    await history.catchUp()
     assert.deepEqual(await told({ package: 'b:lib' }), [
       'ann files.added b:lib@1',
       'eve files.added b:lib@1',
@@ -124,13 +126,13 @@ describe('the history of packages in the audit trail', () => {
     })
     for (const name of ['c:one', 'c:two']) {
       await publish('ann', name)
-      await assert.rejects(history.follow())
+      await assert.rejects(history.catchUp())
       failure = 'after'
     }
     failure = undefined
     await publish('ann', 'c:three')
-    await history.follow()
-    await open().follow()
+    await history.catchUp()
+    await open().catchUp()
     const names = (await told({ action: 'version.published', subject: 'c:' })).map((row) => row.split(' ').at(-1))
     assert.deepEqual(names, ['c:three@1', 'c:two@1', 'c:one@1'])
   })

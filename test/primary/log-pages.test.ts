@@ -5,7 +5,7 @@ import { generic } from '../../formats/generic.js'
 import { readLogPage } from '../../primary/database/log/entries.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
-import { EventLog } from '../../primary/events/event-log.js'
+import { LogPages } from '../../primary/events/log-pages.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import { repositoryRecord } from '../contracts/metadata.js'
@@ -46,10 +46,10 @@ describe('pages of a log with large entries', () => {
     await database.close()
   })
 
-  async function pages(limit: number, within?: { scope: string; last: number }): Promise<string> {
+  async function pages(limit: number): Promise<string> {
     const found: number[][] = []
     for (let isFull = true; isFull; ) {
-      const page = await readLogPage(database.pool, found.at(-1)?.at(-1) ?? 0, limit, within)
+      const page = await readLogPage(database.pool, found.at(-1)?.at(-1) ?? 0, limit)
       found.push(page.items.map(({ item }) => item.number))
       isFull = page.isFull
     }
@@ -61,18 +61,13 @@ describe('pages of a log with large entries', () => {
     assert.equal(await pages(2), '1,2 3 4,5 6,7 8,9 ')
   })
 
-  it('a page of one repository has no other entries, and none after the last one asked for', async () => {
-    assert.equal(await pages(100, { scope: heavy.scope, last: 9 }), '3 5,7 8')
-    assert.equal(await pages(100, { scope: light.scope, last: 8 }), '4,6')
-  })
-
   it('every large publish becomes one event, although they do not fit into one page', async () => {
-    const log = new EventLog({ pool: database.pool, metadata, formats: [generic] })
+    const log = new LogPages({ pool: database.pool, metadata, formats: [generic] })
     const ends: number[] = []
     const ids: string[] = []
-    for (let page = await log.after(2); page; page = await log.after(page.end.number)) {
+    for (let page = await log.after({ epoch: 1, number: 2 }); page; page = await log.after(page.end)) {
       ends.push(page.end.number)
-      ids.push(...page.events.map(({ id }) => id))
+      ids.push(...(await page.events()).map(({ id }) => id))
     }
     assert.deepEqual(ends, [3, 6, 9])
     assert.equal(new Set(ids).size, PUBLISHES.length)

@@ -6,7 +6,6 @@ import { formats } from '../../formats/index.js'
 import { readParcel, writeParcels } from '../../primary/backups/rescue/parcels.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
-import { EventLog } from '../../primary/events/event-log.js'
 import { assembleMessages } from '../../primary/integrations/messages/assemble.js'
 import { MessageBacklog } from '../../primary/integrations/messages/backlog.js'
 import type { Subscriber, SubscriptionDraft } from '../../primary/integrations/messages/subscriptions.js'
@@ -20,6 +19,7 @@ import type { GrantRecord, UserRecord } from '../../protocol/records/people.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { until } from '../support/fleet.js'
+import { logReaderOf } from '../support/log-reader.js'
 import { openMailServer, type TestMailServer } from '../support/mail-server.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { openReceiver, type Receiver } from '../support/receiver.js'
@@ -81,7 +81,7 @@ describe('messages', () => {
       metadata: state,
       gate: new Gate(state, { verify: async () => false }),
       formats,
-      events: new EventLog({ pool: database.pool, metadata: state, formats }),
+      logReader: logReaderOf(database.pool, state),
       egress,
       mail: { url: `smtp://127.0.0.1:${mails.port}`, from: 'cairn@cairn.example' },
       site: SITE,

@@ -1,9 +1,10 @@
 /** The tables that say what repositories occupy, compared with a count of all files, and quotas that count shared bytes once. */
 import assert from 'node:assert/strict'
-import { after, before, beforeEach, describe, it } from 'node:test'
+import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import type { LogReader } from '../../primary/events/log-reader.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
 import { packageUses } from '../../primary/storage/usage/package-uses.js'
 import { StoredUsage } from '../../primary/storage/usage/stored-usage.js'
@@ -20,6 +21,7 @@ import type { Digest } from '../../protocol/records/files.js'
 import type { Action, UserRecord } from '../../protocol/records/people.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { digestOf, repositoryRecord } from '../contracts/metadata.js'
+import { logReaderOf } from '../support/log-reader.js'
 import { access, grant, user } from '../support/memory-fleet.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { Random } from '../support/random.js'
@@ -32,6 +34,7 @@ describe(`the use of space (CAIRN_SEED=${SEED})`, () => {
   let database: TestDatabase
   let state: MetadataState
   let stored: StoredUsage
+  let logReader: LogReader
   let ledger: PostgresLedger
   let reports: UsageReports
   let nowMs = Date.parse('2026-01-01T12:00:00Z')
@@ -40,13 +43,16 @@ describe(`the use of space (CAIRN_SEED=${SEED})`, () => {
     database = await testDatabase()
   })
   after(() => database.close())
+  afterEach(() => logReader.close())
   beforeEach(async () => {
     const { pool } = database
     const rows = new PostgresRows(pool)
     const { head } = await rows.current([])
     state = await MetadataState.open(rows, head)
+    logReader = logReaderOf(pool, state)
     stored = new StoredUsage({
       pool,
+      logReader,
       metadata: state,
       packageOf: (_, name) => name.replace(/\/_blobs$/, ''),
       nowMs: () => nowMs,
@@ -80,8 +86,9 @@ describe(`the use of space (CAIRN_SEED=${SEED})`, () => {
         isReleased = true
       },
     }
-    const pool = { connect: async () => client } as never
-    const lost = new StoredUsage({ pool, metadata: state, packageOf: (_, name) => name, nowMs: () => nowMs })
+    const pool = { connect: async () => client, query: async () => ({ rows: [] }) } as never
+    logReader = await logReader.close().then(() => logReaderOf(pool, state))
+    const lost = new StoredUsage({ pool, logReader, metadata: state, packageOf: (_, name) => name, nowMs: () => nowMs })
     await assert.rejects(lost.catchUp())
     assert.equal(isReleased, true)
   })

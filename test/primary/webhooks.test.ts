@@ -6,7 +6,8 @@ import { formats } from '../../formats/index.js'
 import { readParcel, writeParcels } from '../../primary/backups/rescue/parcels.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
-import { EventLog } from '../../primary/events/event-log.js'
+import { LogPages } from '../../primary/events/log-pages.js'
+import type { LogReader } from '../../primary/events/log-reader.js'
 import { Alarms } from '../../primary/integrations/webhooks/alarms.js'
 import { send } from '../../primary/integrations/webhooks/send.js'
 import { signedHeaders } from '../../primary/integrations/webhooks/signature.js'
@@ -23,6 +24,7 @@ import type { Digest } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { until } from '../support/fleet.js'
+import { logReaderOf } from '../support/log-reader.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { openReceiver, type ReceivedEvent, type Receiver } from '../support/receiver.js'
 
@@ -59,6 +61,8 @@ describe('webhooks', () => {
   let database: TestDatabase
   let ledger: PostgresLedger
   let state: MetadataState
+  /** The reader of the process that was opened last. */
+  let logReader: LogReader
   let receiver: Receiver
   let nowMs = Date.parse('2026-03-01T12:00:00Z')
   let running: { close(): Promise<void> }[] = []
@@ -97,9 +101,10 @@ describe('webhooks', () => {
   /** A process. `pool`: what it has of the database. */
   const open = async (pool: Pick<TestDatabase['pool'], 'query'> = database.pool, allow = ['127.0.0.1']) => {
     const egress = new Egress({ guard: guard(allow), connectMs: 5_000, connections: 4 })
+    logReader = logReaderOf(database.pool, state)
     const webhooks = new Webhooks({
       table: new WebhookTable(pool, key),
-      events: new EventLog({ pool: database.pool, metadata: state, formats }),
+      logReader,
       source: 'https://cairn.example',
       send: (webhook, delivery, signal) => send(webhook, delivery, { egress, nowMs: () => nowMs }, signal),
       obey: async () => undefined,
@@ -142,7 +147,7 @@ describe('webhooks', () => {
     const rules = { cooldownDays: 0, cooldownExceptions: [], blocked, reservedNames: [], mergedNames: [] }
     await configure({ ...other, public: false, rules })
     await configure(other, false)
-    webhooks.wake()
+    logReader.wake()
     await arrived(10)
     assert.deepEqual(receiver.types(), [
       ...['version.published', 'tag.moved', 'version.published', 'version.removed', 'version.restored', 'tag.moved'],
@@ -167,7 +172,7 @@ describe('webhooks', () => {
     for (const name of ['down', 'up'])
       await webhooks.create({ name, url: `${receiver.url}/${name}`, isEnabled: true, types, mayBlock: false })
     for (const version of ['2.0.0', '2.1.0', '2.2.0']) await publish('right', version)
-    webhooks.wake()
+    logReader.wake()
     const arrivedAt = (path: string) =>
       receiver.received.filter((one) => one.path === path).map(({ event }) => event.data.version)
     await until(async () => arrivedAt('/up').length === 3 && (await webhooks.get('down')).failingSince !== undefined)
@@ -177,7 +182,7 @@ describe('webhooks', () => {
     assert.deepEqual([waiting?.state, waiting?.last?.status, waiting?.last?.reply], ['waiting', 500, 'sorry'])
     isDown = false
     nowMs += HOUR_MS
-    webhooks.wake()
+    logReader.wake()
     await until(async () => arrivedAt('/down').length === 4)
     assert.deepEqual(arrivedAt('/down'), ['2.0.0', '2.0.0', '2.1.0', '2.2.0'])
     await until(async () => (await webhooks.failing()) === 0)
@@ -194,7 +199,7 @@ describe('webhooks', () => {
     await first.webhooks.create({ name: 'ci', url: receiver.url, isEnabled: true, ...ALL })
     await publish('again', '1.0.0')
     await publish('again', '1.1.0')
-    first.webhooks.wake()
+    logReader.wake()
     await arrived(1)
     await first.close()
     await open()
@@ -254,7 +259,7 @@ describe('webhooks', () => {
       types: ['webhook.paused'],
     })
     await publish('gone', '1.0.0')
-    webhooks.wake()
+    logReader.wake()
     const isPaused = async () => (await webhooks.get('ci')).pauseReason !== undefined
     await until(isPaused)
     await until(async () => receiver.types().includes('webhook.paused'))
@@ -265,7 +270,7 @@ describe('webhooks', () => {
     await until(async () => (await webhooks.get('ci')).failingSince !== undefined)
     assert.equal(await isPaused(), false)
     nowMs += 80 * HOUR_MS
-    webhooks.wake()
+    logReader.wake()
     await until(isPaused)
 
     await publish('gone', '1.1.0')
@@ -349,7 +354,7 @@ describe('webhooks', () => {
       assert.equal((await webhooks.sendTest(name, 'ann')).state, 'delivered', name)
     }
     await publish('@acme/<!channel>', '1.0.0', ['latest'])
-    webhooks.wake()
+    logReader.wake()
     const texts = () =>
       receiver.received.flatMap(({ path, text }) => (path === '/slack' ? [JSON.parse(text).text] : []))
     await until(async () => texts().length === 4)
@@ -405,15 +410,15 @@ describe('webhooks', () => {
     const { webhooks } = await open()
     await until(async () => (await webhooks.get('ci')).position.number === state.head.number)
     await publish('since', '1.0.0')
-    webhooks.wake()
+    logReader.wake()
     await arrived(1)
     assert.equal(receiver.received[0]?.event.subject, 'pkg:npm/since@1.0.0')
 
     const { number } = state.head
     const restored = { head: { epoch: 2, number: number + 5 }, scope: () => undefined }
-    const events = new EventLog({ pool: database.pool, metadata: restored, formats })
-    assert.deepEqual(await events.locate({ epoch: 1, number: number - 1 }), { epoch: 2, number: number - 1 })
-    assert.deepEqual(await events.locate({ epoch: 1, number: number + 3 }), { epoch: 2, number })
+    const pages = new LogPages({ pool: database.pool, metadata: restored, formats })
+    assert.deepEqual((await pages.after({ epoch: 1, number: number - 1 }))?.end, { epoch: 2, number: number - 1 })
+    assert.deepEqual((await pages.after({ epoch: 1, number: number + 3 }))?.end, { epoch: 2, number })
   })
 
   it('an alarm about a credential with any name is sent, and so is one that an earlier version stored', async () => {
@@ -455,7 +460,7 @@ describe('webhooks', () => {
       await until(async () => (await webhooks.deliveries('ci', { limit: 3 }))[1]?.attempts === attempts)
       if (attempts === 1) assert.equal(await webhooks.failing(), 1)
       nowMs += HOUR_MS
-      webhooks.wake()
+      logReader.wake()
     }
     await until(async () => (await lastState(webhooks, 'ci')) === 'delivered')
     const shown = (await webhooks.deliveries('ci', { limit: 3 })).map(({ state, last }) => [state, last?.error])
@@ -473,7 +478,7 @@ describe('webhooks', () => {
     receiver.answer = () => undefined
     await webhooks.create({ name: 'ci', url: receiver.url, isEnabled: true, ...ALL })
     await publish('cut', '1.0.0')
-    webhooks.wake()
+    logReader.wake()
     await arrived(1)
     await close()
     const [delivery] = await webhooks.deliveries('ci', { limit: 1 })

@@ -51,7 +51,9 @@ it('takes the contents of a layer from the store, and reads layers and images ag
   // An earlier release has read the image, and found nothing.
   await fleet.stopPrimary()
   await database.pool.query(
-    "update layer_contents set readers = ''; update ingredient_position set readers = ''; delete from ingredient",
+    `update layer_contents set readers = ''; delete from ingredient;
+     update log_position set notes = (select json_object_agg(scope, '') from json_object_keys(notes) as scope)
+     where follower = 'dependencies'`,
   )
   await fleet.startPrimary()
   await until(async () => (await uses()).images.length === 1)

@@ -48,22 +48,17 @@ export async function readLog(pool: LogDatabase, after: number, limit: number): 
   return rows.map(itemOf)
 }
 
-/** The first entries after a position, in order. `within`: only those of one scope, up to a number. */
-export async function readLogPage(
-  pool: LogDatabase,
-  after: number,
-  limit: number,
-  within?: { scope: string; last: number },
-): Promise<LogPage> {
+/** The first entries after a position, in order. */
+export async function readLogPage(pool: LogDatabase, after: number, limit: number): Promise<LogPage> {
   const { rows } = await pool.query<LogRow>({
-    ...(!within && { name: 'log_page' }),
+    name: 'log_page',
     text: `select ${COLUMNS}, through from (
              select *, (sum(bytes) over (order by number rows unbounded preceding))::float8 as through from (
                select ${COLUMNS}, coalesce(octet_length(body), 0) as bytes from log
-               where number > $1 ${within ? 'and scope = $3 and number <= $4' : ''} order by number limit $2
+               where number > $1 order by number limit $2
              ) as page
            ) as sized where through - bytes < ${PAGE_BYTES} order by number`,
-    values: within ? [after, limit, within.scope, within.last] : [after, limit],
+    values: [after, limit],
   })
   return { items: rows.map(itemOf), isFull: rows.length === limit || (rows.at(-1)?.through ?? 0) >= PAGE_BYTES }
 }

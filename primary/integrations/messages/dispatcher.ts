@@ -3,7 +3,7 @@
  * Recipients are served side by side, and each has its own backoff, so that one that fails holds up nobody else.
  */
 import { hashedId } from '../../events/event.js'
-import { Follower, retryMs } from '../../events/follower.js'
+import { retryMs, WorkLoop } from '../../events/work-loop.js'
 import type { Audience, MessageRoute } from './audience.js'
 import type { MessageBacklog, WaitingRecipient } from './backlog.js'
 import { type CourierParts, deliver } from './courier.js'
@@ -27,21 +27,21 @@ const AT_A_TIME = { mail: 4, chat: 16 }
 
 export class MessageDispatcher {
   readonly #parts: DispatcherParts
-  readonly #follower: Follower
+  readonly #loop: WorkLoop
   readonly #stop = new AbortController()
   readonly #sending = { mail: new Map<string, Promise<void>>(), chat: new Map<string, Promise<void>>() }
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts
-    this.#follower = new Follower(() => this.#startDue(), parts.onError)
+    this.#loop = new WorkLoop(() => this.#startDue(), parts.onError)
   }
 
   wake(): void {
-    this.#follower.wake()
+    this.#loop.wake()
   }
 
   async close(): Promise<void> {
-    await this.#follower.close()
+    await this.#loop.close()
     this.#stop.abort()
     await Promise.all([...this.#sending.mail.values(), ...this.#sending.chat.values()])
   }
@@ -60,7 +60,7 @@ export class MessageDispatcher {
       const way = subscription && 'digest' in subscription.to ? 'chat' : 'mail'
       const sending = this.#sending[way]
       if (atMs > nowMs()) nextMs = Math.min(nextMs, atMs)
-      else if (sending.size < AT_A_TIME[way] && this.#follower.isOpen) {
+      else if (sending.size < AT_A_TIME[way] && this.#loop.isOpen) {
         await backlog.attempt(recipient, new Date(nowMs() + retryMs(recipient.attempts)))
         const sent = this.#send(recipient).catch(onError)
         sending.set(

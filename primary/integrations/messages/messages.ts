@@ -2,10 +2,9 @@
  * Follows the log for all subscriptions with one cursor, and notes the events that somebody asked for; the dispatcher sends them. Only the
  * active primary does this, so it keeps the subscriptions in memory. Without subscriptions, the log is not read.
  */
-import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { RegistryEvent } from '../../events/event.js'
-import type { EventLog } from '../../events/event-log.js'
-import { Follower, pageAfter } from '../../events/follower.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
 import { isDigest, tagOf } from '../../events/sentence.js'
 import type { AudienceParts, MessageRoute } from './audience.js'
 import { type DispatcherParts, MessageDispatcher } from './dispatcher.js'
@@ -14,25 +13,23 @@ import type { SubscriptionTable } from './subscription-table.js'
 
 export interface MessagesParts extends Omit<DispatcherParts, 'routesTo'>, Pick<AudienceParts, 'metadata'> {
   table: SubscriptionTable
-  events: Pick<EventLog, 'head' | 'locate' | 'after'>
+  logReader: Pick<LogReader, 'head' | 'follow'>
 }
 
-/** Changes of this time are read together. */
 const GATHER_MS = 1000
 const KEPT_PATHS = 10
 
 export class Messages {
   readonly #parts: MessagesParts
-  readonly #turn = new SerialQueue()
   readonly #follower: Follower
   readonly #dispatcher: MessageDispatcher
   #subscriptions: readonly Subscription[] = []
   #routes: { configured: number; byKey: Map<string, MessageRoute[]>; byId: Map<string, MessageRoute[]> } | undefined
-  #timer: NodeJS.Timeout | undefined
 
   constructor(parts: MessagesParts) {
+    const { logReader, onError } = parts
     this.#parts = parts
-    this.#follower = new Follower(() => this.#follow(), parts.onError)
+    this.#follower = logReader.follow({ name: 'messages', gatherMs: GATHER_MS, run: () => this.#run(), onError })
     this.#dispatcher = new MessageDispatcher({ ...parts, routesTo: (key) => this.#routed().byKey.get(key) ?? [] })
   }
 
@@ -48,46 +45,38 @@ export class Messages {
   /** Continues where the last primary stopped. */
   async start(): Promise<void> {
     await this.#load()
-    this.#follower.wake()
+    this.#follower.runNow()
   }
 
   async close(): Promise<void> {
-    clearTimeout(this.#timer)
     await Promise.all([this.#follower.close(), this.#dispatcher.close()])
-  }
-
-  /** To be called after changes. */
-  wake(): void {
-    if (this.#subscriptions.length === 0) return
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined
-      this.#follower.wake()
-    }, GATHER_MS).unref()
   }
 
   /** Notes the events up to now, and starts the messages that are due. */
   async catchUp(): Promise<void> {
-    await this.#turn.run(() => this.#collect())
+    await this.#follower.catchUp()
     this.#dispatcher.wake()
   }
 
   /** Changes the subscriptions. The change applies to the events from now on. */
   change(write: (table: SubscriptionTable) => Promise<void>): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#follower.inTurn(async () => {
       await this.#collect()
       try {
         await write(this.#parts.table)
       } finally {
         await this.#load()
-        this.#follower.wake()
+        this.#follower.runNow()
+        this.#dispatcher.wake()
       }
     })
   }
 
-  async #follow(): Promise<undefined> {
-    if (this.#subscriptions.length > 0) await this.#turn.run(() => this.#removeOrphans())
-    await this.catchUp()
-    return undefined
+  async #run(): Promise<undefined> {
+    if (this.#subscriptions.length === 0) return void this.#follower.isAt(undefined)
+    await this.#collect()
+    await this.#removeOrphans()
+    this.#dispatcher.wake()
   }
 
   async #load(): Promise<void> {
@@ -105,18 +94,14 @@ export class Messages {
   }
 
   async #collect(): Promise<void> {
-    const { backlog, events, nowMs } = this.#parts
-    const { head } = events
-    let position = this.#subscriptions.length > 0 ? await backlog.position() : undefined
-    if (!position) return backlog.advance(head, [], [], new Date(nowMs()))
-    while (this.#follower.isOpen && (position.epoch !== head.epoch || position.number < head.number)) {
-      const page = await pageAfter(events, position)
-      if (!page) return
-      const wanted = page.events.flatMap((event) => this.#wanted(event) ?? [])
+    const { backlog, logReader, nowMs } = this.#parts
+    const position = this.#subscriptions.length > 0 ? await backlog.position() : undefined
+    if (!position) return backlog.advance(logReader.head, [], [], new Date(nowMs()))
+    for await (const page of this.#follower.pages(position)) {
+      const wanted = (await page.events()).flatMap((event) => this.#wanted(event) ?? [])
       const ids = new Set(wanted.flatMap(({ subscriptions }) => subscriptions))
       const keys = new Set([...ids].flatMap((id) => this.#routed().byId.get(id) ?? []).map(({ key }) => key))
       await backlog.advance(page.end, wanted, [...keys], new Date(nowMs()))
-      position = page.end
     }
   }
 

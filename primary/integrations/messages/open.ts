@@ -5,7 +5,6 @@ import { formats } from '../../../formats/index.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
-import { EventLog } from '../../events/event-log.js'
 import { Egress } from '../../network/egress.js'
 import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
 import type { AccessControl } from '../../people/open.js'
@@ -44,7 +43,7 @@ export async function openMessages(settings: PrimarySettings, parts: OpenMessage
 
 async function start(settings: PrimarySettings, { storage, access, outside, log, life }: OpenMessagesParts) {
   const { assembleMessages } = await import('./assemble.js')
-  const { pool, state, signer, sealingKey } = storage
+  const { pool, state, logReader, sealingKey } = storage
   const site = siteOf(settings)
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
   const { messages, subscriptions } = assembleMessages({
@@ -53,7 +52,7 @@ async function start(settings: PrimarySettings, { storage, access, outside, log,
     metadata: state,
     gate: access.gate,
     formats,
-    events: new EventLog({ pool, metadata: state, formats }),
+    logReader,
     egress,
     mail: mailServerOf(settings, outside),
     site,
@@ -63,15 +62,14 @@ async function start(settings: PrimarySettings, { storage, access, outside, log,
     onError: (error) => log.warn(errorFields(error), 'messages were not sent'),
     nowMs: Date.now,
   })
-  await messages.start()
-  const stopListening = signer.onBatch(({ items }) => {
-    if (items.length > 0) messages.wake()
-  })
   const close = async () => {
-    stopListening()
     await messages.close()
     await egress.close()
   }
+  await messages.start().catch(async (error: unknown) => {
+    await close()
+    throw error
+  })
   return { subscriptions, close }
 }
 

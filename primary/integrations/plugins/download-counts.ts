@@ -6,7 +6,7 @@ import { type DownloadCount, DownloadTally } from '../../../protocol/observe/tal
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
-import { Follower, retryMs } from '../../events/follower.js'
+import { retryMs, WorkLoop } from '../../events/work-loop.js'
 import { BACKGROUND_MS, type InstalledPlugin, sees } from './plugin.js'
 import { PluginRunner, type RunnerParts, type RunReport } from './runner.js'
 
@@ -27,7 +27,7 @@ export class DownloadCounts {
   readonly #parts: DownloadCountsParts
   readonly #report: RunReport
   readonly #runner: PluginRunner
-  readonly #follower: Follower
+  readonly #loop: WorkLoop
   readonly #waiting = new DownloadTally(MOST_WAITING)
   /** Taken from `#waiting`, and not yet handled. */
   #batch: DownloadCount[] = []
@@ -39,23 +39,23 @@ export class DownloadCounts {
     this.#parts = parts
     this.#report = report
     this.#runner = new PluginRunner(plugin, parts, { mostThreads: 1 })
-    this.#follower = new Follower(() => this.#handOver(), parts.onError)
+    this.#loop = new WorkLoop(() => this.#handOver(), parts.onError)
   }
 
   add(counts: readonly DownloadCount[]): void {
     for (const { scope, path, count } of counts) if (count > 0) this.#waiting.add(scope, path, count)
-    this.#follower.wake()
+    this.#loop.wake()
   }
 
   async close(): Promise<void> {
-    const closed = this.#follower.close()
+    const closed = this.#loop.close()
     this.#runner.close()
     await closed
   }
 
   async #handOver(): Promise<number | undefined> {
     const { nowMs } = this.#parts
-    while (this.#follower.isOpen) {
+    while (this.#loop.isOpen) {
       if (this.#dueMs > nowMs()) return this.#dueMs - nowMs()
       if (this.#batch.length === 0) this.#batch = this.#waiting.take(AT_ONCE)
       if (this.#batch.length === 0) break
@@ -72,7 +72,7 @@ export class DownloadCounts {
     for (const count of batch) counts.push(...(await this.#described(count)))
     if (counts.length === 0) return true
     const outcome = await this.#runner.run('onDownloads', { input: counts }, deadline(BACKGROUND_MS))
-    if (this.#follower.isOpen) this.#report('onDownloads', 'downloads', outcome)
+    if (this.#loop.isOpen) this.#report('onDownloads', 'downloads', outcome)
     return 'value' in outcome
   }
 

@@ -5,8 +5,9 @@
 import type { Position } from '../../../protocol/records/changes.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import type { RegistryEvent } from '../../events/event.js'
-import type { EventLog } from '../../events/event-log.js'
-import { Follower, pageAfter, retryMs } from '../../events/follower.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
+import { retryMs } from '../../events/work-loop.js'
 import { BACKGROUND_MS, type InstalledPlugin, sees } from './plugin.js'
 import type { PluginTable } from './plugin-table.js'
 import { PluginRunner, type RunnerParts, type RunReport } from './runner.js'
@@ -14,20 +15,22 @@ import type { FindVersion } from './stored-version.js'
 
 export interface IntegrationParts extends RunnerParts {
   table: Pick<PluginTable, 'position' | 'advance'>
-  events: Pick<EventLog, 'head' | 'locate' | 'after'>
+  logReader: Pick<LogReader, 'head' | 'follow'>
   findVersion: FindVersion
   onError: (error: unknown) => void
   nowMs: () => number
 }
+
+const GATHER_MS = 200
 
 export class Integration {
   readonly #plugin: InstalledPlugin
   readonly #parts: IntegrationParts
   readonly #report: RunReport
   readonly #runner: PluginRunner
-  readonly #follower: Follower
   /** Events after the position that need not be repeated when a later one fails. */
   readonly #handled = new Set<string>()
+  #follower: Follower | undefined
   #position: Position | undefined
   #attempts = 0
   #dueMs = 0
@@ -37,29 +40,28 @@ export class Integration {
     this.#parts = parts
     this.#report = report
     this.#runner = new PluginRunner(plugin, parts, { mostThreads: 1 })
-    this.#follower = new Follower(() => this.#follow(), parts.onError)
   }
 
-  wake(): void {
-    this.#follower.wake()
+  start(): void {
+    const { logReader, onError } = this.#parts
+    this.#follower = logReader.follow({ name: 'plugins', gatherMs: GATHER_MS, run: (one) => this.#run(one), onError })
+    this.#follower.runNow()
   }
 
   async close(): Promise<void> {
-    const closed = this.#follower.close()
+    const closed = this.#follower?.close()
     this.#runner.close()
     await closed
   }
 
   /** Returns after how many milliseconds an event that failed is due again. */
-  async #follow(): Promise<number | undefined> {
-    const { table, events, nowMs } = this.#parts
+  async #run(follower: Follower): Promise<number | undefined> {
+    const { table, logReader, nowMs } = this.#parts
     const { name } = this.#plugin
     if (this.#dueMs > nowMs()) return this.#dueMs - nowMs()
-    this.#position ??= (await table.position(name)) ?? events.head
-    while (this.#follower.isOpen) {
-      const page = await pageAfter(events, this.#position)
-      if (!page) break
-      for (const event of page.events.filter((one) => this.#wants(one))) {
+    this.#position ??= (await table.position(name)) ?? logReader.head
+    for await (const page of follower.pages(this.#position)) {
+      for (const event of (await page.events()).filter((one) => this.#wants(one))) {
         if (!(await this.#handle(event))) {
           // Another instance of the plugin, such as its update, begins with the change that this event belongs to.
           await table.advance(name, { epoch: page.end.epoch, number: Number(event.id.split('.')[1]) - 1 })
@@ -92,7 +94,7 @@ export class Integration {
       { input: { id, type, time, subject, data }, files },
       deadline(BACKGROUND_MS),
     )
-    if (this.#follower.isOpen) this.#report('onEvent', `${type} of ${subject}`, outcome)
+    if (this.#follower?.isOpen) this.#report('onEvent', `${type} of ${subject}`, outcome)
     return 'value' in outcome
   }
 }

@@ -28,7 +28,7 @@ export interface OpenPlugins {
 
 export async function openPlugins(parts: OpenPluginsParts): Promise<OpenPlugins> {
   const { storage, admission, downloads, jobs, life } = parts
-  const { pool, state: metadata, signer } = storage
+  const { pool, state: metadata } = storage
   const table = new PluginTable(pool, storage.sealingKey)
   const log = new PluginLog(pool, (error) => parts.log.warn(errorFields(error), 'what plugins printed was not stored'))
   let loaded: Promise<Surroundings> | undefined
@@ -41,12 +41,8 @@ export async function openPlugins(parts: OpenPluginsParts): Promise<OpenPlugins>
     setValidators: (validators) => admission.setValidators(validators),
   })
   const installed = new Plugins({ table, runtime, metadata, nowMs: Date.now })
-  const stopListening = signer.onBatch(({ items }) => {
-    if (items.length > 0) runtime.wake()
-  })
   downloads.onWritten((counts) => runtime.count(counts))
   life.onClose(async () => {
-    stopListening()
     await installed.close()
     await log.flush()
     await (await loaded)?.close()

@@ -11,15 +11,9 @@ export interface PluginRuntimeParts {
   setValidators: (validators: readonly Validator[]) => void
 }
 
-/** Changes of this time are read together. */
-const GATHER_MS = 200
-
 export class PluginRuntime {
   readonly #parts: PluginRuntimeParts
   readonly #enabled = new Map<string, EnabledPlugin>()
-  /** Plugins whose predecessor may still be handling an event. */
-  readonly #replacing = new Set<string>()
-  #timer: NodeJS.Timeout | undefined
 
   constructor(parts: PluginRuntimeParts) {
     this.#parts = parts
@@ -32,25 +26,14 @@ export class PluginRuntime {
     if (next) this.#enabled.set(name, next)
     else this.#enabled.delete(name)
     if (before?.validator || next?.validator) this.#parts.setValidators(this.#validators())
-    this.#replacing.add(name)
+    // The predecessor may still be handling an event.
     await before?.close()
-    this.#replacing.delete(name)
-    next?.integration?.wake()
+    next?.integration?.start()
   }
 
   /** Validators stay in place. A version that still comes is treated as if they were broken. */
   async close(): Promise<void> {
-    clearTimeout(this.#timer)
     await Promise.all([...this.#enabled.values()].map((one) => one.close()))
-  }
-
-  /** To be called after changes. */
-  wake(): void {
-    if (this.#enabled.size === 0) return
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined
-      for (const [name, { integration }] of this.#enabled) if (!this.#replacing.has(name)) integration?.wake()
-    }, GATHER_MS).unref()
   }
 
   count(counts: readonly DownloadCount[]): void {

@@ -1,10 +1,8 @@
 /** Connects plugins to the registry: to the network, the database, the log and the stored versions. Loaded when a plugin first needs it. */
 
 import { archiveReader } from '../../../formats/contents.js'
-import { formats } from '../../../formats/index.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
-import { EventLog } from '../../events/event-log.js'
 import { Egress } from '../../network/egress.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
@@ -41,10 +39,9 @@ const CONNECTIONS = 256
 
 export function surroundings(parts: SurroundingsParts, table: PluginTable, lines: PluginLog): Surroundings {
   const { storage, admission, registry, outside, log } = parts
-  const { pool, state: metadata, blobs, sealingKey } = storage
+  const { pool, state: metadata, blobs, sealingKey, logReader } = storage
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
   const send = guardedTransport(egress)
-  const events = new EventLog({ pool, metadata, formats })
   const stored = { metadata, blobs, admission, contents: archiveReader() }
   const hostOf = (name: string): HostParts => ({
     send,
@@ -57,7 +54,7 @@ export function surroundings(parts: SurroundingsParts, table: PluginTable, lines
     return new EnabledPlugin(plugin, {
       ...hostOf(name),
       table,
-      events,
+      logReader,
       metadata,
       findVersion: versionFinder(stored),
       membersOf: (repository) => registry.members(repository).map(({ record }) => record),

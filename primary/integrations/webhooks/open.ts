@@ -1,15 +1,13 @@
-/** Puts together what follows the log as events: the webhooks of a primary, and the audit trail's rows about packages. */
+/** Puts the webhooks of a primary together. */
 
 import { formats } from '../../../formats/index.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
-import { EventLog } from '../../events/event-log.js'
 import { Egress } from '../../network/egress.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
 import type { UpstreamClientOptions } from '../../packages/upstream/client.js'
-import { PackageHistory } from '../../people/accounts/audit-packages.js'
 import type { AccessControl } from '../../people/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { type AlarmParts, Alarms } from './alarms.js'
@@ -33,19 +31,14 @@ export interface OpenWebhooksParts extends Omit<AlarmParts, 'report'> {
 const CONNECT_MS = 10_000
 const CONNECTIONS = 4
 const ALARMS_MS = 30_000
-const HISTORY_MS = 1000
 
 export function openWebhooks(
   { publicUrls }: PrimarySettings,
   { storage, access, repositories, admission, outside, log, life, ...watched }: OpenWebhooksParts,
 ): Webhooks {
-  const { pool, state, keys, signer, sealingKey } = storage
+  const { pool, state, keys, logReader, sealingKey } = storage
   const egress = new Egress({ ...outside, connectMs: outside.connectMs ?? CONNECT_MS, connections: CONNECTIONS })
   life.onClose(() => egress.close())
-  const events = new EventLog({ pool, metadata: state, formats })
-  const history = new PackageHistory({ pool, audit: access.audit, events, ending: life.ending })
-  access.audit.completeWith(() => history.follow())
-  life.regularly(() => history.follow(), HISTORY_MS, 'what happened to packages is not in the audit trail yet')
   const verdicts = {
     repositories,
     find: (key: string) => state.repository(key),
@@ -56,7 +49,7 @@ export function openWebhooks(
   }
   const webhooks = new Webhooks({
     table: new WebhookTable(pool, sealingKey),
-    events,
+    logReader,
     source: publicUrls[0] ?? `cairn:${keys.fleet}`,
     send: (webhook, delivery, signal) => send(webhook, delivery, { egress, nowMs: Date.now }, signal),
     obey: (webhook, delivery, sent) => obeyVerdict(webhook, delivery, sent, verdicts),
@@ -64,10 +57,6 @@ export function openWebhooks(
       log.error({ alarm: true, webhook, reason }, 'a webhook is paused: its receiver failed'),
     onError: (error, webhook) => log.warn({ webhook, ...errorFields(error) }, 'events were not sent'),
     nowMs: Date.now,
-  })
-  life.onClose(async () => stopListening())
-  const stopListening = signer.onBatch(({ items }) => {
-    if (items.length > 0) webhooks.wake()
   })
   const alarms = new Alarms({ ...watched, report: (alarm) => webhooks.report(alarm) })
   life.regularly(() => alarms.look(), ALARMS_MS, 'alarms were not reported to webhooks')

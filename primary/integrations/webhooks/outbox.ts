@@ -6,15 +6,16 @@
 import { RegistryError } from '../../../protocol/errors.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { RegistryEvent } from '../../events/event.js'
-import type { EventLog } from '../../events/event-log.js'
-import { Follower, pageAfter, retryMs } from '../../events/follower.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
+import { retryMs } from '../../events/work-loop.js'
 import { ATTEMPTS_IF_REFUSED, type Sent } from './send.js'
 import { type Delivery, type Webhook, wants } from './webhook.js'
 import type { DeliveryDraft, WebhookTable } from './webhook-table.js'
 
 export interface OutboxParts {
   table: WebhookTable
-  events: EventLog
+  logReader: Pick<LogReader, 'head' | 'follow'>
   draft: (event: RegistryEvent) => DeliveryDraft
   send: (webhook: Webhook, delivery: Delivery) => Promise<Sent>
   /** Acts on the reply of a plugin. Throws `RegistryError` if that is not possible. */
@@ -27,6 +28,7 @@ export interface OutboxParts {
 /** A receiver that fails for longer pauses its webhook. */
 const PATIENCE_MS = 3 * 86_400_000
 const GONE = 410
+const GATHER_MS = 200
 
 export class Outbox {
   readonly #name: string
@@ -37,15 +39,17 @@ export class Outbox {
   constructor(name: string, parts: OutboxParts) {
     this.#name = name
     this.#parts = parts
-    this.#follower = new Follower(
-      () => this.#sendDue(),
-      (error) => parts.onError(error, name),
-    )
+    this.#follower = parts.logReader.follow({
+      name: 'webhooks',
+      gatherMs: GATHER_MS,
+      run: () => this.#sendDue(),
+      onError: (error) => parts.onError(error, name),
+    })
   }
 
   /** Sends what is due. */
   wake(): void {
-    this.#follower.wake()
+    this.#follower.runNow()
   }
 
   close(): Promise<void> {
@@ -69,6 +73,7 @@ export class Outbox {
     const { table, nowMs } = this.#parts
     while (this.#follower.isOpen) {
       const webhook = await table.get(this.#name)
+      this.#follower.isAt(webhook?.isEnabled ? webhook.position.number : undefined)
       if (!webhook?.isEnabled) return undefined
       const next = await table.next(this.#name)
       const waitMs = next ? Date.parse(next.dueAt) - nowMs() : 0
@@ -79,14 +84,15 @@ export class Outbox {
     return undefined
   }
 
-  /** Returns false at the end of the log. */
+  /** Takes one page, so that a receiver that fails leaves its backlog in the log. Returns false at the end of the log. */
   async #takeFromLog(webhook: Webhook): Promise<boolean> {
-    const { table, events, draft, nowMs } = this.#parts
-    const page = await pageAfter(events, webhook.position)
-    if (!page) return false
-    const wanted = page.events.filter((event) => wants(webhook, event))
-    await table.advance(webhook.name, page.end, wanted.map(draft), new Date(nowMs()).toISOString())
-    return true
+    const { table, draft, nowMs } = this.#parts
+    for await (const page of this.#follower.pages(webhook.position)) {
+      const wanted = (await page.events()).filter((event) => wants(webhook, event))
+      await table.advance(webhook.name, page.end, wanted.map(draft), new Date(nowMs()).toISOString())
+      return true
+    }
+    return false
   }
 
   /** Somebody may have sent the delivery meanwhile. */

@@ -5,16 +5,13 @@
 import { randomUUID } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import { cloudEvent, type RegistryEvent } from '../../events/event.js'
-import type { EventLog } from '../../events/event-log.js'
 import { Outbox, type OutboxParts } from './outbox.js'
 import type { Sent } from './send.js'
 import { newSecret } from './signature.js'
 import { type Delivery, type Webhook, type WebhookSettings, wants } from './webhook.js'
-import type { DeliveryDraft, WebhookTable } from './webhook-table.js'
+import type { DeliveryDraft } from './webhook-table.js'
 
 export interface WebhooksParts extends Omit<OutboxParts, 'draft' | 'send' | 'onPaused'> {
-  table: WebhookTable
-  events: EventLog
   /** URI of this registry. */
   source: string
   /** `signal`: aborted when the primary ends. */
@@ -26,15 +23,11 @@ export interface WebhooksParts extends Omit<OutboxParts, 'draft' | 'send' | 'onP
 export type WebhookChanges = Partial<WebhookSettings & Pick<Webhook, 'url' | 'isEnabled' | 'header'>>
 
 const MOST_WEBHOOKS = 50
-/** Changes of this time are read together. */
-const GATHER_MS = 200
 
 export class Webhooks {
   readonly #parts: WebhooksParts
   readonly #outboxes = new Map<string, Outbox>()
   readonly #stop = new AbortController()
-  #timer: NodeJS.Timeout | undefined
-  #isOpen = false
 
   constructor(parts: WebhooksParts) {
     this.#parts = parts
@@ -42,24 +35,13 @@ export class Webhooks {
 
   /** Continues where the last primary stopped. */
   async start(): Promise<void> {
-    this.#isOpen = true
     for (const name of await this.#parts.table.names()) this.#outbox(name).wake()
   }
 
   async close(): Promise<void> {
-    this.#isOpen = false
-    clearTimeout(this.#timer)
     const closed = [...this.#outboxes.values()].map((outbox) => outbox.close())
     this.#stop.abort()
     await Promise.all(closed)
-  }
-
-  /** To be called after changes. */
-  wake(): void {
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined
-      for (const outbox of this.#outboxes.values()) outbox.wake()
-    }, GATHER_MS).unref()
   }
 
   list(): Promise<Webhook[]> {
@@ -79,11 +61,11 @@ export class Webhooks {
     url,
     ...draft
   }: WebhookSettings & Pick<Webhook, 'name' | 'url' | 'isEnabled' | 'header'>): Promise<Webhook> {
-    const { table, events } = this.#parts
+    const { table, logReader } = this.#parts
     if ((await table.names()).length >= MOST_WEBHOOKS)
       throw new RegistryError('conflict', `There are ${MOST_WEBHOOKS} webhooks already`)
     const createdAt = this.#now()
-    const webhook = { name, url: checkedUrl(url), ...draft, secret: newSecret(), createdAt, position: events.head }
+    const webhook = { name, url: checkedUrl(url), ...draft, secret: newSecret(), createdAt, position: logReader.head }
     if (!(await table.add(webhook))) throw new RegistryError('conflict', `There is a webhook ${name} already`)
     this.#outbox(name).wake()
     return this.get(name)
@@ -186,7 +168,7 @@ export class Webhooks {
       send: (webhook, delivery) => this.#parts.send(webhook, delivery, this.#stop.signal),
       onPaused: (webhook, reason) => this.#pause(webhook, reason),
     })
-    if (this.#isOpen) this.#outboxes.set(name, made)
+    this.#outboxes.set(name, made)
     return made
   }
 

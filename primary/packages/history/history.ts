@@ -15,13 +15,13 @@ import { blockJudge } from '../../../protocol/rules/block.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { BlockChanges } from './block-changes.js'
 import { PackagePast } from './past-rows.js'
-import { type HistoryEntry, type ReadPast, versionEntry } from './version-entries.js'
+import { type HistoryEntry, type PackageChange, type VisiblePast, versionEntry, withAction } from './version-entries.js'
 
 export interface HistoryQuestion {
   view: CatalogueView
   name: string
   /** Whether the reader may see a file of the repository, or of one of its members. */
-  mayLook: (repository: RepositoryRecord, path: string) => boolean
+  canRead: (repository: RepositoryRecord, path: string) => boolean
   /** Whether the reader is told who changed rules or reviewed a version. */
   namesAdministrators: boolean
 }
@@ -29,7 +29,7 @@ export interface HistoryQuestion {
 /** Something that may become an entry. `place` is twice its log number, and one more for new blocks, since a change may lift others, too. */
 interface HistoryCandidate {
   place: number
-  tell: () => Promise<HistoryEntry | undefined>
+  entry: () => Promise<HistoryEntry | undefined>
 }
 
 export class PackageHistories {
@@ -48,7 +48,7 @@ export class PackageHistories {
     question: HistoryQuestion,
     { before = Number.MAX_SAFE_INTEGER, limit }: { before?: number | undefined; limit: number },
   ): Promise<{ items: HistoryEntry[]; next: string | null }> {
-    const { view, name, mayLook } = question
+    const { view, name, canRead } = question
     const known = await view.knownPackage(name).catch(ignoreRefusal)
     const versions = [...(known?.versions ?? []), ...(known?.refused ?? [])]
     const listed = new Set(versions.map(({ record }) => record.version))
@@ -61,7 +61,7 @@ export class PackageHistories {
         key: record.key,
         format: view.format,
         past: new PackagePast(this.#pool, view.format, record.scope, name),
-        mayLook: (path: string) => view.mayLook(path) && mayLook(record, path),
+        canRead: (path: string) => view.mayLook(path) && canRead(record, path),
         listed,
         namesAdministrators: question.namesAdministrators,
       }))
@@ -71,7 +71,7 @@ export class PackageHistories {
       const all = [...changes, ...blocks].flat().filter(({ place }) => place < end)
       return { values: () => all.toSorted((a, b) => b.place - a.place).slice(0, most), isCut: all.length > most }
     }
-    const { found, last } = await shownPage(limit, find, ({ tell }) => tell())
+    const { found, last } = await shownPage(limit, find, ({ entry }) => entry())
     return { items: found, next: last ? String(last.place) : null }
   }
 
@@ -83,7 +83,7 @@ export class PackageHistories {
     const { key } = repository
     const candidate = (action: 'blocked' | 'unblocked', number: number, blocks: readonly BlockRule[]) => {
       const named = blocks.filter((block) => concerns(view.format, block, name))
-      const tell = async (): Promise<HistoryEntry | undefined> => {
+      const entry = async (): Promise<HistoryEntry | undefined> => {
         const hits: { block: BlockRule; hit: ShownVersion[] }[] = []
         for (const block of named) hits.push({ block, hit: await versionsHit(view, key, block, versions) })
         const all = new Set(hits.flatMap(({ hit }) => hit))
@@ -100,7 +100,7 @@ export class PackageHistories {
           reason: action === 'blocked' ? reasons.join('; ') : null,
         }
       }
-      return named.length === 0 ? [] : [{ place: 2 * number + Number(action === 'blocked'), tell }]
+      return named.length === 0 ? [] : [{ place: 2 * number + Number(action === 'blocked'), entry }]
     }
     return (await this.#blocks.of(repository)).flatMap(({ number, added, lifted }) => [
       ...candidate('blocked', number, added),
@@ -112,16 +112,15 @@ export class PackageHistories {
 /** The changes of one request may lie on both sides of a page's end, so this many more are read there. */
 const AROUND = 20
 
-async function changeCandidates(read: ReadPast, end: number, most: number): Promise<HistoryCandidate[]> {
+async function changeCandidates(read: VisiblePast, end: number, most: number): Promise<HistoryCandidate[]> {
   const requestOf = ({ at, by }: Change) => `${at} ${by}`
   const before = Math.ceil(end / 2)
-  const changes = await read.past.changes(before + AROUND, most + 2 * AROUND)
-  const requests = new Map<string, Change[]>()
-  for (const { change } of changes)
-    requests.set(requestOf(change), [...(requests.get(requestOf(change)) ?? []), change])
+  const changes = (await read.past.changes(before + AROUND, most + 2 * AROUND)).map(withAction)
+  const requests = new Map<string, PackageChange[]>()
+  for (const one of changes) requests.set(requestOf(one.change), [...(requests.get(requestOf(one.change)) ?? []), one])
   return changes.map((one) => ({
     place: 2 * one.number,
-    tell: () => versionEntry(read, one, requests.get(requestOf(one.change)) ?? []),
+    entry: () => versionEntry(read, one, requests.get(requestOf(one.change)) ?? []),
   }))
 }
 

@@ -34,9 +34,9 @@ export function packageHistoryEndpoint(options: PackageHistoryOptions): ApiEndpo
       const view = CatalogueView.ofHeld(options, repository, principal)
       const name = view.format?.grammar?.name?.(query.package) ?? query.package
       if (view.maySee(name) === false) return { items: [], next: null }
-      const mayLook = (record: RepositoryRecord, path: string) => options.gate.mayLook(principal, record, path)
+      const canRead = (record: RepositoryRecord, path: string) => options.gate.mayLook(principal, record, path)
       const before = query.after === undefined ? undefined : Number(query.after)
-      const question = { view, name, mayLook, namesAdministrators: principal.user !== undefined }
+      const question = { view, name, canRead, namesAdministrators: principal.user !== undefined }
       return histories.page(question, { before, limit: query.limit })
     },
   })

@@ -6,14 +6,9 @@ import type pg from 'pg'
 import { clearestTag } from '../../../protocol/catalogue/newest.js'
 import type { Format } from '../../../protocol/format.js'
 import { decodeChange } from '../../../protocol/log/entry.js'
-import type { Change } from '../../../protocol/records/changes.js'
 import type { Manifest, VersionRecord } from '../../../protocol/records/packages.js'
+import type { LoggedChange } from '../../database/log/entries.js'
 import { isDigest } from '../../events/sentence.js'
-
-export interface NumberedChange {
-  number: number
-  change: Change
-}
 
 const ROWS = 'from record where kind = $1 and scope = $2 and name = $3'
 
@@ -32,7 +27,7 @@ export class PackagePast {
   }
 
   /** The newest changes below a log number, the newest first. */
-  async changes(before: number, most: number): Promise<NumberedChange[]> {
+  async changes(before: number, most: number): Promise<LoggedChange[]> {
     const { rows } = await this.#pool.query<{ number: string; body: Buffer }>(
       `select number, body from (
          (select since ${ROWS} and sub = '' and until is null and since < $4) union all

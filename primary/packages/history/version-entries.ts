@@ -1,54 +1,85 @@
-/** Says what a change did to a version, as a person would name it. Changes that only complete an upload or a removal are left out. */
+/** Writes what a change did to a version (events/actions.ts) as an entry of the history that one reader sees. */
 import type { z } from 'zod'
 import type { historyEntryShape } from '../../../protocol/api/shapes/history.js'
 import { isVersion } from '../../../protocol/catalogue/reader.js'
 import type { Format } from '../../../protocol/format.js'
-import { REVIEW_PATH, unmarked } from '../../../protocol/metadata/review-mark.js'
+import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Change } from '../../../protocol/records/changes.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { LoggedChange } from '../../database/log/entries.js'
+import {
+  actionOf,
+  isImplied,
+  isSameUpload,
+  reviewActionOf,
+  type VersionAction,
+  type VersionActionType,
+} from '../../events/actions.js'
 import { isDigest } from '../../events/sentence.js'
-import type { NumberedChange, PackagePast } from './past-rows.js'
+import type { PackagePast } from './past-rows.js'
 
 export type HistoryEntry = z.input<typeof historyEntryShape>
-type Deed = Pick<HistoryEntry, 'action'> & { tag?: string; reason?: string }
+type HistoryAction = Pick<HistoryEntry, 'action'> & { tag?: string | undefined; reason?: string | undefined }
+
+/** A change with what it did. A review takes the place of the publish that it begins with. */
+export interface PackageChange extends LoggedChange {
+  action: VersionAction | undefined
+}
 
 /** A package in one repository, as a reader may see it. */
-export interface ReadPast {
+export interface VisiblePast {
   key: string
   format: Format | undefined
   past: PackagePast
-  mayLook: (path: string) => boolean
+  canRead: (path: string) => boolean
   /** Recorded names of the versions that are listed today. */
   listed: ReadonlySet<string>
   namesAdministrators: boolean
 }
 
-/** Some clients send each file of a version by itself. Files that follow within this time belong to the same upload. */
-const UPLOAD_MS = 600_000
+const ACTION_NAMES: Readonly<Record<VersionActionType, HistoryEntry['action']>> = {
+  'version.published': 'published',
+  'version.removed': 'removed',
+  'version.restored': 'restored',
+  'version.held': 'held',
+  'version.released': 'released',
+  'version.rejected': 'rejected',
+  'files.added': 'files_added',
+  'files.removed': 'files_removed',
+  'tag.moved': 'tagged',
+}
 
-/** `request`: all changes to the package that were made together with this one. undefined: there is nothing to tell this reader. */
+export function withAction({ number, change }: LoggedChange): PackageChange {
+  return { number, change, action: reviewActionOf(change) ?? actionOf(change) }
+}
+
+/** `request`: all changes to the package that were made together with this one. undefined: there is nothing to show this reader. */
 export async function versionEntry(
-  read: ReadPast,
-  { number, change }: NumberedChange,
-  request: readonly Change[],
+  read: VisiblePast,
+  { number, change, action }: PackageChange,
+  request: readonly PackageChange[],
 ): Promise<HistoryEntry | undefined> {
-  const { past, format, mayLook } = read
+  const { past, format, canRead } = read
   const id = await versionOf(past, change, number)
   const record = id === undefined ? undefined : await past.version(id, number)
   if (!record || !isVersion(format, record)) return undefined
-  if (!pathsOf(record).some(mayLook)) return undefined
-  const deed = await deedOf(read, { number, change }, request, record)
+  if (!pathsOf(record).some(canRead)) return undefined
+  const actions = request.flatMap((one) => one.action ?? [])
+  if (action && (isImplied(action, actions) || action.paths?.some(canRead) === false)) return undefined
+  if (action?.type === 'files.added' && isSameUpload(record.publishedAt, change.at)) return undefined
+  const isAmended = !action && change.kind === 'amend'
+  const done = isAmended ? changedState(format, await past.version(record.version, number - 1), record) : named(action)
   const version = await past.labelOf(record)
   // A manifest that never had a tag is usually a part of an image.
-  if (!deed || (isDigest(version) && !read.listed.has(record.version))) return undefined
+  if (!done || (isDigest(version) && !read.listed.has(record.version))) return undefined
   return {
-    action: deed.action,
+    action: done.action,
     at: change.at,
-    by: read.namesAdministrators || !['released', 'rejected'].includes(deed.action) ? change.by : null,
+    by: read.namesAdministrators || !['released', 'rejected'].includes(done.action) ? change.by : null,
     repository: read.key,
     versions: [{ version, id: record.version, is_listed: read.listed.has(record.version) }],
-    tag: deed.tag ?? null,
-    reason: deed.reason || null,
+    tag: done.tag ?? null,
+    reason: done.reason || null,
   }
 }
 
@@ -65,36 +96,10 @@ async function versionOf(past: PackagePast, change: Change, number: number): Pro
   return 'version' in change ? (change.version ?? undefined) : undefined
 }
 
-async function deedOf(
-  read: ReadPast,
-  { number, change }: NumberedChange,
-  request: readonly Change[],
-  record: VersionRecord,
-): Promise<Deed | undefined> {
-  const isShown = (path: string) => path !== REVIEW_PATH && read.mayLook(path)
-  const comesWith = (...kinds: Change['kind'][]) => request.some(({ kind }) => kinds.includes(kind))
-  if ('note' in change && change.note) return { action: change.note.outcome, reason: change.note.reason }
-  switch (change.kind) {
-    case 'publish':
-      return { action: 'published' }
-    case 'remove':
-      return { action: 'removed' }
-    case 'restore':
-      return { action: 'restored' }
-    case 'add': {
-      const isLater = Date.parse(change.at) - Date.parse(record.publishedAt) > UPLOAD_MS
-      return isLater && change.files.some(({ path }) => isShown(path)) ? { action: 'files_added' } : undefined
-    }
-    case 'withdraw':
-      return isShown(change.path) && !comesWith('add', 'publish') ? { action: 'files_removed' } : undefined
-    case 'tag':
-      if (comesWith('publish', 'remove', 'restore')) return undefined
-      return { action: change.version === null ? 'untagged' : 'tagged', tag: change.tag }
-    case 'amend':
-      return changedState(read.format, await read.past.version(record.version, number - 1), record)
-    default:
-      return undefined
-  }
+function named(action: VersionAction | undefined): HistoryAction | undefined {
+  if (!action) return undefined
+  const { type, version, tag, reason } = action
+  return { action: version === null ? 'untagged' : ACTION_NAMES[type], tag, reason }
 }
 
 /** Formats record deprecations and yanks in the entry of a version, each in its own way. */
@@ -102,7 +107,7 @@ function changedState(
   format: Format | undefined,
   before: VersionRecord | undefined,
   after: VersionRecord,
-): Deed | undefined {
+): HistoryAction | undefined {
   const [old = {}, now = {}] = [before, after].map((record) => record && format?.facts?.(record, undefined))
   if (old.withdrawn !== now.withdrawn)
     return now.withdrawn === undefined ? { action: 'reinstated' } : { action: 'withdrawn', reason: now.withdrawn }

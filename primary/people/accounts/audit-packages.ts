@@ -1,62 +1,50 @@
 /**
  * Adds what happened to packages to the audit trail: who published, removed or restored a version, or moved a tag, with any client. The log
- * has all of it already, so a publish writes nothing for the trail. This reads the log as webhooks do, and goes on where the newest of its
- * rows ends, also after a restart or a restore.
+ * has all of it already, so a publish writes nothing for the trail. The trail outlives a restore, so it is its own position in the log:
+ * each row names its change, and the follower goes on after the newest one.
  */
 import type pg from 'pg'
 import type { Position } from '../../../protocol/records/changes.js'
 import { lru } from '../../../protocol/runtime/lru.js'
-import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import { isImplied, isSameUpload } from '../../events/actions.js'
 import type { RegistryEvent } from '../../events/event.js'
-import type { EventLog } from '../../events/event-log.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
 import { isDigest, tagOf } from '../../events/sentence.js'
 import { type Audit, type DatedEntry, IS_ABOUT_PACKAGE } from './audit.js'
 
-export interface PackageHistoryParts {
+export interface PackageAuditParts {
   pool: Pick<pg.Pool, 'query'>
   audit: Pick<Audit, 'record'>
-  events: Pick<EventLog, 'head' | 'locate' | 'after'>
-  /** Aborted when the process ends. */
-  ending: AbortSignal
+  logReader: Pick<LogReader, 'follow'>
 }
 
-/** Some clients send each file of a version by itself. Files that follow within this time belong to the same upload. */
-const UPLOAD_MS = 600_000
+const GATHER_MS = 1000
 const UPLOADS = 1000
 
-export class PackageHistory {
-  readonly #parts: PackageHistoryParts
-  readonly #turn = new SerialQueue()
-  /** When the last file of an upload arrived, in milliseconds. */
-  readonly #uploads = lru<number>(UPLOADS)
+export class PackageAudit {
+  readonly follower: Follower
+  readonly #parts: PackageAuditParts
+  /** When the last file of an upload arrived, in ISO 8601. */
+  readonly #uploads = lru<string>(UPLOADS)
   #position: Position | undefined
 
-  constructor(parts: PackageHistoryParts) {
+  constructor(parts: PackageAuditParts) {
     this.#parts = parts
+    this.follower = parts.logReader.follow({ name: 'audit', gatherMs: GATHER_MS, run: () => this.#run() })
   }
 
-  /** Resolves when the trail has everything that the log has now. */
-  follow(): Promise<void> {
-    return this.#turn.run(async () => {
-      const before = this.#position
-      // After a failure nobody knows whether the last rows were written.
-      this.#position = undefined
-      this.#position = await this.#followFrom(before ?? (await this.#newest()))
-    })
-  }
-
-  async #followFrom(begin: Position): Promise<Position> {
-    const { audit, events, ending } = this.#parts
-    let position = begin.epoch === events.head.epoch ? begin : await events.locate(begin)
-    while (!ending.aborted) {
-      const page = await events.after(position.number)
-      if (!page) break
+  async #run(): Promise<undefined> {
+    let position = this.#position ?? (await this.#newest())
+    // After a failure nobody knows whether the last rows were written.
+    this.#position = undefined
+    for await (const page of this.follower.pages(position)) {
       const rows: DatedEntry[] = []
-      for (const request of requestsIn(page.events)) rows.push(...(await this.#rowsOf(request)))
-      if (rows.length > 0) await audit.record(...rows)
+      for (const request of requestsIn(await page.events())) rows.push(...(await this.#rowsOf(request)))
+      if (rows.length > 0) await this.#parts.audit.record(...rows)
       position = page.end
     }
-    return position
+    this.#position = position
   }
 
   /** Where the newest rows end. */
@@ -64,29 +52,28 @@ export class PackageHistory {
     const { rows } = await this.#parts.pool.query<{ who: string; at: Date; detail: Record<string, string> }>(
       `select who, at, detail from audit where ${IS_ABOUT_PACKAGE} order by id desc limit ${UPLOADS}`,
     )
-    for (const { who, at, detail } of rows.toReversed()) this.#uploads.set(uploadOf(who, detail), at.getTime())
+    for (const { who, at, detail } of rows.toReversed()) this.#uploads.set(uploadOf(who, detail), at.toISOString())
     const [epoch = 1, number = 0] = rows[0]?.detail.change?.split('.').map(Number) ?? []
     return { epoch, number }
   }
 
   /** One row for each thing that a person would name. */
   async #rowsOf(request: readonly RegistryEvent[]): Promise<DatedEntry[]> {
-    const tagged = request.filter(({ type }) => type === 'tag.moved')
-    const others = request.filter((event) => event.type !== 'tag.moved' && !isRepetition(event, request))
-    if (others.length === 0) return tagged.map((event) => rowOf(event, []))
-    const moved = tagged.map(({ data }) => String(data.tag))
+    const actions = request.map((event) => ({ type: event.type, version: event.data.version, event }))
+    const named = actions.filter((action) => !isImplied(action, actions)).map(({ event }) => event)
+    const impliedTags = request.filter((event) => event.type === 'tag.moved' && !named.includes(event))
     const rows: DatedEntry[] = []
-    for (const event of others) {
-      if (this.#isPartOfUpload(event)) continue
-      const own = Array.isArray(event.data.tags) ? event.data.tags : event === others[0] ? moved : []
-      rows.push(rowOf(event, own.length > 0 ? own : await this.#tagsOf(event)))
+    for (const event of named.filter((one) => !this.#isPartOfUpload(one))) {
+      const moved = event === named[0] ? impliedTags.map(({ data }) => String(data.tag)) : []
+      const tags = Array.isArray(event.data.tags) ? event.data.tags : moved
+      rows.push(rowOf(event, tags.length > 0 ? tags : await this.#tagsOf(event)))
     }
     return rows
   }
 
   /** The tags by which people knew a version that is recorded under its digest. */
   async #tagsOf({ type, data: { repository, package: name, version } }: RegistryEvent): Promise<string[]> {
-    if (type === 'version.published' || !isDigest(version)) return []
+    if (type === 'version.published' || type === 'tag.moved' || !isDigest(version)) return []
     const { rows } = await this.#parts.pool.query<{ tags: string }>(
       `select coalesce(detail ->> 'tags', detail ->> 'tag') as tags from audit
        where ${IS_ABOUT_PACKAGE} and detail ->> 'package' = $1 and detail ->> 'repository' = $2 and detail ->> 'version' = $3
@@ -99,9 +86,8 @@ export class PackageHistory {
   #isPartOfUpload({ type, time, data }: RegistryEvent): boolean {
     if (type !== 'version.published' && type !== 'files.added') return false
     const upload = uploadOf(String(data.by), data)
-    const atMs = Date.parse(time)
-    const isKnown = atMs - (this.#uploads.get(upload) ?? Number.NEGATIVE_INFINITY) < UPLOAD_MS
-    this.#uploads.set(upload, atMs)
+    const isKnown = isSameUpload(this.#uploads.get(upload), time)
+    this.#uploads.set(upload, time)
     return isKnown && type === 'files.added'
   }
 }
@@ -117,13 +103,6 @@ function requestsIn(events: readonly RegistryEvent[]): RegistryEvent[][] {
     requests.set(key, [...(requests.get(key) ?? []), event])
   }
   return [...requests.values()]
-}
-
-/** Files that a request replaces are not removed, and several that it removes are named once. */
-function isRepetition(event: RegistryEvent, request: readonly RegistryEvent[]): boolean {
-  if (event.type !== 'files.removed') return false
-  const alike = request.filter(({ data }) => data.version === event.data.version)
-  return alike.some(({ type }) => type === 'files.added') || alike.find(({ type }) => type === event.type) !== event
 }
 
 function uploadOf(who: string, { repository, package: name, version }: RegistryEvent['data']): string {

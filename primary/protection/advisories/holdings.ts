@@ -1,6 +1,5 @@
 /** Finds the versions that a repository holds: all that were published to a local one, and those of which a remote one has recorded a file. */
 
-import type pg from 'pg'
 import { subjectOf } from '../../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
@@ -11,11 +10,10 @@ import type { Change } from '../../../protocol/records/changes.js'
 import type { FileRecord, Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
-import { changesIn, readLogPage } from '../../database/log/entries.js'
+import type { LoggedChange } from '../../database/log/entries.js'
 import { type HeldSubject, keyText, type SubjectKey } from './subject-table.js'
 
 export interface HoldingsParts {
-  pool: Pick<pg.Pool, 'query'>
   metadata: Pick<Metadata, 'allVersions' | 'version' | 'files' | 'file'>
   /** Opens a repository without its rules. */
   recorded: (record: RepositoryRecord) => SingleRepository
@@ -27,7 +25,6 @@ export interface HoldingsPage {
 }
 
 const PAGE = 2000
-const CHANGES = 200
 
 export class Holdings {
   readonly #record: RepositoryRecord
@@ -52,27 +49,22 @@ export class Holdings {
     yield [...page.values()]
   }
 
-  /** The versions that the changes with numbers after `from` and up to `to` have touched, as they are now. */
-  async *changed(from: number, to: number): AsyncIterable<HoldingsPage> {
+  /** The versions of this repository that these changes have touched, as they are now. */
+  async changed(changes: readonly LoggedChange[]): Promise<HoldingsPage> {
     const { scope } = this.#record
-    for (let after = from, isMore = true; isMore; ) {
-      const { items, isFull } = await readLogPage(this.#parts.pool, after, CHANGES, { scope, last: to })
-      const touched = new Map<string, { key: VersionKey; change: Change }>()
-      for (const { change } of await changesIn(items)) {
-        const key = versionIn(change)
-        if (key) touched.set(keyText(key), { key, change })
-      }
-      const page: HoldingsPage = { held: [], gone: [] }
-      const reading = [...touched.values()].map(async ({ key, change }) => {
-        const held = await this.#now(key, change)
-        if (held) page.held.push(held)
-        else if (change.kind === 'remove') page.gone.push({ scope, package: key.package, version: key.version })
-      })
-      await Promise.all(reading)
-      if (touched.size > 0) yield page
-      after = items.at(-1)?.item.number ?? to
-      isMore = isFull
+    const touched = new Map<string, { key: VersionKey; change: Change }>()
+    for (const { change } of changes) {
+      const key = change.scope === scope ? versionIn(change) : undefined
+      if (key) touched.set(keyText(key), { key, change })
     }
+    const page: HoldingsPage = { held: [], gone: [] }
+    const reading = [...touched.values()].map(async ({ key, change }) => {
+      const held = await this.#now(key, change)
+      if (held) page.held.push(held)
+      else if (change.kind === 'remove') page.gone.push({ scope, package: key.package, version: key.version })
+    })
+    await Promise.all(reading)
+    return page
   }
 
   async #now({ package: name, version }: VersionKey, change: Change): Promise<HeldSubject | undefined> {
@@ -120,6 +112,11 @@ export class Holdings {
   #isVersion(key: VersionKey): boolean {
     return key.version !== '' && !isIndexSet(key.package) && this.#format.isVersion?.(key) !== false
   }
+}
+
+/** The repositories that these changes have touched. `byScope`: those that a follower has read. */
+export function touchedBy<T>(changes: readonly LoggedChange[], byScope: ReadonlyMap<string, T>): T[] {
+  return [...new Set(changes.map(({ change }) => change.scope))].flatMap((scope) => byScope.get(scope) ?? [])
 }
 
 function versionIn(change: Change): VersionKey | undefined {

@@ -4,6 +4,7 @@
  * so a crash may repeat an event and never loses one. Blocks do not wait for any of this (protocol/advisories/advisor.ts).
  */
 import { setImmediate } from 'node:timers/promises'
+import type pg from 'pg'
 import type { Advisor, AdvisoryFinding } from '../../../protocol/advisories/advisor.js'
 import { isAtLeast } from '../../../protocol/advisories/advisory.js'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
@@ -13,11 +14,15 @@ import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
-import { SerialQueue } from '../../../protocol/runtime/turn.js'
-import { Holdings, type HoldingsParts } from './holdings.js'
-import { type HeldSubject, keyText, type MatchProgress, SubjectTable } from './subject-table.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
+import type { ProjectionProgress } from '../../events/projection.js'
+import { Holdings, type HoldingsParts, touchedBy } from './holdings.js'
+import { type HeldSubject, keyText, SubjectTable } from './subject-table.js'
 
 export interface MatcherParts extends HoldingsParts {
+  pool: Pick<pg.Pool, 'query'>
+  logReader: Pick<LogReader, 'project'>
   metadata: Metadata
   ledger: Pick<Ledger, 'commit'>
   known: KnownAdvisories
@@ -34,12 +39,20 @@ export interface ListNews {
   packages: ReadonlySet<string>
 }
 
+interface MatchNotes {
+  /** The repositories that were read whole. */
+  scopes: string[]
+  /** Identifies the lists and the settings that the findings follow from. */
+  basis: string
+}
+
 interface Watched {
   record: RepositoryRecord
   advisor: Advisor
   holdings: Holdings
 }
 
+const GATHER_MS = 1000
 const BY = 'advisories'
 const NOTES_PER_CHANGE = 100
 /** Limit for the advisories that one event names. */
@@ -50,30 +63,30 @@ const VERSIONS_AT_ONCE = 200
 
 export class AdvisoryMatcher {
   readonly table: SubjectTable
+  readonly follower: Follower
   readonly #parts: MatcherParts
-  readonly #turn = new SerialQueue()
   readonly #listeners = new Set<AffectedListener>()
-  /** undefined: it was not read yet. */
-  #progress: MatchProgress | undefined
-  /** The number of the last change, by the scopes that have changed since the start. */
-  readonly #touched = new Map<string, number>()
-  #startedAt: number | undefined
+  /** What the last import has changed. */
+  #news: ListNews | undefined
 
   constructor(parts: MatcherParts) {
     this.#parts = parts
     this.table = new SubjectTable(parts.pool)
+    this.follower = parts.logReader.project<MatchNotes>({
+      name: 'advisories',
+      version: 1,
+      gatherMs: GATHER_MS,
+      // The findings stay, so that a rebuild announces no version again.
+      reset: async () => ({ scopes: [], basis: '' }),
+      update: (progress) => this.#update(progress),
+      isOff: ({ scopes }) => scopes.length === 0 && this.#watched().length === 0,
+    })
   }
 
   /** Returns a function that removes the listener. */
   onAffected(listener: AffectedListener): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
-  }
-
-  /** To be called after each change. */
-  note(scope: string, number: number): void {
-    this.#startedAt ??= number - 1
-    this.#touched.set(scope, number)
   }
 
   /** Identifies everything that findings follow from, besides the versions. */
@@ -84,33 +97,39 @@ export class AdvisoryMatcher {
 
   /** Resolves when the findings are those of the present versions and advisories. `change` runs first, while nothing else is matched. */
   catchUp(change?: () => Promise<ListNews | undefined>): Promise<void> {
-    return this.#turn.run(async () => this.#catchUp(await change?.()))
+    return this.follower.inTurn(async (run) => {
+      this.#news = await change?.()
+      await run().finally(() => {
+        this.#news = undefined
+      })
+    })
   }
 
-  async #catchUp(news: ListNews | undefined): Promise<void> {
+  async #update(progress: ProjectionProgress<MatchNotes>): Promise<number | undefined> {
     const { metadata, known } = this.#parts
+    if (known.lists.behind > 0) return GATHER_MS
     const watched = this.#watched()
-    if (known.lists.behind > 0 || (watched.length === 0 && !this.#progress?.scopes.length)) return
-    const { epoch, number } = metadata.head
-    const now = { epoch, number, scopes: watched.map(({ record }) => record.scope), basis: this.basis }
-    this.#progress ??= await this.table.progress()
-    const before = this.#progress?.epoch === epoch ? this.#progress : { ...now, scopes: [], basis: '' }
+    const [before, now] = [progress.notes, { scopes: watched.map(({ record }) => record.scope), basis: this.basis }]
+    const wereRead = new Set(before.scopes)
+    const read = new Map(watched.flatMap((one) => (wereRead.has(one.record.scope) ? [[one.record.scope, one]] : [])))
+    let number = read.size === 0 ? metadata.head.number : progress.number
     const hasOtherScopes = before.scopes.join() !== now.scopes.join()
-    const isTouched = (scope: string) => (this.#touched.get(scope) ?? this.#startedAt ?? number) > before.number
-    if (!hasOtherScopes && before.basis === now.basis && !now.scopes.some(isTouched)) return
     if (hasOtherScopes) await this.table.deleteOthersThan(now.scopes)
-    const isSmall = news?.since === before.basis && news.packages.size <= MOST_PACKAGES
-    for (const one of watched) {
-      const { scope } = one.record
-      if (!before.scopes.includes(scope)) {
-        await this.#readWhole(one)
-        continue
+    for await (const { changes, end } of read.size === 0 ? [] : progress.pages()) {
+      for (const one of touchedBy(changes, read)) {
+        const { held, gone } = await one.holdings.changed(changes)
+        if (gone.length > 0) await this.table.delete(gone)
+        if (held.length > 0) await this.#add(one, held)
       }
-      if (isTouched(scope)) await this.#follow(one, before.number, number)
-      if (before.basis !== now.basis) await this.#matchAgain(one, isSmall ? [...news.packages] : undefined)
+      number = end.number
     }
-    await this.table.advance(now)
-    this.#progress = now
+    const news = this.#news
+    const isSmall = news?.since === before.basis && news.packages.size <= MOST_PACKAGES
+    for (const one of watched)
+      if (!read.has(one.record.scope)) await this.#readWhole(one)
+      else if (before.basis !== now.basis) await this.#matchAgain(one, isSmall ? [...news.packages] : undefined)
+    await progress.save(number, hasOtherScopes || before.basis !== now.basis ? { notes: now } : {})
+    return undefined
   }
 
   #watched(): Watched[] {
@@ -133,13 +152,6 @@ export class AdvisoryMatcher {
     for await (const page of this.table.pages({ scopes: [watched.record.scope] }))
       await this.table.delete(page.filter((held) => !seen.has(keyText(held))))
     if (seen.size > MOST_PACKAGES) await this.table.analyze()
-  }
-
-  async #follow(watched: Watched, from: number, to: number): Promise<void> {
-    for await (const { held, gone } of watched.holdings.changed(from, to)) {
-      await this.table.delete(gone)
-      await this.#add(watched, held)
-    }
   }
 
   async #matchAgain(watched: Watched, packages: string[] | undefined): Promise<void> {

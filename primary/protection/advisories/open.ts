@@ -54,14 +54,23 @@ export async function readAdvisories(
 
 export async function openAdvisories({ data }: PrimarySettings, parts: OpenAdvisoriesParts): Promise<Advisories> {
   const { knownAdvisories: known, storage, upstreams, registry, jobs, now, life } = parts
-  const { pool, state: metadata, ledger, blobs } = storage
+  const { pool, state: metadata, ledger, blobs, logReader } = storage
   const { lists } = known
   const folder = join(data, 'advisories')
   // Only an import that was interrupted leaves something there.
   await rm(folder, { recursive: true, force: true })
   const recorded = registry.recorded.bind(registry)
-  const matcher = new AdvisoryMatcher({ pool, metadata, ledger, known, formats, recorded, ending: life.ending })
-  metadata.onChange((change, number) => change.kind !== 'access' && matcher.note(change.scope, number))
+  const matcher = new AdvisoryMatcher({
+    pool,
+    logReader,
+    metadata,
+    ledger,
+    known,
+    formats,
+    recorded,
+    ending: life.ending,
+  })
+  life.onClose(() => matcher.follower.close())
   const sources = new AdvisorySources({ metadata, ledger, blobs, lists, matcher, formats, folder, now })
   const updates = new SourceUpdates({ pool, client: upstreams.client, sources, lists, now })
   jobs.define(updates.job)
@@ -70,7 +79,6 @@ export async function openAdvisories({ data }: PrimarySettings, parts: OpenAdvis
     MATCH_MS,
     'a lost list of advisories was not asked for at its URL',
   )
-  life.regularly(() => matcher.catchUp(), MATCH_MS, 'versions were not compared with advisories')
   life.regularly(indexRenewal(parts), MATCH_MS, 'indexes were not built again for new advisories')
   return new Advisories({ metadata, formats, known, matcher, sources, updates })
 }

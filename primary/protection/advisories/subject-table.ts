@@ -2,7 +2,6 @@
 import type pg from 'pg'
 import { packageKey, type Severity } from '../../../protocol/advisories/advisory.js'
 import type { AdvisorySubject } from '../../../protocol/advisories/affects.js'
-import type { Position } from '../../../protocol/records/changes.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 
 /** A version as it is recorded in a repository. */
@@ -19,12 +18,6 @@ export interface HeldSubject extends SubjectKey {
   }
   /** The severity of each advisory that affects the version, or may, by its id. */
   findings: Record<string, Severity | 'undecided'>
-}
-
-export interface MatchProgress extends Position {
-  scopes: string[]
-  /** Identifies the lists and the settings that the findings follow from. */
-  basis: string
 }
 
 export interface SubjectFilter {
@@ -44,18 +37,6 @@ export class SubjectTable {
 
   constructor(pool: Pick<pg.Pool, 'query'>) {
     this.#pool = pool
-  }
-
-  async progress(): Promise<MatchProgress | undefined> {
-    const { rows } = await this.#pool.query<{ progress: string }>('select progress from advisory_progress')
-    return rows[0] && (JSON.parse(rows[0].progress) as MatchProgress)
-  }
-
-  async advance(progress: MatchProgress): Promise<void> {
-    await this.#pool.query(
-      'insert into advisory_progress (progress) values ($1) on conflict (one) do update set progress = $1',
-      [JSON.stringify(progress)],
-    )
   }
 
   async *pages({ scopes, packages, isAffected }: SubjectFilter): AsyncIterable<HeldSubject[]> {

@@ -11,17 +11,18 @@ import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { Position } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { SerialQueue } from '../../../protocol/runtime/turn.js'
-import { inTransaction } from '../../database/postgres/transaction.js'
-import { Holdings, type HoldingsParts } from '../advisories/holdings.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
+import type { ProjectionProgress } from '../../events/projection.js'
+import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
 import type { HeldSubject, SubjectKey } from '../advisories/subject-table.js'
 import { addDependencies, type DependencyRow, forgetScopes, forgetVersions, namesOf } from './dependency-table.js'
 import { readersOf } from './layers.js'
 
 export interface DependencyIndexParts extends HoldingsParts {
   pool: pg.Pool
+  logReader: Pick<LogReader, 'project'>
   metadata: Metadata
   formats: readonly Format[]
   /** Called with the keys of the packages that were added to the table. */
@@ -31,7 +32,17 @@ export interface DependencyIndexParts extends HoldingsParts {
   ending: AbortSignal
 }
 
+/** The repositories that were read whole, by scope, each with the readers of packages (`readersOf`) that its images were queued for. */
+type ReadScopes = Record<string, string>
+
+interface IndexedSource {
+  record: RepositoryRecord
+  format: Format
+  holdings: Holdings
+}
+
 interface ReadVersion {
+  stored: HeldSubject
   rows: DependencyRow[]
   /** Digests of its layers. */
   layers: string[]
@@ -42,106 +53,108 @@ interface ReadVersion {
 /** Versions that are read at the same time, so that requests still get connections to the database. */
 const AT_ONCE = 4
 const MOST_NEEDS = 1000
+const GATHER_MS = 5000
 
 export class DependencyIndex {
+  readonly follower: Follower
   readonly #parts: DependencyIndexParts
-  readonly #turn = new SerialQueue()
-  /** How far the log was read for each scope. undefined: the positions have not been loaded yet. */
-  #positions: Map<string, Position> | undefined
-  /** The number of the last change of each scope that has changed since the start. */
-  readonly #touched = new Map<string, number>()
-  readonly #startedAt: number
 
   constructor(parts: DependencyIndexParts) {
     this.#parts = parts
-    this.#startedAt = parts.metadata.head.number
-  }
-
-  /** To be called after each change. */
-  markChanged(scope: string, number: number): void {
-    this.#touched.set(scope, number)
+    this.follower = parts.logReader.project<ReadScopes>({
+      name: 'dependencies',
+      version: 1,
+      gatherMs: GATHER_MS,
+      reset: async (transaction) => {
+        await transaction.query('truncate ingredient, unread_image')
+        return {}
+      },
+      update: (progress) => this.#update(progress),
+      isOff: (read) => Object.keys(read).length === 0 && this.#sources().length === 0,
+    })
   }
 
   /** Takes in all changes up to now. Sends no query if there are none. */
   catchUp(): Promise<void> {
-    return this.#turn.run(async () => {
-      const { metadata, formats, pool } = this.#parts
-      this.#positions ??= await this.#readPositions()
-      const positions = this.#positions
-      const gone = [...positions.keys()].filter((scope) => !metadata.scope(scope))
-      if (gone.length > 0) await forgetScopes(pool, gone)
-      for (const scope of gone) positions.delete(scope)
-      for (const record of metadata.repositories()) {
-        const format = formats.find(({ name }) => name === record.format)
-        if (!format || format.isPlain || record.type === 'virtual' || record.snapshot) continue
-        const { head } = metadata
-        const known = positions.get(record.scope)
-        const from = known?.epoch === head.epoch ? known.number : undefined
-        if (from !== undefined && from >= (this.#touched.get(record.scope) ?? this.#startedAt)) continue
-        await this.#follow(record, format, from, head)
-        positions.set(record.scope, head)
-        if (format.parts) this.#parts.onLayers()
+    return this.follower.catchUp()
+  }
+
+  async #update(progress: ProjectionProgress<ReadScopes>): Promise<undefined> {
+    const { metadata, formats, pool, onLayers } = this.#parts
+    const gone = Object.keys(progress.notes).filter((scope) => !metadata.scope(scope))
+    if (gone.length > 0) {
+      await forgetScopes(pool, gone)
+      const notes = Object.fromEntries(Object.entries(progress.notes).filter(([scope]) => !gone.includes(scope)))
+      await progress.save(progress.number, { notes })
+    }
+    const [sources, readers] = [this.#sources(), readersOf(formats)]
+    const isRead = ({ record: { scope }, format }: IndexedSource) =>
+      format.images ? progress.notes[scope] === readers : Object.hasOwn(progress.notes, scope)
+    const read = new Map(sources.filter(isRead).map((one) => [one.record.scope, one]))
+    let number = read.size === 0 ? metadata.head.number : progress.number
+    for await (const { changes, end } of read.size === 0 ? [] : progress.pages()) {
+      const touched = touchedBy(changes, read)
+      const [versions, removed]: [ReadVersion[], SubjectKey[]] = [[], []]
+      for (const source of touched) {
+        const page = await source.holdings.changed(changes)
+        versions.push(...(await this.#readAll(source, page.held)))
+        removed.push(...page.gone)
       }
+      number = end.number
+      if (versions.length + removed.length > 0) await this.#replace(progress, number, versions, removed)
+      if (touched.some(({ format }) => format.parts)) onLayers()
+    }
+    for (const source of sources.filter(({ record }) => !read.has(record.scope))) {
+      const { scope } = source.record
+      await forgetScopes(pool, [scope])
+      for await (const stored of source.holdings.all())
+        await this.#replace(progress, progress.number, await this.#readAll(source, stored), [])
+      await progress.save(number, { notes: { ...progress.notes, [scope]: readers } })
+    }
+    await progress.save(number)
+  }
+
+  #sources(): IndexedSource[] {
+    const { metadata, formats } = this.#parts
+    return metadata.repositories().flatMap((record) => {
+      const format = formats.find(({ name }) => name === record.format)
+      if (!format || format.isPlain || record.type === 'virtual' || record.snapshot) return []
+      return { record, format, holdings: new Holdings(record, format, this.#parts) }
     })
   }
 
-  /** A repository whose images were read with other package readers gets an impossible epoch, so that its images are queued again. */
-  async #readPositions(): Promise<Map<string, Position>> {
-    const { pool, metadata, formats } = this.#parts
-    const { rows } =
-      await pool.query<Record<'scope' | 'epoch' | 'number' | 'readers', string>>('table ingredient_position')
-    const hasLayers = (scope: string) => formats.find(({ name }) => name === metadata.scope(scope)?.format)?.images
-    return new Map(
-      rows.map(({ scope, epoch, number, readers }) => {
-        const isOutdated = readers !== readersOf(formats) && hasLayers(scope)
-        return [scope, { epoch: isOutdated ? -1 : Number(epoch), number: Number(number) }]
-      }),
-    )
+  /** Writes the versions together with the position `number`. */
+  async #replace(
+    progress: ProjectionProgress<ReadScopes>,
+    number: number,
+    versions: readonly ReadVersion[],
+    gone: readonly SubjectKey[],
+  ): Promise<void> {
+    const rows = versions.flatMap((one) => one.rows)
+    const images = versions.filter(({ layers }) => layers.length > 0)
+    const write = async (client: pg.PoolClient) => {
+      await forgetVersions(client, [...versions.map(({ stored }) => stored), ...gone])
+      await addDependencies(client, rows)
+      for (const { stored, layers, problem } of images) {
+        const { shown, path } = stored.subject
+        await client.query(
+          'insert into unread_image (scope, package, version, layers, details, problem) values ($1, $2, $3, $4, $5, $6)',
+          [stored.scope, stored.package, stored.version, layers, JSON.stringify({ shown, path }), problem],
+        )
+      }
+    }
+    await progress.save(number, { write })
+    this.#parts.onAdded(rows.map(({ key }) => key))
+    if (images.length > 0) this.#parts.onLayers()
   }
 
-  /** `from`: undefined if the repository must be read whole. */
-  async #follow(record: RepositoryRecord, format: Format, from: number | undefined, head: Position): Promise<void> {
-    const { pool } = this.#parts
-    const holdings = new Holdings(record, format, this.#parts)
-    if (from === undefined) {
-      await forgetScopes(pool, [record.scope])
-      for await (const stored of holdings.all()) await this.#replace(record, format, stored, [])
-    } else
-      for await (const { held: stored, gone } of holdings.changed(from, head.number))
-        await this.#replace(record, format, stored, gone)
-    await pool.query(
-      `insert into ingredient_position (scope, epoch, number, readers) values ($1, $2, $3, $4)
-       on conflict (scope) do update set epoch = excluded.epoch, number = excluded.number, readers = excluded.readers`,
-      [record.scope, head.epoch, head.number, readersOf(this.#parts.formats)],
-    )
-  }
-
-  async #replace(record: RepositoryRecord, format: Format, stored: HeldSubject[], gone: SubjectKey[]): Promise<void> {
+  async #readAll({ record, format }: IndexedSource, stored: readonly HeldSubject[]): Promise<ReadVersion[]> {
     const read: ReadVersion[] = []
     for (let at = 0; at < stored.length; at += AT_ONCE) {
       this.#parts.ending.throwIfAborted()
       read.push(...(await Promise.all(stored.slice(at, at + AT_ONCE).map((one) => this.#read(record, format, one)))))
     }
-    const rows = read.flatMap((one) => one.rows)
-    await inTransaction(this.#parts.pool, async (client) => {
-      await forgetVersions(client, [...stored, ...gone])
-      await addDependencies(client, rows)
-      for (const [i, { scope, package: name, version, subject }] of stored.entries())
-        if (read[i]?.layers.length)
-          await client.query(
-            'insert into unread_image (scope, package, version, layers, details, problem) values ($1, $2, $3, $4, $5, $6)',
-            [
-              scope,
-              name,
-              version,
-              read[i].layers,
-              JSON.stringify({ shown: subject.shown, path: subject.path }),
-              read[i].problem,
-            ],
-          )
-    })
-    this.#parts.onAdded(rows.map(({ key }) => key))
-    if (read.some(({ layers }) => layers.length > 0)) this.#parts.onLayers()
+    return read
   }
 
   async #read(record: RepositoryRecord, format: Format, stored: HeldSubject): Promise<ReadVersion> {
@@ -156,6 +169,7 @@ export class DependencyIndex {
       .slice(0, MOST_NEEDS)
       .filter(({ kind }) => record.type === 'local' || kind !== 'development')
     return {
+      stored,
       rows: [
         ...itself.map((one) => ({ ...key, kind: 'is' as const, ...one })),
         ...needs.map(({ name, range, kind }) => ({

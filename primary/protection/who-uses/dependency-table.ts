@@ -104,7 +104,7 @@ export async function forgetVersions(db: Queries, versions: readonly SubjectKey[
 }
 
 export async function forgetScopes(db: Queries, scopes: readonly string[]): Promise<void> {
-  for (const table of ['ingredient_position', 'ingredient', 'unread_image'])
+  for (const table of ['ingredient', 'unread_image'])
     await db.query(`delete from ${table} where scope = any($1)`, [scopes])
 }
 

@@ -45,7 +45,7 @@ const FORGET_MS = 6 * 3_600_000
 
 export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): WhoUses {
   const { storage, gate, registry, repositories, downloads, holdings, nodes, life } = parts
-  const { pool, state: metadata, ledger, blobs } = storage
+  const { pool, state: metadata, ledger, blobs, logReader } = storage
   const { ending } = life
   const onAdded = (keys: string[]) => warnings.markAdded(keys)
   const lockFiles = new SavedLockFiles(pool, onAdded)
@@ -60,8 +60,8 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const onLayers = () => {
     mayHaveImages = true
   }
-  const dependencies = new DependencyIndex({ pool, metadata, formats, recorded, onAdded, onLayers, ending })
-  metadata.onChange((change, number) => change.kind !== 'access' && dependencies.markChanged(change.scope, number))
+  const dependencies = new DependencyIndex({ pool, logReader, metadata, formats, recorded, onAdded, onLayers, ending })
+  life.onClose(() => dependencies.follower.close())
   const ecosystems = ecosystemsOf(formats)
   const layers = new LayerStore({ pool, formats: ecosystems, ending })
   const turn = new SerialQueue()
@@ -82,11 +82,6 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     task().catch((error: unknown) => {
       if (!ending.aborted) throw error
     })
-  life.regularly(
-    unlessEnding(() => dependencies.catchUp()),
-    FOLLOW_MS,
-    'the dependencies of new versions were not noted',
-  )
   if (settings.readImages !== false) life.regularly(unlessEnding(read), FOLLOW_MS, 'the layers of images were not read')
   life.regularly(
     async () => (await retrySlowImages(pool)) && onLayers(),

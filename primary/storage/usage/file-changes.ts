@@ -20,6 +20,23 @@ const VISIBLE = (row: string) =>
   `select ${row}.value::json ->> 'package' as package, ${row}.digest, (${row}.value::json ->> 'size')::bigint as size
    where ${row}.value::json ->> 'removedAt' is null and ${row}.value::json ->> 'package' not like '%/'`
 
+/** The last change of the next page. If the files up to `last` do not fill a page, it is `last`, as far as the database has the log. */
+export async function endOfFilePage(
+  db: Pick<pg.Pool, 'query'>,
+  after: number,
+  last: number,
+  rows: number,
+): Promise<number> {
+  const found = await db.query<{ last: string }>({
+    name: 'usage_page',
+    text: `select least(number, $2, (
+             select since from record where kind = 'file' and since > $1 and since <= $2 order by since offset $3 limit 1
+           )) as last from head`,
+    values: [after, last, rows - 1],
+  })
+  return Number(found.rows[0]?.last ?? after)
+}
+
 export class FileChanges {
   readonly #client: pg.PoolClient
   readonly #packageOf: (scope: string, name: string) => string
@@ -30,16 +47,6 @@ export class FileChanges {
     this.#client = client
     this.#packageOf = packageOf
     this.#day = day
-  }
-
-  /** The last change of the next page. It is `last` if the files that changed up to there do not fill a page. */
-  async endOfPage(after: number, last: number, rows: number): Promise<number> {
-    const found = await this.#client.query<{ since: string }>({
-      name: 'usage_page',
-      text: `select since from record where kind = 'file' and since > $1 and since <= $2 order by since offset $3 limit 1`,
-      values: [after, last, rows - 1],
-    })
-    return Number(found.rows[0]?.since ?? last)
   }
 
   /** Takes in the changes after `after`, up to `end`. */

@@ -6,22 +6,26 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { DownloadCount } from '../../../protocol/observe/tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { Position } from '../../../protocol/records/changes.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
-import { FileChanges } from './file-changes.js'
+import { inTransaction } from '../../database/postgres/transaction.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
+import type { ProjectionProgress } from '../../events/projection.js'
+import { endOfFilePage, FileChanges } from './file-changes.js'
 
 export interface StoredUsageParts {
-  pool: Pick<pg.Pool, 'query' | 'connect'>
-  metadata: Pick<Metadata, 'head' | 'repositories' | 'configured'>
+  pool: pg.Pool
+  logReader: Pick<LogReader, 'project'>
+  metadata: Pick<Metadata, 'head' | 'repositories'>
   /** The package that people know, for formats that record its contents under several names. */
   packageOf: (scope: string, name: string) => string
   nowMs: () => number
 }
 
-interface Followed extends Position {
-  /** Revision of the configuration. */
-  configured: number
+interface UsageNotes {
+  /** False until a rebuild has added the downloads that were counted before it. */
+  hasDownloads: boolean
 }
 
 interface UsedPackage {
@@ -34,35 +38,36 @@ interface UsedPackage {
 /** File rows that are read together. */
 const PAGE = 5000
 const PATIENCE_MS = 3_000
+const GATHER_MS = 10_000
 
 export class StoredUsage {
   readonly #parts: StoredUsageParts
-  /** undefined: not known to this process yet. */
-  #followed: Followed | undefined
-  #running: Promise<void> | undefined
+  readonly #follower: Follower
+  #hasCaughtUp = false
 
   constructor(parts: StoredUsageParts) {
     this.#parts = parts
+    this.#follower = parts.logReader.project<UsageNotes>({
+      name: 'usage',
+      version: 1,
+      gatherMs: GATHER_MS,
+      reset: async (transaction) => {
+        await transaction.query('truncate blob_use, package_use, repository_use')
+        return { hasDownloads: false }
+      },
+      update: (progress) => this.#update(progress),
+    })
   }
 
   /** Takes in all changes up to now. Costs nothing if there are none. */
-  async catchUp(): Promise<void> {
-    const { head, configured } = this.#parts.metadata
-    const now = { ...head, configured }
-    if (this.#has(now)) return
-    // A run that has begun before may have missed the newest changes.
-    await this.#running?.catch(() => undefined)
-    if (this.#has(now)) return
-    this.#running ??= this.#follow().finally(() => {
-      this.#running = undefined
-    })
-    await this.#running
+  catchUp(): Promise<void> {
+    return this.#follower.catchUp()
   }
 
   /** Like `catchUp`, for requests that cannot wait until all records of a large registry were read for the first time. */
   async recount(): Promise<void> {
     const done = this.catchUp()
-    if (this.#followed) await done
+    if (this.#hasCaughtUp) await done
     else await Promise.race([done, delay(PATIENCE_MS, undefined, { ref: false })])
   }
 
@@ -111,25 +116,25 @@ export class StoredUsage {
         new Date(this.#parts.nowMs()).toISOString(),
       ],
     })
-    await this.#writeUses(rows)
+    await this.#writeUses(this.#parts.pool, rows)
   }
 
   /** What was counted before these tables existed. */
-  async #readUses(): Promise<void> {
-    const { rows } = await this.#parts.pool.query<UsedPackage>({
+  async #readUses(transaction: pg.PoolClient): Promise<void> {
+    const { rows } = await transaction.query<UsedPackage>({
       text: `select d.scope, r.value::json ->> 'package' as package, max(d.last_at) as at, sum(d.count) as downloads
              from download d join record r on r.kind = 'file' and r.scope = d.scope and r.name = d.path and r.sub = '' and r.until is null
              group by 1, 2`,
       ...LONG_QUERY,
     })
-    for (let i = 0; i < rows.length; i += PAGE) await this.#writeUses(rows.slice(i, i + PAGE))
+    for (let i = 0; i < rows.length; i += PAGE) await this.#writeUses(transaction, rows.slice(i, i + PAGE))
   }
 
   /** A download of a part, such as the layer of an image, is a use of the package, and no further download of it. */
-  async #writeUses(used: readonly UsedPackage[]): Promise<void> {
+  async #writeUses(db: Pick<pg.Pool, 'query'>, used: readonly UsedPackage[]): Promise<void> {
     const names = used.map((one) => this.#parts.packageOf(one.scope, one.package))
     const downloads = used.map((one, i) => (one.package === names[i] ? one.downloads : '0'))
-    await this.#parts.pool.query({
+    await db.query({
       name: 'package_uses',
       text: `update package_use set used_at = greatest(used_at, a), downloads = downloads + c
              from (select s, p, max(a) as a, sum(c) as c from unnest($1::text[], $2::text[], $3::timestamptz[], $4::bigint[]) as t(s, p, a, c)
@@ -139,57 +144,23 @@ export class StoredUsage {
     })
   }
 
-  #has({ epoch, number, configured }: Followed): boolean {
-    const followed = this.#followed
-    return followed?.epoch === epoch && followed.number >= number && followed.configured === configured
-  }
-
-  async #follow(): Promise<void> {
-    const client = await this.#parts.pool.connect()
-    let broken: Error | undefined
-    let isNew = false
-    try {
-      const { rows } = await client.query<{ number: string }>('select number from usage_position')
-      isNew = rows[0]?.number === '0'
-      for (let isDone = false; !isDone; ) {
-        await client.query('begin')
-        isDone = await this.#step(client)
-        await client.query('commit')
-      }
-    } catch (error) {
-      broken = error instanceof Error ? error : new Error(String(error))
-      throw error
-    } finally {
-      // A connection that failed in a transaction does not return to the pool.
-      client.release(broken)
+  /** The rows of files carry the number of their change, so the log itself is not read. */
+  async #update(progress: ProjectionProgress<UsageNotes>): Promise<undefined> {
+    const { pool, metadata, packageOf, nowMs } = this.#parts
+    const { head } = metadata
+    const scopes = metadata.repositories().map(({ scope }) => scope)
+    const changesIn = (transaction: pg.PoolClient) =>
+      new FileChanges(transaction, packageOf, new Date(nowMs()).toISOString().slice(0, 10))
+    for (let isMore = true; isMore && this.#follower.isOpen; )
+      isMore = await inTransaction(pool, (transaction) => changesIn(transaction).forgetOthers(scopes, PAGE))
+    while (progress.number < head.number) {
+      const after = progress.number
+      const end = await endOfFilePage(pool, after, head.number, PAGE)
+      if (end <= after) return
+      await progress.save(end, { write: (transaction) => changesIn(transaction).apply(scopes, after, end) })
     }
-    if (isNew) await this.#readUses()
+    if (!progress.notes.hasDownloads)
+      await progress.save(head.number, { notes: { hasDownloads: true }, write: (one) => this.#readUses(one) })
+    this.#hasCaughtUp = true
   }
-
-  /** Returns true when nothing is left to do. */
-  async #step(client: pg.PoolClient): Promise<boolean> {
-    const { configured } = this.#parts.metadata
-    const scopes = this.#parts.metadata.repositories().map(({ scope }) => scope)
-    const position = await positionIn(client, 'select epoch, number from usage_position for update')
-    const head = await positionIn(client, 'select epoch, number from head')
-    // After a rescue, the same numbers may stand for other changes.
-    if (position.epoch !== head.epoch || position.number > head.number) {
-      await client.query('truncate blob_use, package_use, repository_use')
-      position.number = 0
-    }
-    const day = new Date(this.#parts.nowMs()).toISOString().slice(0, 10)
-    const changes = new FileChanges(client, this.#parts.packageOf, day)
-    if (await changes.forgetOthers(scopes, PAGE)) return false
-    const number = await changes.endOfPage(position.number, head.number, PAGE)
-    await changes.apply(scopes, position.number, number)
-    await client.query('update usage_position set epoch = $1, number = $2', [head.epoch, number])
-    // Changes that have arrived meanwhile are left to the next run, which takes many of them in one step.
-    if (number === head.number) this.#followed = { ...head, configured }
-    return number === head.number
-  }
-}
-
-async function positionIn(client: pg.PoolClient, query: string): Promise<Position> {
-  const { rows } = await client.query<{ epoch: string; number: string }>(query)
-  return { epoch: Number(rows[0]?.epoch), number: Number(rows[0]?.number) }
 }
