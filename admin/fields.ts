@@ -70,12 +70,12 @@ export class FieldBuilder {
     )
   }
 
-  select(name: string, label: string, choices: readonly FieldChoice[], value?: string): Html {
+  select(name: string, label: string, choices: readonly FieldChoice[], value?: string, hint = ''): Html {
     const { offered, chosen } = this.#one(name, choices, value)
     const options = offered.map(
       ([key, text]) => html`<option value="${key}"${key === chosen && html` selected`}>${text}</option>`,
     )
-    return this.#field(name, label, {}, (common) => html`<select ${common}>${options}</select>`)
+    return this.#field(name, label, { hint }, (common) => html`<select ${common}>${options}</select>`)
   }
 
   /** One of a few choices that need a word of explanation. */

@@ -97,7 +97,8 @@ it('a page of the console has no way to anything but REST, and describes no repl
     'runtime/shell-command',
   ].map((name) => `protocol/${name}.ts`)
   const allowed = new Set([...own, ...pure])
-  const isReply = (target: string) => target.startsWith('protocol/api/shapes/')
+  const isReply = (target: string) =>
+    /^protocol\/(api\/shapes|resources)\//.test(target) && target !== 'protocol/resources/endpoints.ts'
   // This page parses a file of an image, which is no reply of REST.
   const parsesFile = (path: string, target: string) => path.endsWith('/image-configuration.ts') && target === 'zod'
   const wrong = sources

@@ -6,23 +6,9 @@ import type { z } from 'zod'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Principal } from '../ports.js'
-import type { Action, ProjectRecord } from '../records/people.js'
+import type { ProjectRecord } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
-
-/**
- * The access requirement of an endpoint. `anyone`; `authenticated`: a user; `administrator`: a system administrator; `auditor`: anybody who
- * may see the system's configuration; `provisioner`: an identity provider's own token, or an administrator. Otherwise an action on the
- * repository or project that the path's `{key}` names (below the path in `{path*}`, if there is one); `look` means read or audit,
- * `publish` means write somewhere in the repository. Objects that the client may not see answer 404.
- */
-export type AccessRequirement =
-  | 'anyone'
-  | 'authenticated'
-  | 'auditor'
-  | 'administrator'
-  | 'provisioner'
-  | { readonly repository: Action | 'see' | 'look' | 'publish' }
-  | { readonly project: 'see' | 'manage' }
+import type { AccessRequirement } from './access-requirement.js'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
@@ -52,6 +38,11 @@ export interface EndpointCall<P, Q, B> {
   readonly note: Record<string, string | number | boolean | null>
 }
 
+/** What an endpoint does with a request that has passed its access requirement and its schemas. */
+export type EndpointHandler<P extends string, A extends AccessRequirement, Query, Body, R> = (
+  call: EndpointCall<PathParameters<P>, Query, Body> & On<A>,
+) => Answer<R>
+
 type On<A extends AccessRequirement> = A extends { repository: string }
   ? { readonly repository: RepositoryRecord }
   : A extends { project: string }
@@ -79,7 +70,7 @@ export interface EndpointDefinition<
   readonly reply: R
   /** Status of a successful reply. Default 200, or 204 if it is empty. */
   readonly status?: number
-  handle(ask: EndpointCall<PathParameters<P>, In<Q>, In<B>> & On<A>): Answer<R>
+  readonly handle: EndpointHandler<P, A, In<Q>, In<B>, R>
 }
 
 /** An endpoint without its specific types, so that endpoints can be put into a list. */
@@ -125,6 +116,6 @@ export function endpoint<
     reply,
     status: definition.status ?? (reply === 'empty' ? 204 : 200),
     // This cast is safe because serve.ts passes only values that the path, the schemas and the access requirement have validated.
-    handle: definition.handle.bind(definition) as unknown as ApiEndpoint['handle'],
+    handle: definition.handle as unknown as ApiEndpoint['handle'],
   }
 }

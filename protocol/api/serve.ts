@@ -20,8 +20,9 @@ import { notAllowed } from '../http/status.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { ProjectRecord } from '../records/people.js'
 import { POSITION_HEADER } from '../wire/identity.js'
+import type { AccessRequirement } from './access-requirement.js'
 import { readJson, validate } from './body.js'
-import type { AccessRequirement, ApiEndpoint, UntypedCall } from './endpoint.js'
+import type { ApiEndpoint, UntypedCall } from './endpoint.js'
 import { endpointMatcher } from './match.js'
 
 export interface AuditEntry {

@@ -10,8 +10,9 @@ import { stalenessBound } from '../snapshots/snapshot.js'
 import { FORMER_PUBLISH_NAMES, withFormerSchemas } from './former-names.js'
 import { pageOf } from './page.js'
 import { ruleFields, rulesJson } from './rules.js'
+import { time } from './time.js'
 
-export const time = z.string().meta({ format: 'date-time' })
+export { time }
 
 /** A time that people type. Its value is ISO 8601 in UTC. */
 export const typedMoment = z

@@ -1,7 +1,7 @@
 /** Everything that happens is a change in the log. The other files of this folder describe the state that changes leave behind. */
 
 import type { AdvisoryRecords, FindingsStep } from '../advisories/records.js'
-import type { ReleaseContentsStep, ReleaseRecords } from '../releases/records.js'
+import type { ReleaseContentsStep, ReleaseRecords } from '../resources/release-records.js'
 import type { TrustRootRecord } from '../rules/signature-policy.js'
 import type { PackageFile, RecordedFile, StoredBlob } from './files.js'
 import type { LeaseRecord, NodeRecord } from './fleet.js'

@@ -1,5 +1,6 @@
 /** The list of releases, and the form that creates one. */
-import { releaseList, stageList } from '../../../protocol/api/shapes/releases.js'
+import { releaseList } from '../../../protocol/resources/release.js'
+import { stageResource } from '../../../protocol/resources/stage.js'
 import { filledValue, linesOf } from '../../form.js'
 import { html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -13,7 +14,7 @@ const list: AdminPage = {
   maxFormBytes: 512 * 1024,
   show: async ({ rest, query, path, forms, nowMs, signOf, administers }) => {
     const [after, stage] = [query.get('after'), query.get('stage') || undefined]
-    const stages = await rest.get(api`/stages`, stageList)
+    const stages = await rest.get(api`/stages`, stageResource.list)
     const releases = await rest.get(api`/releases`, releaseList, { after: after ?? undefined, stage })
     const rows = releases.items.map((one) =>
       row(

@@ -1,7 +1,7 @@
 /** One release: what the next stage asks for, its contents and its history, with the buttons that approve, promote and take it back. */
 
 import type { z } from 'zod'
-import { releaseShape, rollbackShape } from '../../../protocol/api/shapes/releases.js'
+import { releaseShape, rollbackShape } from '../../../protocol/resources/release.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { moment, numbers, properties, row, table } from '../../table.js'

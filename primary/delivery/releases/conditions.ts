@@ -2,7 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { StageRecord } from '../../../protocol/releases/records.js'
+import type { StageRecord } from '../../../protocol/resources/stage.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'

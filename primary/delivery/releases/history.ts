@@ -5,12 +5,13 @@
 
 import type pg from 'pg'
 import { existedAt } from '../../../protocol/access/ownership.js'
-import { releaseName } from '../../../protocol/api/shapes/releases.js'
 import { decodeChange } from '../../../protocol/log/entry.js'
 import type { RowKey, Table, Tables } from '../../../protocol/metadata/rows.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { Change } from '../../../protocol/records/changes.js'
-import type { ReleasedVersion, ReleaseEntry, StageRecord } from '../../../protocol/releases/records.js'
+import { releaseName } from '../../../protocol/resources/release.js'
+import type { ReleasedVersion, ReleaseEntry } from '../../../protocol/resources/release-records.js'
+import type { StageRecord } from '../../../protocol/resources/stage.js'
 import { repositoryAfter } from '../../../protocol/restored-repository.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 

@@ -8,7 +8,7 @@
 import { readProperties, writeProperties } from '../../../protocol/api/properties.js'
 import { rowKey } from '../../../protocol/metadata/rows.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import { recordsOf } from '../../../protocol/releases/records.js'
+import { recordsOf } from '../../../protocol/resources/release-records.js'
 import { jsonIn } from '../../../protocol/runtime/json-in.js'
 import type { LoggedEntry, Release, ReleaseHistory } from './history.js'
 

@@ -5,7 +5,7 @@
 import { rowKey } from '../../../protocol/metadata/rows.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { recordsOf } from '../../../protocol/releases/records.js'
+import { recordsOf } from '../../../protocol/resources/release-records.js'
 import type { ReleaseContext } from './context.js'
 import type { ReleaseHistory } from './history.js'
 import { readPromotion } from './rollback-plan.js'

@@ -9,8 +9,8 @@ import {
   releaseName,
   releaseShape,
   rollbackShape,
-  stageName,
-} from '../../../protocol/api/shapes/releases.js'
+} from '../../../protocol/resources/release.js'
+import { stageName } from '../../../protocol/resources/stage.js'
 import type { OpenReleases } from './open.js'
 
 const MOST_VERSIONS = 1000

@@ -4,7 +4,8 @@
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { ReleaseEntry, StageRecord } from '../../../protocol/releases/records.js'
+import type { ReleaseEntry } from '../../../protocol/resources/release-records.js'
+import type { StageRecord } from '../../../protocol/resources/stage.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { CheckedCondition } from './checked.js'
 import type { Conditions } from './conditions.js'

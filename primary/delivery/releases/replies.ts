@@ -1,9 +1,9 @@
 /** Releases as REST shows them. */
 import type { z } from 'zod'
-import type { promotionShape, releaseList, releaseShape, rollbackShape } from '../../../protocol/api/shapes/releases.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
-import { type ReleasedVersion, recordsOf } from '../../../protocol/releases/records.js'
+import type { promotionShape, releaseList, releaseShape, rollbackShape } from '../../../protocol/resources/release.js'
+import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import type { RepositoryChange } from './package-change.js'

@@ -8,7 +8,7 @@ import { CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.j
 import type { SbomKind } from '../../../protocol/format/attachment.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { ReleasedVersion } from '../../../protocol/releases/records.js'
+import type { ReleasedVersion } from '../../../protocol/resources/release-records.js'
 import type { LargeSbomTurn } from '../../protection/sbom/large-sboms.js'
 import type { SbomCall, SbomParts } from '../../protection/sbom/replies.js'
 import { sbomSourceOf, wholeSbomReply } from '../../protection/sbom/replies.js'

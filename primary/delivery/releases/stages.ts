@@ -6,7 +6,9 @@ import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Step } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { StageConditions, StageRecord } from '../../../protocol/releases/records.js'
+import type { ChangesOf } from '../../../protocol/resources/field.js'
+import { NO_CONDITIONS, type StageRecord, type stageResource } from '../../../protocol/resources/stage.js'
+import { storedChanges } from '../../../protocol/resources/stored.js'
 import { hasHadScope } from '../../../protocol/restored-repository.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
@@ -19,15 +21,7 @@ export interface StagesParts {
   now: () => string
 }
 
-export interface StageChanges {
-  /** null: it becomes a first stage. */
-  after?: string | null | undefined
-  /** Keys. Formats that only the stage before has get a repository with the same settings as there. */
-  repositories?: readonly string[] | undefined
-  conditions?: (before: StageConditions) => StageConditions
-}
-
-const NO_CONDITIONS: StageConditions = { provenance: false, validators: [], approvals: 0 }
+export type StageChanges = Omit<ChangesOf<typeof stageResource.fields>, 'name'>
 
 export class Stages {
   readonly #parts: StagesParts
@@ -94,12 +88,14 @@ export class Stages {
 
   async #save(before: StageRecord, changes: StageChanges, by: string): Promise<StageRecord> {
     const { id, createdAt } = before
-    const after = changes.after === undefined ? before.after : (changes.after ?? undefined)
+    const { after: place, repositories: keys, ...changedConditions } = changes
+    const after = place === undefined ? before.after : (place ?? undefined)
     const previous = after === undefined ? undefined : this.#previous(id, after)
-    const conditions = changes.conditions?.(before.conditions) ?? before.conditions
-    const own = changes.repositories?.map((key) => this.#free(key, id)) ?? this.repositoriesOf(before)
+    const conditions = { ...before.conditions, ...storedChanges(changedConditions) }
+    conditions.validators = [...new Set(conditions.validators)]
+    const own = keys?.map((key) => this.#free(key, id)) ?? this.repositoriesOf(before)
     refuseSameFormat(own)
-    const isRearranged = changes.after !== undefined || changes.repositories !== undefined
+    const isRearranged = place !== undefined || keys !== undefined
     if (previous && isRearranged)
       for (const model of this.repositoriesOf(previous))
         if (!own.some(({ format }) => format === model.format))
@@ -135,7 +131,7 @@ export class Stages {
     return record
   }
 
-  /** Uses the repository with this key if there is one. Nobody may read a new one who is denied that in its model. */
+  /** Uses the repository with this key if there is one. A new one inherits the denies of the repository that it is modelled on. */
   async #repositoryLike(model: RepositoryRecord, key: string, stage: string, by: string): Promise<RepositoryRecord> {
     const { metadata, repositories } = this.#parts
     const { format, project, redeploy, immutableTags, quota, maxStalenessSeconds, settings } = model

@@ -1,49 +1,11 @@
-/** Replies of REST about stages and releases. */
+/** Replies of REST about releases, promotions and rollbacks. */
 import { z } from 'zod'
-import { BLOCKING_SEVERITIES } from '../../advisories/records.js'
-import { pageOf } from '../page.js'
-import { time } from '../shapes.js'
+import { pageOf } from '../api/page.js'
+import { time } from '../api/time.js'
 
-export const stageName = z
-  .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'must be up to 40 lowercase letters, digits and hyphens')
 export const releaseName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._+-]{0,99}$/, 'must be up to 100 letters, digits and the characters . _ + -')
-
-export const stageConditionsShape = z.object({
-  provenance: z.boolean().meta({ description: 'Every version has verified provenance' }),
-  advisories_from: z
-    .enum(BLOCKING_SEVERITIES)
-    .nullable()
-    .meta({ description: 'No advisory of this severity or a higher one affects a version, or a package in an image' }),
-  validators: z
-    .array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, 'must be the name of a plugin'))
-    .max(20)
-    .meta({ description: 'Plugins that let every version pass' }),
-  approvals: z.int().min(0).max(20).meta({ description: 'Number of people, not counting the creator of the release' }),
-  approvers: z
-    .string()
-    .regex(/^[^\p{Cc}\p{Cs}]{1,128}$/u, 'must be the name of a group')
-    .nullable()
-    .meta({ description: 'The group that approves; null: people who may publish in the stage' }),
-})
-
-export const stageShape = z
-  .object({
-    name: z.string(),
-    after: z.string().nullable().meta({ description: 'The stage that releases come from' }),
-    repositories: z.array(z.object({ key: z.string(), format: z.string() })),
-    ...stageConditionsShape.shape,
-    release: z
-      .string()
-      .nullable()
-      .meta({ description: 'The release that was promoted last, which a rollback takes back' }),
-    created_at: time,
-  })
-  .meta({ id: 'Stage' })
-
-export const stageList = pageOf(stageShape)
 
 const releaseSummaryShape = z
   .object({

@@ -2,43 +2,15 @@
  * What the log says about stages and releases (primary/delivery/releases/). These are access records, which nodes store without reading them, so
  * backups, rescues and the signed log cover releases like everything else.
  */
-import type { Severity } from '../advisories/advisory.js'
 import type { Digest } from '../records/files.js'
 import type { VersionKey } from '../records/packages.js'
+import type { StageRecord } from './stage.js'
 
 export interface ReleaseRecords {
   stage: StageRecord
   release: ReleaseEntry
   /** There is no such record: see `ReleaseContentsStep`. */
   releaseContents: never
-}
-
-/** Local repositories, one for each format, that releases enter together. */
-export interface StageRecord {
-  /** Its name. */
-  id: string
-  /** The stage that releases come from; undefined: this is a first one. */
-  after?: string
-  /** Keys. */
-  repositories: string[]
-  /** Their scopes when they joined, by key, since another repository may get a key. Stages from older releases lack them. */
-  scopes?: Record<string, string>
-  conditions: StageConditions
-  createdAt: string
-}
-
-/** What a release needs to enter a stage. */
-export interface StageConditions {
-  /** Every version has verified provenance. */
-  provenance: boolean
-  /** No advisory of this severity or a higher one affects a version. */
-  advisoriesFrom?: Exclude<Severity, 'unknown'>
-  /** Names of validators that let every version pass. */
-  validators: string[]
-  /** Number of people, not counting the creator of the release. */
-  approvals: number
-  /** The group that they belong to; undefined: they may publish in the stage. */
-  approvers?: string
 }
 
 export type ReleaseAction = 'created' | 'approved' | 'promoted' | 'rolled_back'

@@ -1,0 +1,83 @@
+/**
+ * Makes the command for an operation of a resource (protocol/resources/). The request, the summary, the options and the table follow from
+ * the description; `details` add what only the command has.
+ *
+ *     operation(stageResource, 'create', 'create <name> [repositories...]', { says: (stage) => `Created ${stage.name}` })
+ */
+import {
+  defaultOf,
+  emptyValueOf,
+  explanationOf,
+  isRequired,
+  kindOf,
+  mapFields,
+  type ResourceField,
+} from '../../protocol/resources/field.js'
+import { type ListedResource, type OperationName, operationOf } from '../../protocol/resources/resource.js'
+import type { Columns } from '../terminal.js'
+import { wholeNumber } from './options.js'
+import type { RestCommand, RestOption } from './rest.js'
+
+type NamedOption = [flags: string, details: RestOption]
+
+/** `command`: its name and arguments. An argument is a parameter of the path or a field, which then has no option. */
+export function operation<Item, R extends ListedResource<Item>>(
+  resource: R & ListedResource<Item>,
+  name: OperationName<R>,
+  command: string,
+  details: Partial<RestCommand> = {},
+): RestCommand {
+  const { method, path, summary, query, fields = {} } = operationOf<R>(resource, name)
+  const argumentNames: string[] = command.match(/(?<=[<[])\w+/g) ?? []
+  const optionFields = Object.entries(fields).filter(([field]) => !argumentNames.includes(field))
+  const isChange = name === 'update'
+  const options = optionFields.flatMap(([field, described]) => optionFor(field, described, isChange))
+  const negations = isChange ? optionFields.flatMap(([field, described]) => negationFor(field, described)) : []
+  return {
+    command,
+    request: `${method} ${path}${query?.shape.limit ? `?limit=${details.most ?? 1000}` : ''}`,
+    summary: inHelp(summary.replace(/^(\w+)s\b/, '$1')),
+    arguments: mapFields(fields, ({ hint = '' }) => inHelp(hint)),
+    ...(name === 'list' && { columns: columnsOf(resource) }),
+    ...details,
+    options: { ...Object.fromEntries([...options, ...negations]), ...details.options },
+  }
+}
+
+function optionFor(name: string, field: ResourceField, isChange: boolean): NamedOption[] {
+  const { option } = field
+  if (option === undefined) return []
+  const kind = kindOf(field)
+  const hasCommas = kind.is === 'list' && !option.endsWith('...>')
+  const fallback = defaultOf(field)
+  const about = [
+    inHelp((isChange ? field.hint : explanationOf(field, 'Default')) ?? ''),
+    hasCommas && 'separated by commas',
+    fallback && !Array.isArray(fallback) && `default: ${fallback}`,
+  ]
+  const details: RestOption = { field: name, about: about.filter(Boolean).join('; ') }
+  if (isRequired(field)) details.required = true
+  if (hasCommas) details.parse = (text) => text.split(',').filter((one) => one !== '')
+  else if (kind.is === 'number') details.parse = wholeNumber(kind.least, kind.most)
+  else if (kind.is !== 'flag' && kind.choices) details.choices = kind.choices
+  return [[option, details]]
+}
+
+function negationFor(name: string, field: ResourceField): NamedOption[] {
+  const [flag] = field.option?.split(' ') ?? []
+  if (flag === undefined || field.empty === undefined) return []
+  return [[flag.replace('--', '--no-'), { field: name, about: field.empty, value: () => emptyValueOf(field) }]]
+}
+
+/** The items are not parsed, so that the command also lists those of a registry of another version. */
+function columnsOf<Item>({ columns }: ListedResource<Item>): Columns {
+  return Object.fromEntries(Object.entries(columns).map(([title, cell]) => [title.toUpperCase(), cell])) as Columns
+}
+
+/** Help is written in lower case, with semicolons between its sentences. */
+function inHelp(sentences: string): string {
+  return sentences.replace(
+    /(^|\. )([A-Z])(?![A-Z])/g,
+    (_, stop, first: string) => `${stop && '; '}${first.toLowerCase()}`,
+  )
+}

@@ -1,0 +1,17 @@
+/** Who may call an endpoint. serve.ts asks the gate before it reads the request. */
+import type { Action } from '../records/people.js'
+
+/**
+ * The access requirement of an endpoint. `anyone`; `authenticated`: a user; `administrator`: a system administrator; `auditor`: anybody who
+ * may see the system's configuration; `provisioner`: an identity provider's own token, or an administrator. Otherwise an action on the
+ * repository or project that the path's `{key}` names (below the path in `{path*}`, if there is one); `look` means read or audit,
+ * `publish` means write somewhere in the repository. Objects that the client may not see answer 404.
+ */
+export type AccessRequirement =
+  | 'anyone'
+  | 'authenticated'
+  | 'auditor'
+  | 'administrator'
+  | 'provisioner'
+  | { readonly repository: Action | 'see' | 'look' | 'publish' }
+  | { readonly project: 'see' | 'manage' }
