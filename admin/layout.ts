@@ -1,7 +1,8 @@
 /** The layout that all pages share: document head, search, navigation, visitor information and response headers. */
 import type { Reply } from '../protocol/http/reply.js'
-import type { HttpRequest } from '../protocol/http/request.js'
+import { isManualPath, manualPath } from '../protocol/manual.js'
 import type { Visitor } from './console-accounts.js'
+import { helpPageOf } from './docs/console-help.js'
 import { type Content, type Html, html } from './html.js'
 import { duration } from './units.js'
 
@@ -79,6 +80,8 @@ const SEARCH_PAGES = ['/', '/search']
 export function renderDocument(frame: PageLayout, content: Content): string {
   const { assets, title, navigation, node } = frame
   const path = frame.address.split('?')[0] ?? ''
+  // The manual has its own search, and says nothing about the machine that serves it.
+  const isManual = isManualPath(path)
   return `<!doctype html>\n${
     html`<html lang="en">
 <head>
@@ -96,11 +99,11 @@ export function renderDocument(frame: PageLayout, content: Content): string {
 <header class="top">
 <a class="brand" href="/" aria-label="Cairn, home">${logo()}<span>Cairn</span></a>
 <button class="menu" type="button" popovertarget="areas">Menu</button>
-${areasMenu(navigation)}${!SEARCH_PAGES.includes(path) && searchBox()}
-<div class="viewer">${viewer(frame, path)}</div>
+${areasMenu(navigation, isManual)}${!isManual && !SEARCH_PAGES.includes(path) && searchBox()}
+<div class="viewer">${helpLink(path)}${viewer(frame, path)}</div>
 </header>
 <main id="content" tabindex="-1">
-${node && standing(node)}${content}
+${node && !isManual && standing(node)}${content}
 </main>
 <footer class="foot"><p><a href="/api/v1/openapi.json">REST interface</a> · <a href="/health">Health</a> · <a href="/metrics">Metrics</a></p></footer>
 </body>
@@ -127,11 +130,6 @@ export function tabs(label: string, links: readonly NavigationLink[], current: s
 `
 }
 
-/** Whether the client shows pages. Others get JSON where there is no page. */
-export function isBrowser({ headers }: Pick<HttpRequest, 'headers'>): boolean {
-  return headers.get('accept')?.includes('text/html') === true
-}
-
 export function pageReply(body: string, status = 200, headers: Record<string, string> = {}): Reply {
   return { status, headers: { ...PAGE_HEADERS, ...headers }, body }
 }
@@ -145,13 +143,19 @@ function searchBox(): Html {
   return html`<form class="find" role="search" action="/search"><input type="search" name="q" aria-label="Search packages" placeholder="Search packages" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="400"><kbd aria-hidden="true">/</kbd></form>`
 }
 
-function areasMenu(areas: readonly NavigationArea[]): Html {
+function helpLink(path: string): Content {
+  const page = helpPageOf(path)
+  return page && html`<a class="help" href="${manualPath(page)}" title="The manual about this page">Help</a>`
+}
+
+function areasMenu(areas: readonly NavigationArea[], isManual: boolean): Html {
   const items = areas.map(
     ({ title, links, isCurrent, isOwn }) =>
       !isOwn &&
       html`<li><a href="${links[0]?.path}"${isCurrent && html` aria-current="true"`}>${title}</a>${shortcuts(links)}</li>`,
   )
-  return html`<nav class="areas" id="areas" aria-label="Areas" popover><ul>${items}</ul></nav>
+  const manual = html`<li><a href="${manualPath()}"${isManual && html` aria-current="true"`}>Manual</a></li>`
+  return html`<nav class="areas" id="areas" aria-label="Areas" popover><ul>${items}${manual}</ul></nav>
 `
 }
 

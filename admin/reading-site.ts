@@ -5,14 +5,16 @@
  */
 import { RegistryError } from '../protocol/errors.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
-import type { HttpRequest } from '../protocol/http/request.js'
+import { type HttpRequest, isBrowser } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
+import { isManualPath } from '../protocol/manual.js'
 import type { Principal } from '../protocol/ports.js'
 import { type PageReplies, pageFinder, showPage } from './administration.js'
 import { openAssets } from './assets.js'
 import type { Visitor } from './console-accounts.js'
+import { manualSite } from './docs/manual-site.js'
 import { type Content, html } from './html.js'
-import { isBrowser, pageReply, type ReadingNode, renderDocument } from './layout.js'
+import { pageReply, type ReadingNode, renderDocument } from './layout.js'
 import { problemAlert } from './login.js'
 import { navigationOf } from './navigation.js'
 import type { PageSource } from './site-source.js'
@@ -33,6 +35,7 @@ const UNKNOWN = 'page_missing'
 export async function openReadingSite(source: ReadingSiteSource): Promise<ReadingSite> {
   const { assets, serve } = await openAssets()
   const find = pageFinder(source)
+  const manual = manualSite()
 
   const repliesFor = (request: HttpRequest, visitor: Visitor): PageReplies => ({
     page: ({ title, content, status, headers, areas }) => {
@@ -76,6 +79,12 @@ export async function openReadingSite(source: ReadingSiteSource): Promise<Readin
       code: UNKNOWN,
     })
   }
+  /** Credentials only put the visitor's name into the header, so the manual is also shown if they cannot be checked. */
+  const showManual = async (request: HttpRequest): Promise<Reply> => {
+    const identify = async () => source.authenticate(request)
+    const principal = await identify().catch(() => source.gate.anonymous)
+    return repliesFor(request, { principal, session: undefined }).page(await manual(request))
+  }
   const challenge = (request: HttpRequest) =>
     problemPage(
       request,
@@ -88,6 +97,7 @@ export async function openReadingSite(source: ReadingSiteSource): Promise<Readin
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
     const asset = serve(request)
     if (asset) return Promise.resolve(asset)
+    if (isManualPath(request.path)) return showManual(request)
     return answer(request).catch((error: unknown) => {
       const isUnknown = error instanceof RegistryError && error.code === UNKNOWN
       if (!(error instanceof RegistryError) || (isUnknown && !isBrowser(request))) throw error

@@ -1,13 +1,14 @@
 /**
- * Serves `/` and the pages below `/admin/`. Every change is made by a form that was rendered for the visitor's session and sent from this
+ * Serves `/`, the pages below `/admin/` and the manual. Every change is made by a form that was rendered for the visitor's session and sent from this
  * origin. The content security policy forbids inline scripts and styles, framing and foreign origins. Pages are never cached.
  */
 import { refuseCrossSite } from '../protocol/access/refusal.js'
 import { readForm } from '../protocol/api/body.js'
 import { RegistryError } from '../protocol/errors.js'
 import { empty, json, type Reply } from '../protocol/http/reply.js'
-import type { HttpRequest } from '../protocol/http/request.js'
+import { type HttpRequest, isBrowser } from '../protocol/http/request.js'
 import { errorHeaders, statusOf } from '../protocol/http/status.js'
+import { isManualPath } from '../protocol/manual.js'
 import { ACCOUNT_TITLE, accountPage, accountView, changeAccount, newFactorPage } from './account.js'
 import {
   isTransfer,
@@ -21,8 +22,9 @@ import {
 } from './administration.js'
 import { openAssets } from './assets.js'
 import type { Visitor } from './console-accounts.js'
+import { manualSite } from './docs/manual-site.js'
 import { html } from './html.js'
-import { type AssetUrls, isBrowser, pageReply, renderDocument } from './layout.js'
+import { type AssetUrls, pageReply, renderDocument } from './layout.js'
 import { EVENTS, LiveUpdates } from './live-updates.js'
 import { codeForm, loginForm, problemAlert, recoveryCodes } from './login.js'
 import { navigationOf } from './navigation.js'
@@ -51,6 +53,7 @@ export async function openConsoleSite(source: ConsoleSiteSource): Promise<Consol
   const { assets, serve } = await openAssets()
   const pages = new Pages(source, assets)
   const find = pageFinder(source)
+  const manual = manualSite()
   const updates = new LiveUpdates({
     find: (page, visitor) => {
       const visit = find(page)
@@ -94,6 +97,7 @@ export async function openConsoleSite(source: ConsoleSiteSource): Promise<Consol
         ? submitForm(visit, request, visitor, pages.frame(request, visitor))
         : forms[request.path]?.(request, visitor)
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
+    if (isManualPath(request.path)) return manual(request).then((page) => pages.frame(request, visitor).page(page))
     const asset = serve(request) ?? oldLink(request)
     if (asset) return Promise.resolve(asset)
     return visit

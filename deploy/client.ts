@@ -183,6 +183,7 @@ async function refusal(reply: Response, url: string, mayLogIn: boolean): Promise
   const retryAfter = Number(reply.headers.get('retry-after'))
   return new RegistryError(kind, sentence, {
     ...(typeof code === 'string' ? { code } : {}),
+    ...(typeof document.documentation_url === 'string' ? { manualUrl: printable(document.documentation_url) } : {}),
     ...(retryAfter > 0 ? { retryAfter } : {}),
   })
 }

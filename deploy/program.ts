@@ -1,7 +1,9 @@
 /** The commands of `cairn`, and the handling of their errors. */
 
-import { Command, CommanderError } from 'commander'
+import { type AddHelpTextContext, Command, CommanderError } from 'commander'
 import { RegistryError } from '../protocol/errors.js'
+import { manualPath } from '../protocol/manual.js'
+import { pageOfCommand } from './command-pages.js'
 import { loginCommand, logoutCommand, whoamiCommand } from './commands/account.js'
 import { advisoryCommand } from './commands/advisory.js'
 import { auditCommand } from './commands/audit.js'
@@ -51,7 +53,7 @@ import { versionCommand } from './commands/version.js'
 import { webhookCommand } from './commands/webhook.js'
 import { lockFileCommand, whoUsesCommand } from './commands/who-uses.js'
 import { EXIT, EXIT_HELP, exitCodeOf } from './exit-code.js'
-import type { Terminal } from './terminal.js'
+import { registryFor, type Terminal } from './terminal.js'
 import { programVersion } from './version.js'
 
 /** `ended`: called with an exit code that is no error of this program, such as that of a command run by `cairn run`. */
@@ -139,17 +141,34 @@ export async function runProgram(args: readonly string[], terminal: Terminal): P
   let code: number = EXIT.ok
   // Commander's own help knows only the first word of a command such as `backup create`.
   const line = args[0] === 'help' && args.length > 2 ? [...args.slice(1), '--help'] : [...args]
+  let help: AddHelpTextContext | undefined
   try {
     await program(terminal, (other) => {
       code = other
-    }).parseAsync(line, { from: 'user' })
+    })
+      .addHelpText('afterAll', (shown) => {
+        help = shown
+        return ''
+      })
+      .parseAsync(line, { from: 'user' })
     return code
   } catch (error) {
+    if (help) await printManualLink(help, terminal)
     // Commander throws for --help and --version too, and has printed its message already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
     terminal.err.write(`cairn: ${sentenceOf(error, terminal)}\n`)
+    if (error instanceof RegistryError && error.manualUrl && !error.message.includes(error.manualUrl))
+      terminal.err.write(`See ${error.manualUrl}\n`)
     return exitCodeOf(error)
   }
+}
+
+/** Ends a help text with its page at the configured registry. Commander cannot do this itself, because it does not wait for settings to be read. */
+async function printManualLink({ command, error }: AddHelpTextContext, terminal: Terminal): Promise<void> {
+  // Help must also work while the settings are broken. It names only the path then.
+  const { url } = await registryFor(command.opts(), terminal).catch(() => ({ url: '' }))
+  const stream = error ? terminal.err : terminal.out
+  stream.write(`\nManual: ${url}${manualPath(pageOfCommand(command))}\n`)
 }
 
 function everyCommand(command: Command): Command[] {

@@ -26,6 +26,10 @@ export interface ErrorDetails {
   code?: string
   /** The version that a rule refuses. Clients are told where they can read why. */
   about?: RefusedVersion
+  /** The page of the manual that explains the error, where its code does not decide that (manual.ts). */
+  manualPage?: string
+  /** At a client: the page of the manual that the server's reply named. */
+  manualUrl?: string
 }
 
 export interface RefusedVersion {
@@ -39,6 +43,8 @@ export class RegistryError extends Error {
   readonly retryAfter: number | undefined
   readonly code: string
   readonly about: RefusedVersion | undefined
+  readonly manualPage: string | undefined
+  readonly manualUrl: string | undefined
 
   constructor(kind: ErrorKind, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause })
@@ -47,5 +53,7 @@ export class RegistryError extends Error {
     this.code = details.code ?? kind
     this.retryAfter = details.retryAfter
     this.about = details.about
+    this.manualPage = details.manualPage
+    this.manualUrl = details.manualUrl
   }
 }

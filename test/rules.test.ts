@@ -177,7 +177,7 @@ describe('rules of a repository', () => {
           const tarball = 'guarded/left/-/left-1.1.0.tgz'
           const text = await refusal(tarball, { side })
           assert.deepEqual(JSON.parse(text), {
-            error: `left@1.1.0 is blocked in guarded: CVE-2026-1: deletes the disk. See ${ORIGIN}/browse/guarded/why/left?version=1.1.0`,
+            error: `left@1.1.0 is blocked in guarded: CVE-2026-1: deletes the disk. See ${ORIGIN}/browse/guarded/why/left?version=1.1.0 and ${ORIGIN}/docs/protection/rules`,
             code: 'blocked',
           })
           await refusal(tarball, { side, method: 'HEAD' })
@@ -551,7 +551,7 @@ describe('rules of a repository', () => {
         ['1.0.0'],
       )
       const text = await refusal('crates/api/v1/crates/left-pad/0.9.0/download', { side })
-      const detail = `left-pad@0.9.0 is blocked in crates: unsound. See ${ORIGIN}/browse/crates/why/left-pad?version=0.9.0`
+      const detail = `left-pad@0.9.0 is blocked in crates: unsound. See ${ORIGIN}/browse/crates/why/left-pad?version=0.9.0 and ${ORIGIN}/docs/protection/rules`
       assert.deepEqual(JSON.parse(text), { errors: [{ detail }] })
       await refusal('crates/left-pad/left-pad-0.9.0.crate', { side })
     }

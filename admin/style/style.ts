@@ -2,6 +2,7 @@
  * The console's style sheet. It is served as a separate file because the content security policy forbids inline styles. Here: colours, text and
  * controls, and the frame around every page.
  */
+import { MANUAL } from './manual.js'
 import { NODES } from './nodes.js'
 import { OPERATIONS } from './operations.js'
 import { PACKAGES } from './packages.js'
@@ -208,6 +209,7 @@ body { display: flex; flex-direction: column; min-height: 100dvh; }
 .find kbd { position: absolute; right: .6rem; top: 50%; transform: translateY(-50%); pointer-events: none; }
 .find input:focus + kbd { visibility: hidden; }
 .viewer { display: flex; align-items: center; gap: .75rem; margin-left: auto; min-width: 0; font-size: .875rem; color: var(--soft); }
+.viewer .help { padding: .25rem 0; }
 .viewer p { margin: 0; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 .viewer p a { color: var(--ink); font-weight: 600; }
 .hidden { position: absolute; clip-path: inset(50%); width: 1px; height: 1px; overflow: hidden; }
@@ -254,4 +256,4 @@ ul.shortcuts { display: none; position: absolute; top: 100%; left: 0; z-index: 3
   .find { flex-basis: 10rem; }
   main { padding: 1.5rem 1.5rem 3rem; }
 }
-${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}`
+${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}${MANUAL}`

@@ -13,7 +13,7 @@ const readJson = (...path) => JSON.parse(readFileSync(join(...path), 'utf8'))
 
 /** The files of each package that are used. 115, 127 and 137 stand for Node 20, 22 and 24. */
 const COPIED = {
-  'uWebSockets.js': /^(uws\.js|uws_linux_(x64|arm64)_(115|127|137)\.node)$/,
+  'uWebSockets.js': /^(uws\.js|ESM_wrapper\.mjs|uws_linux_(x64|arm64)_(115|127|137)\.node)$/,
   'classic-level': /^(binding\.js|prebuilds\/(linux-x64|linux-arm64|darwin-x64\+arm64)\/.+)$/,
   'node-gyp-build': /^(index|node-gyp-build)\.js$/,
 }
@@ -33,13 +33,22 @@ const manifest = readJson(root, 'package.json')
 const locked = readJson(root, 'package-lock.json').packages
 const beside = [...Object.keys(COPIED), ...Object.keys(manifest.dependencies)].map((name) => `node_modules/${name}`)
 const folders = [...new Set([...readJson(dist, 'bundled.json'), ...beside])].sort()
-const components = folders.map((folder) => npmComponent(readJson(root, folder, 'package.json'), locked[folder]))
+const components = folders.map(componentOf)
 
 const about = join(dist, 'about')
 mkdirSync(about, { recursive: true })
 writeFileSync(join(about, 'commit'), `${findCommit() ?? ''}\n`)
 writeFileSync(join(about, 'bill.cdx.json'), `${JSON.stringify(billOf(manifest, components), null, 2)}\n`)
 writeFileSync(join(about, 'licences.txt'), folders.map(licenceOf).join('\n'))
+
+/** official-uws.mjs leaves the digest of its archive in the folder that it has replaced. */
+function componentOf(folder) {
+  const installed = readJson(root, folder, 'package.json')
+  const digest = join(root, folder, 'archive-integrity')
+  if (!existsSync(digest)) return npmComponent(installed, locked[folder])
+  const component = npmComponent(installed, { integrity: readFileSync(digest, 'utf8') })
+  return { ...component, purl: `pkg:github/unetworking/uwebsockets.js@v${installed.version}` }
+}
 
 function licenceOf(folder) {
   const { name, version, license } = readJson(root, folder, 'package.json')

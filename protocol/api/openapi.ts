@@ -17,6 +17,7 @@ const PROBLEM = z
     detail: z.string(),
     code: z.string().meta({ description: 'A stable word for scripts' }),
     request_id: z.string(),
+    documentation_url: z.string().optional().meta({ description: 'The page of the manual that explains the refusal' }),
   })
   .meta({ id: 'Problem' })
 

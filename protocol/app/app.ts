@@ -7,9 +7,10 @@ import type { AccessLogEntry } from '../http/dispatcher.js'
 import type { Engine } from '../http/engine/engine.js'
 import { withPathPrefix } from '../http/path.js'
 import { json, type Reply } from '../http/reply.js'
-import type { HttpRequest } from '../http/request.js'
+import { type HttpRequest, isBrowser, isRead } from '../http/request.js'
 import type { ServeOptions } from '../http/server.js'
 import { problem, statusOf } from '../http/status.js'
+import { isManualPath } from '../manual.js'
 import { errorFields, type Logger, logRequest } from '../observe/log.js'
 import type { Metrics } from '../observe/metrics.js'
 import type { Registry } from '../serving/registry.js'
@@ -21,7 +22,7 @@ export interface AppOptions {
   /** Tried in order before the repositories. A handler returns undefined if the path is not its own. */
   handlers: AppHandler[]
   registry: Registry
-  /** Answers browsers at addresses that nothing else knows, except those of APIs. */
+  /** Answers at addresses that nothing else knows, except those of APIs: with the manual, or with a page that tells browsers so. */
   unknown?: AppHandler
   metrics: Metrics
   /** Whether the sender of a request may see which hosts the metrics are about. Default: no. */
@@ -53,13 +54,26 @@ function answering(options: AppOptions): (request: HttpRequest) => Promise<Reply
         if (reply) return reply instanceof Promise ? reply.catch((error) => fail(error, request, options.log)) : reply
       }
       const isApi = request.path.startsWith('/api/')
-      const reply = options.registry.handle(request) ?? (isApi ? undefined : options.unknown?.(request))
+      const reply = fromRepository(request, options) ?? (isApi ? undefined : options.unknown?.(request))
       if (reply instanceof Promise) return reply.catch((error) => fail(error, request, options.log))
       return reply ?? fail(new RegistryError('missing', 'There is nothing at this address'), request, options.log)
     } catch (error) {
       return fail(error, request, options.log)
     }
   }
+}
+
+/**
+ * A repository that has the root of a host also has the paths of the manual there. A browser gets a page of the manual only where that
+ * repository refuses the request.
+ */
+function fromRepository(request: HttpRequest, { registry, unknown }: AppOptions): ReturnType<AppHandler> {
+  const reply = registry.handle(request)
+  if (!reply || !isManualPath(request.path) || !isRead(request) || !isBrowser(request)) return reply
+  return Promise.resolve(reply).then(async (own) => {
+    const page = own.status >= 400 ? await unknown?.(request) : undefined
+    return page?.status === 200 ? page : own
+  })
 }
 
 function fail(error: unknown, request: HttpRequest, log: Logger): Reply {

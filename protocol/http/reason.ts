@@ -17,7 +17,7 @@ export function reasonPhrase(sentence: string): string | undefined {
     .trim()
   if (line === '') return undefined
   // A shortened address would lead nowhere.
-  const [link = ''] = / See https?:\/\/\S{1,400}$/.exec(line) ?? []
+  const [link = ''] = / See https?:\/\/\S{1,400}(?: and https?:\/\/\S{1,400})?$/.exec(line) ?? []
   const text = line.slice(0, line.length - link.length)
   return (text.length <= MAX_CHARACTERS ? text : `${text.slice(0, MAX_CHARACTERS - 3)}...`) + link
 }

@@ -42,6 +42,11 @@ export function siteUrl({ origin, prefix }: Pick<HttpRequest, 'origin' | 'prefix
   return origin + prefix
 }
 
+/** Whether the client shows pages. Others get JSON where there is no page. */
+export function isBrowser({ headers }: Pick<HttpRequest, 'headers'>): boolean {
+  return headers.get('accept')?.includes('text/html') === true
+}
+
 type View = Partial<Pick<HttpRequest, 'origin' | 'host' | 'prefix' | 'remote' | 'path' | 'query'>>
 
 /**

@@ -4,9 +4,10 @@
  */
 import { STATUS_CODES } from 'node:http'
 import { type ErrorKind, RegistryError } from '../errors.js'
+import { manualUrlFor } from '../manual.js'
 import { reasonPhrase } from './reason.js'
 import type { Reply } from './reply.js'
-import type { HttpRequest } from './request.js'
+import { type HttpRequest, siteUrl } from './request.js'
 
 const STATUS: Readonly<Record<ErrorKind, number>> = {
   invalid: 400,
@@ -63,14 +64,15 @@ export function withReasonPhrase(reply: Reply, error: unknown): Reply {
   return error instanceof RegistryError ? { ...reply, reason: reasonPhrase(error.message) } : reply
 }
 
-/** Represents an error as application/problem+json. */
-export function problem(error: unknown, request: Pick<HttpRequest, 'id'>): Reply {
+/** Represents an error as application/problem+json. With the request's origin, `documentation_url` names the page that explains it. */
+export function problem(error: unknown, request: Pick<HttpRequest, 'id'> | HttpRequest): Reply {
   const status = statusOf(error)
   const known = error instanceof RegistryError
   const reply = document(status, {
     detail: known ? error.message : `Something went wrong here. The log has more under request ${request.id}.`,
     code: known ? error.code : 'internal',
     request_id: request.id,
+    documentation_url: known && 'origin' in request ? manualUrlFor(error, siteUrl(request)) : undefined,
     headers: errorHeaders(error),
   })
   return withReasonPhrase(reply, error)
@@ -95,6 +97,7 @@ interface Problem {
   detail: string
   code: string
   request_id: string
+  documentation_url?: string | undefined
   headers: Record<string, string>
 }
 

@@ -4,6 +4,7 @@ import type { Format } from '../format.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
 import { errorHeaders, notAllowed, problem, statusOf, withReasonPhrase } from '../http/status.js'
+import { manualUrlFor } from '../manual.js'
 
 export interface RefusalOptions {
   /** At a node: replaces an error that only says how little the node knows yet. Default: the error itself. */
@@ -34,11 +35,24 @@ export function refusalOf(
   // That something is away or full is told to the client and counted; it is no fault to look into.
   const expected = error instanceof RegistryError && (error.kind === 'unavailable' || isOverQuota)
   if (status >= 500 && !expected && !request.signal.aborted) onError(error, request)
-  if (!(error instanceof RegistryError) || !format?.error) return problem(error, request)
-  const own = format.error(error, status, request)
+  if (!(error instanceof RegistryError)) return problem(error, request)
+  const linked = withManualLink(error, request)
+  if (!format?.error) return withReasonPhrase(problem(error, request), linked)
+  const own = format.error(linked, status, request)
   // The envelope is the ecosystem's; status, challenge and Retry-After are the same for all.
   const headers = { 'cache-control': 'no-store', ...errorHeaders(error), ...own.headers }
-  return withReasonPhrase({ ...own, status, headers }, error)
+  return withReasonPhrase({ ...own, status, headers }, linked)
+}
+
+/** Package clients print the sentence of an error and no other field, so the link to the manual becomes its end. */
+function withManualLink(error: RegistryError, request: HttpRequest): RegistryError {
+  const link = manualUrlFor(error, siteUrl(request))
+  if (link === undefined) return error
+  const { kind, message, code, retryAfter } = error
+  const sentence = / See https?:\/\/\S{1,2000}$/.test(message)
+    ? `${message} and ${link}`
+    : `${message.replace(/\.$/, '')}. See ${link}`
+  return new RegistryError(kind, sentence, { code, cause: error, ...(retryAfter !== undefined && { retryAfter }) })
 }
 
 export function refuseMethod(request: HttpRequest, allow: string[], format: Format): Reply {

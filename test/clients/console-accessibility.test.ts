@@ -36,6 +36,9 @@ const ABSENT = [
   '/browse/{repository}/withheld',
 ]
 
+/** The contents, the search, and pages with code, tables and long lists. */
+const MANUAL = ['/docs', '/docs?q=backup', '/docs/clients/maven', '/docs/people/rights', '/docs/reference/settings']
+
 /** These run in the browser. Colours are all that differs between the schemes. */
 const LIGHT = `axe.run({ runOnly: ${JSON.stringify(RULES)}, resultTypes: ['violations'] }).then(found)`
 const DARK = `axe.run({ runOnly: { type: 'rule', values: ['color-contrast', 'link-in-text-block'] }, resultTypes: ['violations'] }).then(found)`
@@ -117,7 +120,7 @@ describe('every page of the console', missing(CHROMIUM), () => {
     }
     const known = new Set<string | undefined>([undefined])
     const file = '/browse/web/files/gate/-/gate-1.1.0.tgz'
-    const waiting = ['/admin/login', '/', '/search?q=gate', '/admin/account', file]
+    const waiting = ['/admin/login', '/', '/search?q=gate', '/admin/account', file, ...MANUAL]
     const add = (url: string) => {
       const pattern = patternOf(url)
       if (known.has(pattern)) return

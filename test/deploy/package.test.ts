@@ -145,6 +145,12 @@ it('the installed program serves an uploaded file, with the binaries of uWebSock
     assert.equal(await (await fetch(url)).text(), 'hello')
   }))
 
+it('the installed program serves the manual, and searches it', () =>
+  withRegistry([], async ({ site }) => {
+    assert.match(await (await fetch(`${site}/docs/clients/npm`)).text(), /<h1 id="npm">npm<\/h1>/)
+    assert.match(await (await fetch(`${site}/docs?q=CAIRN_PORT`)).text(), /<mark>\S*CAIRN_PORT/)
+  }))
+
 it('the installed program shows a README with highlighted code', () =>
   withRegistry([], async ({ site, authorization }) => {
     const readme = '```js\nconst answer = 42\n```\n'

@@ -124,6 +124,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
     const tarball = `${packument}/-/${name}-${version}.tgz`
     const { headers } = await request(active.url + packument)
     const asked: [path: string, headers?: Record<string, string>, method?: 'GET' | 'HEAD' | 'DELETE'][] = [
+      ['/docs/clients/npm'],
       [packument],
       [packument, { 'accept-encoding': 'gzip' }],
       [packument, { 'if-none-match': String(headers.etag) }],

@@ -98,6 +98,7 @@ describe('the Debian package', engineMissing, () => {
     const token = await machine('CAIRN_TOKEN=$(cat /var/lib/cairn/primary/local-admin-token) cairn node create edge')
     await machine(`echo CAIRN_JOIN=${token} >>/etc/cairn/node.env; systemctl enable --now cairn-node`)
     await awaitMachine(async () => (await textAt(NODE + FILE)) === 'kept')
+    assert.match(await textAt(`${NODE}/docs/clients/npm`), /<h1 id="npm">/)
   })
 
   it('lets a client wait while the primary restarts, also after a crash', async () => {

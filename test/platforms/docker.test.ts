@@ -76,6 +76,7 @@ describe('the image', engineMissing, () => {
     const reply = await request(PRIMARY + FILE, { method: 'PUT', body: 'kept', headers: asAdmin(password) })
     assert.equal(reply.status, 201)
     assert.match(await textAt(`${PRIMARY}/admin/login`), /<form/)
+    assert.match(await textAt(`${PRIMARY}/docs/clients/npm`), /<h1 id="npm">/)
   })
 
   it('runs a node on uWebSockets.js from the target without Postgres', async () => {

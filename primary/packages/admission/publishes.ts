@@ -3,9 +3,10 @@
  * files, so no machine ever has the files without the reason.
  */
 
-import { RegistryError } from '../../../protocol/errors.js'
+import { type ErrorDetails, RegistryError } from '../../../protocol/errors.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
 import { changeOf, type Proposal } from '../../../protocol/ledger.js'
+import { SIGNATURES_PAGE } from '../../../protocol/manual.js'
 import { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { overwriteRulesOf, refuseIfChanged } from '../../../protocol/metadata/conditions.js'
 import { marked, markOf, REVIEW_PATH, unmarked } from '../../../protocol/metadata/review-mark.js'
@@ -201,7 +202,9 @@ class PublishAdmission {
     const { scope, by } = this.#proposal
     if (before && !this.#isWhole(before))
       await ledger.commit({ scope, by, steps: [{ kind: 'remove', package: before.package, version: before.version }] })
-    return refused(`${labelOf(shownAs(format, after))} is refused in ${repository.key}: ${reasonsOf({ reasons })}`)
+    const sentence = `${labelOf(shownAs(format, after))} is refused in ${repository.key}: ${reasonsOf({ reasons })}`
+    const isUnsigned = reasons.some(({ validator }) => validator === 'signatures')
+    return refused(sentence, isUnsigned ? { manualPage: SIGNATURES_PAGE } : {})
   }
 
   #isWhole(version: VersionRecord): boolean {
@@ -245,6 +248,6 @@ function namesMark(step: Step): boolean {
   return files.some(({ path }) => path === REVIEW_PATH)
 }
 
-function refused(sentence: string): RegistryError {
-  return new RegistryError('forbidden', sentence, { code: 'refused' })
+function refused(sentence: string, details: ErrorDetails = {}): RegistryError {
+  return new RegistryError('forbidden', sentence, { ...details, code: 'refused' })
 }

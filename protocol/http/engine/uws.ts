@@ -3,9 +3,8 @@
  * and C library. Its parser rejects less than others (incoming.ts adds checks), it supports neither HTTP/1.0 nor HTTP/2, and it closes a
  * connection if a second request arrives while the first is still being answered.
  *
- * The npm alias of uWebSockets.js installs a republished build. To use the official one, point the alias in package.json at the project's
- * release (`uWebSockets.js@github:uNetworking/uWebSockets.js#v…`) and run `npm install`. Without the package, Cairn answers with Node's own
- * HTTP modules.
+ * The npm alias of uWebSockets.js installs a republished build. deploy/packaging/official-uws.mjs replaces it with an official release,
+ * also in the build of the image. Without the package, Cairn answers with Node's own HTTP modules.
  *
  * | request                                                        | this engine                         | node.ts             |
  * |----------------------------------------------------------------|-------------------------------------|---------------------|

@@ -119,7 +119,7 @@ describe('recipes from an upstream', () => {
         assert.equal(status, 403, path)
         assert.match(
           text,
-          /^zlib@1\.2 is blocked in remote: CVE-2022-37434\. See \S+\/why\/zlib\/1\.2(?:\?version=older)?$/,
+          /^zlib@1\.2 is blocked in remote: CVE-2022-37434\. See \S+\/why\/zlib\/1\.2(?:\?version=older)? and \S+\/docs\/protection\/rules$/,
           path,
         )
       }
