@@ -48,7 +48,7 @@ const common = {
   outdir,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node20.15',
   sourcemap: true,
   sourcesContent: false,
   logLevel: 'warning',

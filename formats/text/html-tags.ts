@@ -1,6 +1,6 @@
 /**
  * Finds tags in an HTML page from outside, as leniently as browsers do. It reads the page once, whatever it contains, and stops at a tag
- * that is never closed.
+ * that is never closed. htmlparser2 is not used here, because it loses every link after a tag such as `<tmp>` or an unclosed `<title>`.
  */
 
 export interface HtmlTag {

@@ -16,6 +16,11 @@ const HASHES: [kind: string, hash: string, password?: string][] = [
     'SHA-512 crypt',
     '$6$rounds=1000$saltsalt$ZmGD7NS5vvm3GPO0YAa4yyF1Dmz3D/VoSdXPRUcSsNwEDxuUePcaOr6ZSe2yUA1T0h3O0.o6UtujjIxK9bVT80',
   ],
+  [
+    'SHA-256 crypt of a password as long as the digest',
+    '$5$saltsalt$nVO9zoM.Bfq522j476PYcqDc2vxmMSeMl7RsOoxrn37',
+    'x'.repeat(32),
+  ],
   ['bcrypt', '$2y$04$abcdefghijklmnopqrstuu4cIdjdPB6BB8zwiqcdFkQthUzT3vuVG'],
   ['bcrypt of more than 72 bytes', '$2b$04$abcdefghijklmnopqrstuubzadhGtS2zEF.gu0yd0opP6cVzb.e0i', 'x'.repeat(80)],
   ['SHA-1', '{SHA}GfJ2dJage4rG0LNfiBIv0qyRF48='],

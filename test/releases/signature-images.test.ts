@@ -284,6 +284,13 @@ describe('signatures of images as policy', () => {
         async (digest) => coseEnvelope(acme, digest).subarray(0, 300),
         /COSE envelope is malformed/,
       ],
+      'a COSE header that occurs twice': [
+        async (digest) => {
+          const hex = coseEnvelope(acme, digest).toString('hex')
+          return Buffer.from(hex.replace('a1182182', 'a2182180182182'), 'hex')
+        },
+        /COSE envelope is malformed/,
+      ],
       'endlessly nested lists': [async () => Buffer.alloc(100_000, 0x81), /COSE envelope is malformed/],
       'an envelope of five megabytes': [async () => Buffer.alloc(5_000_000), /at most 4/],
     }

@@ -1,13 +1,17 @@
-/** Tells SPDX expressions from licences that a publisher has named in other words. */
-import { EXCEPTION_IDS, LICENCE_IDS } from './licence-ids.js'
+/**
+ * Tells SPDX expressions from licences that a publisher has named in other words. Validators refuse identifiers that are not on the SPDX
+ * License List, so those count as names. The package spdx-expression-parse is not used, because it refuses `mit`, which the standard
+ * allows, and reads `MIT ORISC` as two licences.
+ */
+import LICENCE_IDS from 'spdx-license-ids/index.json' with { type: 'json' }
+import { EXCEPTION_IDS } from './licence-exceptions.js'
 
 const LICENCES = byLowercase(LICENCE_IDS)
-const EXCEPTIONS = byLowercase(EXCEPTION_IDS)
+const EXCEPTIONS = byLowercase(EXCEPTION_IDS.trim().split(/\s+/))
 const LONGEST = 1000
 
-function byLowercase(ids: string): ReadonlyMap<string, string> {
-  const all = ids.trim().split(/\s+/)
-  return new Map(all.map((id) => [id.toLowerCase(), id]))
+function byLowercase(ids: readonly string[]): ReadonlyMap<string, string> {
+  return new Map(ids.map((id) => [id.toLowerCase(), id]))
 }
 
 /** The expression in its canonical spelling; undefined: the text is none. */

@@ -1,10 +1,11 @@
 /** Reads the two envelopes of the Notary Project's signatures, JWS and COSE, into one record. Nothing is verified here. */
 
+import { encode } from 'cborg'
 import { z } from 'zod'
 import { parseJson } from '../../../formats/text/json.js'
 import type { NotationSignature } from '../../../protocol/format/signatures.js'
 import { pastLimit } from '../../../protocol/reading/budget.js'
-import { type CborValue, decodeCbor, encodeCborList } from './cbor.js'
+import { decodeCbor } from './cbor.js'
 import { unverified } from './verdict.js'
 
 export interface NotationEnvelope {
@@ -40,7 +41,7 @@ const COSE_ALGORITHMS = new Map([
 ])
 
 const bytes = z.custom<Buffer>((value) => Buffer.isBuffer(value))
-const headers = z.custom<Map<CborValue, CborValue>>((value) => value instanceof Map)
+const headers = z.custom<Map<unknown, unknown>>((value) => value instanceof Map)
 const critical = z.array(z.union([z.string(), z.number()]))
 
 /** Throws `invalid` and `too_large`. */
@@ -80,7 +81,7 @@ function readCose(envelope: Buffer): NotationEnvelope {
   const own = headers.parse(decodeCbor(head))
   const expires = z.number().optional().parse(own.get(EXPIRY))
   return {
-    signed: encodeCborList(['Signature1', head, Buffer.alloc(0), payload]),
+    signed: Buffer.from(encode(['Signature1', head, Buffer.alloc(0), payload])),
     signature,
     payload,
     algorithm: COSE_ALGORITHMS.get(z.number().parse(own.get(CoseLabel.Algorithm))) ?? '',

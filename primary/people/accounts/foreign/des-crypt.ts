@@ -1,8 +1,9 @@
 /**
  * The traditional crypt(3), which Verdaccio used by default before version 6. It reads only the first eight bytes of a password. OpenSSL's
- * DES cannot compute it, since the salt changes the cipher. The tables are those of FIPS 46-3, and count bits from 1.
+ * DES cannot compute it, since the salt changes the cipher. The tables are those of FIPS 46-3, and count bits from 1. The package
+ * unix-crypt-td-js is not used, because the licence in its source demands an acknowledgement in all advertising.
  */
-import { CRYPT_ALPHABET } from './digest-crypt.js'
+import { CRYPT_ALPHABET } from './sha-crypt.js'
 
 type Bits = readonly number[]
 

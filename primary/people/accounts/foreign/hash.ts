@@ -4,9 +4,10 @@
  */
 
 import { createHash, pbkdf2Sync, scryptSync } from 'node:crypto'
+import apacheMd5 from 'apache-md5'
 import { isSameSecret } from '../../../../protocol/runtime/same-secret.js'
 import { desCrypt } from './des-crypt.js'
-import { md5Crypt, shaCrypt } from './digest-crypt.js'
+import { shaCrypt } from './sha-crypt.js'
 
 /** Blocks its thread. */
 type PasswordCheck = (password: Buffer) => boolean | Promise<boolean>
@@ -34,11 +35,11 @@ const SCHEMES: readonly Scheme[] = [
             (await import('hash-wasm')).bcryptVerify({ password: password.subarray(0, BCRYPT_BYTES), hash }),
   },
   {
-    form: /^(\$(?:apr)?1\$)([^$]{0,8})\$([./A-Za-z0-9]{22})$/,
-    check:
-      ([, magic = '', salt = '', hash = '']) =>
-      (password) =>
-        isSameSecret(md5Crypt(password, salt, magic), hash),
+    form: /^\$(?:apr)?1\$[^$]{0,8}\$[./A-Za-z0-9]{22}$/,
+    check: ([text = '']) => {
+      const hash = Buffer.from(text).toString('latin1')
+      return (password) => isSameSecret(apacheMd5(password.toString('latin1'), hash), hash)
+    },
   },
   {
     form: /^\$([56])\$(?:rounds=(\d{4,9})\$)?([^$]{0,16})\$([./A-Za-z0-9]{43,86})$/,

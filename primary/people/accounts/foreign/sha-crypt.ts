@@ -1,28 +1,14 @@
-/** The MD5 and SHA-2 variants of crypt(3), which htpasswd writes. Each returns the part of the hash that follows the salt. */
+/**
+ * The SHA-2 variants of crypt(3), which htpasswd writes. The package unixcrypt is not used, because it computes a wrong hash for a password
+ * whose length is a multiple of the digest's, such as 32 or 64 bytes.
+ */
 import { createHash } from 'node:crypto'
 
 export const CRYPT_ALPHABET = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 
 const NOTHING = Buffer.alloc(0)
-const MD5_ROUNDS = 1000
-/** The order in which the bytes of the digest are written, least significant first. */
-const MD5_ORDER = [12, 6, 0, 13, 7, 1, 14, 8, 2, 15, 9, 3, 5, 10, 4, 11]
 
-/** `magic`: `$1$`, or Apache's `$apr1$`. */
-export function md5Crypt(password: Buffer, saltText: string, magic: string): string {
-  const salt = Buffer.from(saltText)
-  const alternate = digestOf('md5', [password, salt, password])
-  const marks = bitsOf(password.length).map((bit) => (bit ? Buffer.alloc(1) : password.subarray(0, 1)))
-  const first = digestOf('md5', [
-    password,
-    Buffer.from(magic),
-    salt,
-    Buffer.alloc(password.length, alternate),
-    ...marks,
-  ])
-  return encode(stretch('md5', first, password, salt, MD5_ROUNDS), MD5_ORDER)
-}
-
+/** Returns the part of the hash that follows the salt. */
 export function shaCrypt(algorithm: 'sha256' | 'sha512', password: Buffer, saltText: string, rounds: number): string {
   const salt = Buffer.from(saltText)
   const alternate = digestOf(algorithm, [password, salt, password])
