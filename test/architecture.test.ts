@@ -35,10 +35,13 @@ const FLOORS = [
 
 interface Source {
   path: string
+  /** The modules that are loaded at run time. */
   imports: string[]
+  /** The product's files that are imported in any way, even if only for a type. */
+  files: string[]
 }
 
-const sources = Object.keys(MAY_IMPORT).flatMap((folder) => [...files(folder)].map(read))
+const sources = Object.keys(MAY_IMPORT).flatMap((folder) => [...filesBelow(folder)].map(read))
 
 it('dependencies point down only', () => {
   const wrong = sources.flatMap(({ path, imports }) => {
@@ -54,14 +57,26 @@ it('folders of primary/ import only folders below them, types included', () => {
   const floorOf = (path: string) => FLOORS.indexOf(path.split('/')[1] ?? '')
   const wrong = sources
     .filter(({ path }) => path.startsWith('primary/'))
-    .flatMap(({ path }) =>
-      [...readFileSync(join(root, path), 'utf8').matchAll(/\bfrom '(\.[^']+)'/g)]
-        .map(([, name = '']) => resolve(path, name))
+    .flatMap(({ path, files }) =>
+      files
         .filter((target) => target !== 'primary/feature.ts')
         .filter((target) => target.startsWith('primary/') && floorOf(target) < floorOf(path))
         .map((target) => `${path} -> ${target}`),
     )
   assert.deepEqual(wrong, [])
+})
+
+it('primary/ has at most 14 folders, with at most 60 dependencies between them', () => {
+  const folderOf = (path: string) => /^primary\/([^/]+)\//.exec(path)?.[1]
+  const folders = new Set(sources.flatMap(({ path }) => folderOf(path) ?? []))
+  const dependencies = new Set(
+    sources.flatMap(({ path, files }) => {
+      const from = folderOf(path)
+      return files.map(folderOf).flatMap((to) => (from && to && from !== to ? `${from} -> ${to}` : []))
+    }),
+  )
+  assert.ok(folders.size <= 14, [...folders].join(', '))
+  assert.ok(dependencies.size <= 60, [...dependencies].join(', '))
 })
 
 it('formats touch neither disk nor network', () => {
@@ -119,8 +134,8 @@ it('one file knows uWebSockets.js', () => {
   )
 })
 
-it('there are no import cycles', () => {
-  const graph = new Map(sources.map(({ path, imports }) => [path, imports.filter(isLocal)]))
+it('no files import each other in a circle, types included', () => {
+  const graph = new Map(sources.map(({ path, files }) => [path, files]))
   const done = new Set<string>()
   const visit = (path: string, trail: string[]): void => {
     if (trail.includes(path)) assert.fail(`cycle: ${[...trail.slice(trail.indexOf(path)), path].join(' -> ')}`)
@@ -131,21 +146,25 @@ it('there are no import cycles', () => {
   for (const path of graph.keys()) visit(path, [])
 })
 
-function* files(folder: string): Iterable<string> {
+function* filesBelow(folder: string): Iterable<string> {
   for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
     const path = `${folder}/${entry.name}`
-    if (entry.isDirectory()) yield* files(path)
+    if (entry.isDirectory()) yield* filesBelow(path)
     else if (entry.name.endsWith('.ts')) yield path
   }
 }
 
-/** Imports that exist at run time: a type-only import makes no dependency between running parts. */
 function read(path: string): Source {
   const text = readFileSync(join(root, path), 'utf8')
   const found = text.matchAll(
     /^(?:import|export)\s(?!type\b)[^'"]*?from\s+['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)/gm,
   )
-  return { path, imports: [...found].map(([, a, b]) => resolve(path, a ?? b ?? '')) }
+  const named = text.matchAll(/\b(?:from |import |import\(\s*)'(\.[^']+)'/g)
+  return {
+    path,
+    imports: [...found].map(([, a, b]) => resolve(path, a ?? b ?? '')),
+    files: [...named].map(([, name = '']) => resolve(path, name)).filter(isLocal),
+  }
 }
 
 function resolve(from: string, name: string): string {
