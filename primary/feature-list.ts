@@ -1,9 +1,11 @@
 /** The loops over the entries of features, and the types that keep track of which parts the features provide. */
+
 import type { DoctorVisit } from '../protocol/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/api/endpoint.js'
 import type { DoctorChecks } from '../protocol/doctor/examine.js'
 import type { Metrics } from '../protocol/observe/metrics.js'
 import type { PrimarySettings } from '../protocol/settings.js'
+import { DeclaredState } from './database/declared-state.js'
 import type { EndpointMaker, Feature } from './feature.js'
 
 /** The parts that any of the functions takes. */
@@ -22,6 +24,10 @@ export class FeatureList<Given extends object, Parts extends Given = Given, Make
     entry: Feature<Parts, Own, More>,
   ): FeatureList<Given, Parts & Own, Maker | More> {
     return new FeatureList([...this.#entries, entry])
+  }
+
+  declaredState(): DeclaredState {
+    return new DeclaredState(this.#entries.flatMap(({ state }) => state ?? []))
   }
 
   /** Opens the features in the order of the list. */

@@ -1,10 +1,12 @@
 /**
  * A primary is a list of features (features.ts), and each feature has one entry, the file `feature.ts` in its folder. The entry says how the
- * feature is opened, and what it adds to REST, to the doctor and to the metrics. adding-a-feature.md shows how to write one.
+ * feature is opened, which state it has, and what it adds to REST, to the doctor and to the metrics. adding-a-feature.md shows how to
+ * write one.
  *
  * Features share parts by name. `open` names the parts that it needs in the type of its parameter, and returns the parts that it provides.
  * The compiler refuses a list in which a feature needs a part that no earlier feature provides.
  */
+
 import type { DoctorVisit } from '../protocol/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/api/endpoint.js'
 import type { DoctorChecks } from '../protocol/doctor/examine.js'
@@ -12,6 +14,8 @@ import type { Logger } from '../protocol/observe/log.js'
 import type { Metrics } from '../protocol/observe/metrics.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
+import type { DeclaredState } from './database/declared-state.js'
+import type { FeatureState } from './database/feature-state.js'
 
 /** The parts that exist before any feature is opened. */
 export interface ProcessParts {
@@ -19,6 +23,8 @@ export interface ProcessParts {
   /** The package's folder, which holds the migrations. */
   root: string
   version: string
+  /** The state of all features. */
+  declared: DeclaredState
   startedAtMs: number
   log: Logger
   life: Lifetime
@@ -36,6 +42,7 @@ export interface Feature<Needs, Own, Maker> {
   /** Runs when both ports answer. */
   start?: (parts: NoInfer<Needs & Own>) => void | Promise<void>
   endpoints?: readonly Maker[]
+  state?: FeatureState
   observe?: (parts: NoInfer<Needs & Own>, metrics: Metrics) => void
   /** Quick checks may ask only the database and the bucket, because the console shows them all the time. Thorough ones try other machines. */
   checks?: (parts: NoInfer<Needs & Own>, visit: DoctorVisit) => DoctorChecks

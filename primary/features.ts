@@ -3,6 +3,7 @@
 import type { Format } from '../protocol/format.js'
 import { backupsFeature } from './backups/feature.js'
 import { rescueFeature } from './backups/rescue/feature.js'
+import type { DeclaredState } from './database/declared-state.js'
 import { baselinesFeature } from './database/log/feature.js'
 import { buildsFeature } from './delivery/builds/feature.js'
 import { releasesFeature } from './delivery/releases/feature.js'
@@ -72,5 +73,7 @@ export const FEATURES = new FeatureList<GivenParts>()
   .add(rescueFeature)
   .add(usageFeature)
   .add(browsingFeature)
+
+export const DECLARED: DeclaredState = FEATURES.declaredState()
 
 export type PrimaryParts = Awaited<ReturnType<typeof FEATURES.open>>

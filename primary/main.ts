@@ -9,7 +9,7 @@ import { observePart } from '../protocol/observe/part-metrics.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import type { PrimaryParts } from './features.js'
-import { FEATURES } from './features.js'
+import { DECLARED, FEATURES } from './features.js'
 import { openInterfaces } from './interfaces.js'
 import { listen } from './listening.js'
 import { guard, isInHouse } from './network/guard.js'
@@ -47,6 +47,7 @@ async function compose(
     settings,
     root,
     version,
+    declared: DECLARED,
     startedAtMs,
     log,
     life,

@@ -5,9 +5,9 @@ import { errorFields, logger } from '../protocol/observe/log.js'
 import type { RecoveryKey } from '../protocol/recovery/key.js'
 import { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
-import { LOST } from './backups/rescue/losses.js'
 import { type RescueReport, saveReport } from './backups/rescue/report.js'
 import { type Rescued, refuseIfInUse, rescue } from './backups/rescue/rescue.js'
+import { DECLARED } from './features.js'
 import { startPrimary } from './main.js'
 import type { PrimaryProgram } from './running.js'
 import { openDatabase } from './storage/open.js'
@@ -36,7 +36,7 @@ export async function runRescue(
     const blobs = await primary.fetchMissing(({ blobs: all, fetched, missing }) =>
       run.onProgress(`${all} blobs looked for, ${fetched} fetched, ${missing.length} not found`),
     )
-    const report = { ...rescued, returned, blobs, notRescued: Object.keys(LOST) }
+    const report = { ...rescued, returned, blobs, notRescued: DECLARED.losses }
     await saveReport(settings.data, report)
     return report
   } finally {
@@ -48,11 +48,11 @@ async function rescueRecords(settings: PrimarySettings, program: PrimaryProgram,
   const log = logger('primary', settings.logLevel, program.logTo)
   const life = new Lifetime((failure, error) => log.warn(errorFields(error), failure))
   try {
-    const pool = await openDatabase(settings, program.root, log, life)
+    const pool = await openDatabase(settings, program.root, { declared: DECLARED, log, life })
     const keys = join(settings.data, 'keys')
     await refuseIfInUse(keys, pool, run.restored)
     const kept = join(settings.data, 'log')
-    return await rescue({ ...run, pool, keys, kept, now: () => new Date().toISOString() })
+    return await rescue({ ...run, pool, declared: DECLARED, keys, kept, now: () => new Date().toISOString() })
   } finally {
     await life.close().catch((error: unknown) => log.warn(errorFields(error), 'the rescue did not end cleanly'))
   }

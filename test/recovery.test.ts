@@ -1,4 +1,5 @@
 /** The recovery key, and what is sealed to it: through the program, a primary and a node. */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -6,6 +7,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { Replica } from '../node/replica/replica.js'
 import { Escrow } from '../primary/backups/rescue/escrow.js'
+import { DECLARED } from '../primary/features.js'
 import { FLEET } from '../protocol/records/changes.js'
 import type { EscrowRecord } from '../protocol/records/recovery.js'
 import { newRecoveryKey, parseRecoveryKey, publicHalves } from '../protocol/recovery/key.js'
@@ -119,7 +121,7 @@ describe('the escrow', () => {
     const keys = await mkdtemp(join(tmpdir(), 'cairn-keys-'))
     const { pool } = database
     const ledger = await MemoryLedger.open()
-    const escrow = new Escrow({ pool, ledger, metadata: ledger.state, keys, nowMs: Date.now })
+    const escrow = new Escrow({ declared: DECLARED, pool, ledger, metadata: ledger.state, keys, nowMs: Date.now })
     const ids = () => ledger.state.accessAll('escrow').map(({ id }) => id)
     await pool.query(`insert into password (user_name, hash) values ('ann', 'one'), ('ben', 'two')`)
     await pool.query(`insert into passkey values ('p', 'ann', '\\x00', 0, 'key', now(), null)`)

@@ -87,6 +87,7 @@ async function create(
   const { addBackup, demandPrimary } = await import('../../primary/backups/create.js')
   const { withDatabase } = await import('../../primary/backups/database.js')
   const { ownKey } = await import('../../primary/backups/contents/folder-key.js')
+  const { DECLARED } = await import('../../primary/features.js')
   const { pruneVault } = await import('../../primary/backups/prune.js')
   const { publicHalves } = await import('../../protocol/recovery/key.js')
   const { settings, isOwn } = await settingsOf(folder, flags, terminal)
@@ -99,6 +100,7 @@ async function create(
       const { keys, blobs: hasBlobs } = flags
       const made = await withDatabase(settings, (database) =>
         addBackup(vault, {
+          declared: DECLARED,
           settings,
           database,
           version: programVersion(),

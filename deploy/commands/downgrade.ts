@@ -27,6 +27,7 @@ export function downgradeCommand(terminal: Terminal): Command {
 
 async function run(flags: Flags, terminal: Terminal): Promise<void> {
   const { downgrade } = await import('../../primary/backups/downgrade/downgrade.js')
+  const { DECLARED } = await import('../../primary/features.js')
   const { shareKeys } = await import('../../primary/standby/shared-keys.js')
   const { settings } = await settingsOf(undefined, flags, terminal)
   const { several, data } = settings
@@ -36,6 +37,7 @@ async function run(flags: Flags, terminal: Terminal): Promise<void> {
   const claimed = isBeside ? undefined : await claim(settings.data, 'primary')
   try {
     const plan = await downgrade(settings, {
+      declared: DECLARED,
       migrations: join(packageRoot(), 'migrations'),
       recovery,
       isDryRun: dryRun,

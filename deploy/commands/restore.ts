@@ -47,6 +47,7 @@ export async function restore(
       : flags.toTime === undefined
         ? undefined
         : { time: readMoment(flags.toTime, '--to-time') }
+  const { DECLARED } = await import('../../primary/features.js')
   const { restoreFromVault } = await import('../../primary/backups/restore.js')
   await withBackups(settings, async (vault) => {
     const backup = await vault.choose(flags.backupId, target)
@@ -55,6 +56,7 @@ export async function restore(
     const claimed = empty ?? (await claim(settings.data, 'primary'))
     try {
       const report = await restoreFromVault(settings, {
+        declared: DECLARED,
         vault,
         backup,
         target,
@@ -86,9 +88,11 @@ async function backUpFirst(
   database: string,
   opener: RecoveryKey,
 ): Promise<string> {
+  const { DECLARED } = await import('../../primary/features.js')
   const { addBackup } = await import('../../primary/backups/create.js')
   try {
     const { id } = await addBackup(vault, {
+      declared: DECLARED,
       settings,
       database,
       version: programVersion(),

@@ -1,7 +1,8 @@
 /** Adds the blobs that records name to a backup. The lists of them are kept in the place itself, so that their number needs no memory. */
+
 import type pg from 'pg'
 import type { Digest } from '../../protocol/records/files.js'
-import { keptForReviews } from '../packages/admission/review-blobs.js'
+import type { DeclaredState } from '../database/declared-state.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import { Sealing, type SealingOutcome, type SealingSetup } from './sealing.js'
 import { ahead } from './streams.js'
@@ -38,20 +39,22 @@ const BATCH = { blobs: 256, bytes: 16 * 1024 * 1024 }
  * Lists blobs of the records that were made after a position of the log, those that have been replaced since included: with them, a restore
  * can go back to any position, and snapshots have their files. The lists are in the order of the digests.
  */
-export async function listBlobs(vault: Vault, client: pg.Client, after: number): Promise<Digest[]> {
-  // The held files of upstreams have no records of their own.
-  const held = await keptForReviews(client)
+export async function listBlobs(
+  vault: Vault,
+  client: pg.Client,
+  declared: DeclaredState,
+  after: number,
+): Promise<Digest[]> {
+  const kept = await declared.blobsForBackup(client, after)
   await client.query(
     `declare blobs no scroll cursor for
      select distinct on (digest) digest, size from (
        select coalesce(digest, listing_digest) as digest,
          coalesce(value::json ->> 'size', value::json -> 'blob' ->> 'size')::bigint as size
        from record where since > ${after} and kind in ('file', 'listing')
-       union all select value::json #>> '{snapshot,rows,digest}', (value::json #>> '{snapshot,rows,size}')::bigint
-       from record where since > ${after} and kind = 'repository'
        union all select * from unnest($1::text[], $2::bigint[])) as found
      where digest is not null order by digest`,
-    [[...held.keys()], [...held.values()]],
+    [[...kept.keys()], [...kept.values()]],
   )
   const lists: Digest[] = []
   for (;;) {

@@ -3,12 +3,14 @@
  * stored before a record names them, and kept for weeks after the last record is gone, so the backup has everything that was acknowledged
  * before that moment.
  */
+
 import { join } from 'node:path'
 import type pg from 'pg'
 import { RegistryError } from '../../protocol/errors.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
+import type { DeclaredState } from '../database/declared-state.js'
 import { fleetIn } from '../database/log/keys.js'
 import { type DatabaseShape, shapeOf, withSnapshot } from '../database/postgres/contents.js'
 import { PostgresRows } from '../database/postgres/rows.js'
@@ -28,6 +30,7 @@ export interface VaultCreateOptions {
   settings: Pick<PrimarySettings, 'data'> & { storage?: Pick<PrimarySettings['storage'], 'allow'> }
   /** URL of the database. */
   database: string
+  declared: DeclaredState
   version: string
   /** Reads everything, instead of what has changed since the last backup. */
   isFull: boolean
@@ -133,7 +136,7 @@ interface KnownPrimary {
 async function readDatabase(
   client: pg.Client,
   vault: Vault,
-  { fleet, at, isFull, without = [], sealing: given, signal, onProgress }: VaultCreateOptions & KnownPrimary,
+  { declared, fleet, at, isFull, without = [], sealing: given, signal, onProgress }: VaultCreateOptions & KnownPrimary,
 ): Promise<DatabasePart> {
   const state = await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 })
   const sealing = given ?? state.access('recovery', 'key')?.sealing
@@ -152,7 +155,7 @@ async function readDatabase(
   const base = isFull || !hasBlobs ? undefined : before
   const tables: VaultTable[] = []
   let bytes = 0
-  for (const table of shape.tables.filter(({ name }) => isBackedUp(name, hasBlobs))) {
+  for (const table of shape.tables.filter(({ name }) => isBackedUp(declared, name, hasBlobs))) {
     signal?.throwIfAborted()
     const condition = base && gained(table.name, base)
     const known = condition === undefined ? [] : (base?.tables.find(({ name }) => name === table.name)?.chunks ?? [])
@@ -176,7 +179,7 @@ async function readDatabase(
     sealer,
     sealing,
     place: (await readPlace(client))?.url ?? DISK,
-    recorded: hasBlobs ? await listBlobs(vault, client, base?.number ?? 0) : [],
+    recorded: hasBlobs ? await listBlobs(vault, client, declared, base?.number ?? 0) : [],
     bytes,
   }
 }

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { RegistryError } from '../../protocol/errors.js'
 import type { BackupSettings, PrimarySettings } from '../../protocol/settings.js'
+import type { DeclaredState } from '../database/declared-state.js'
 import { connectionUrlOf } from '../database/postgres/pool.js'
 import { jobKind } from '../jobs/job.js'
 import type { Jobs } from '../jobs/jobs.js'
@@ -13,6 +14,7 @@ import { timeOf, Vault, type VaultBackup } from './vault.js'
 import { verifyBackup } from './verify.js'
 
 export interface VaultJobsParts {
+  declared: DeclaredState
   storage: Pick<PrimaryStorage, 'pool'>
   jobs: Jobs
   version: string
@@ -127,7 +129,7 @@ export class BackupWatch {
 export function defineVaultJobs(
   settings: PrimarySettings,
   watch: BackupWatch,
-  { storage, jobs, version, nowMs }: VaultJobsParts,
+  { storage, declared, jobs, version, nowMs }: VaultJobsParts,
 ): void {
   if (!watch.isOn) {
     for (const kind of [BACKUP, 'backup-prune', 'backup-verify', 'repository-restore']) jobs.explain(kind, NO_PLACE)
@@ -144,6 +146,7 @@ export function defineVaultJobs(
         watch.use(async (vault, { keep }) => {
           const { damaged, lost, ...report } = await addBackup(vault, {
             settings,
+            declared,
             database: connectionUrlOf(storage.pool),
             version,
             isFull: full,

@@ -14,6 +14,7 @@ import type { Logger } from '../../protocol/observe/log.js'
 import { publicHalves, type RecoveryKey } from '../../protocol/recovery/key.js'
 import { failpoint } from '../../protocol/runtime/failpoint.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
+import type { DeclaredState } from '../database/declared-state.js'
 import { fleetIn } from '../database/log/keys.js'
 import { newestCheckpoint } from '../database/postgres/contents.js'
 import { migrate } from '../database/postgres/migrate.js'
@@ -57,6 +58,7 @@ export interface VaultRestoreOptions {
   onChosen?: (moment: RestoredMoment) => void
   /** Folder of the program's migrations. */
   migrations: string
+  declared: DeclaredState
   log: Logger
   now: () => string
   onProgress: (sentence: string) => void
@@ -145,7 +147,7 @@ async function replace(
   options: PreparedRestore,
   mark: string,
 ): Promise<Omit<VaultRestoreReport, 'replaced'>> {
-  const { vault, backup, contents, files, recovery, migrations, log, number: changes, onProgress } = options
+  const { vault, backup, contents, files, recovery, migrations, declared, log, number: changes, onProgress } = options
   const { manifest, id } = backup
   const { fleet } = manifest
   await fillRestoredSchema(url, migrations, manifest, (table) => contents.rows(table))
@@ -157,16 +159,16 @@ async function replace(
     options.onChosen?.(moment)
     onProgress(`The tables of ${manifest.at} are there, with ${changes} changes`)
 
-    if (manifest.without.includes('blobs')) await keepPlace(pool)
+    if (manifest.without.includes('blobs')) await keepPlace(pool, declared)
     const parts = { fleet, pool, log, repair: async () => undefined, sync: groupedSync(settings.data) }
     const { blobs, places } = await openContent(settings, parts)
     try {
-      const { copied, lost } = await copyBlobs(url, contents, blobs, onProgress)
+      const { copied, lost } = await copyBlobs(url, declared, contents, blobs, onProgress)
       const keys = join(settings.data, 'keys')
       await writeKeys(keys, options.isInPlace ? await absentIn(keys, files) : files)
       failpoint('restore-keys-written')
       // Noted before the switch, so that nodes are also asked if the restore is killed right after it.
-      const missing = lost === 0 ? NOTHING_MISSING : await missingIn(restored, blobs)
+      const missing = lost === 0 ? NOTHING_MISSING : await missingIn(restored, declared, blobs)
       if (missing.missing.length > 0) await askNodesFor(settings.data, changes, missing)
       failpoint('restore-missing-noted')
       const others = (await vault.epochs()).filter((one) => one.epoch > manifest.epoch)
@@ -178,7 +180,7 @@ async function replace(
       failpoint('restore-epoch-noted')
       await inTransaction(pool, async (client) => {
         await client.query('set local synchronous_commit = on')
-        await switchTables(client)
+        await switchTables(client, declared)
       })
       failpoint('restored')
       await pool.query({ text: 'analyze', ...LONG_QUERY })

@@ -3,18 +3,19 @@
  * that it needs no setting and every primary finds it. Tables that only grow are not copied, since they can be cut back to their length of
  * that moment; an upgrade therefore takes no longer for a large registry than for a small one.
  */
+
 import pg from 'pg'
 import type { Logger } from '../../protocol/observe/log.js'
+import type { DeclaredState } from './declared-state.js'
 import { type DatabaseShape, shapeOf } from './postgres/contents.js'
 import type { BeforeUpgrade } from './postgres/migrate.js'
 import { LONG_QUERY } from './postgres/pool.js'
-import { DERIVED, GROWING, PLACE } from './tables.js'
 
 export const COPY_SCHEMA = 'cairn_before_upgrade'
 /** The copy has hashes of old passwords, and names files that garbage collection removes after some time. */
 const KEPT_DAYS = 30
-/** The audit trail is never shortened, and files stay where they are now. */
-const NOT_COPIED = [...GROWING, ...DERIVED, ...PLACE, 'head', 'audit_head']
+/** These tables hold nearly everything and only grow, or say where such a table ends. The audit trail is never shortened. */
+const GROWING = ['log', 'record', 'checkpoint', 'head', 'audit', 'audit_head']
 const NOT_ALLOWED = '42501'
 
 export interface UpgradeCopy extends DatabaseShape {
@@ -30,11 +31,13 @@ export interface UpgradeCopy extends DatabaseShape {
 type Queries = Pick<pg.ClientBase, 'query'>
 
 /** Nothing is migrated if the copy fails, unless the database forbids it altogether. */
-export function copyBeforeUpgrade(log: Pick<Logger, 'warn'>): BeforeUpgrade {
+export function copyBeforeUpgrade(declared: DeclaredState, log: Pick<Logger, 'warn'>): BeforeUpgrade {
+  // Files stay where they are now.
+  const notCopied = [...GROWING, ...declared.derivedTables, ...declared.placeTables]
   return async (client, target) => {
     await client.query('savepoint before_copy')
     try {
-      await replaceCopy(client, target)
+      await replaceCopy(client, target, notCopied)
       log.warn('the database is migrated for this release; `cairn downgrade` leads back')
     } catch (error) {
       if (!(error instanceof pg.DatabaseError && error.code === NOT_ALLOWED)) throw error
@@ -44,7 +47,7 @@ export function copyBeforeUpgrade(log: Pick<Logger, 'warn'>): BeforeUpgrade {
   }
 }
 
-async function replaceCopy(client: pg.ClientBase, target: string[]): Promise<void> {
+async function replaceCopy(client: pg.ClientBase, target: string[], notCopied: string[]): Promise<void> {
   const shape = await shapeOf(client)
   const applied = new Set(shape.migrations.map(({ name }) => name))
   // An upgrade that broke off has left tables that no release knows, so its copy stays.
@@ -52,7 +55,7 @@ async function replaceCopy(client: pg.ClientBase, target: string[]): Promise<voi
   await dropCopy(client)
   await client.query(`create schema ${COPY_SCHEMA}`)
   for (const table of shape.tables
-    .filter(({ name }) => !NOT_COPIED.includes(name))
+    .filter(({ name }) => !notCopied.includes(name))
     .map(({ name }) => pg.escapeIdentifier(name)))
     await client.query({ text: `create table ${COPY_SCHEMA}.${table} as table ${table}`, ...LONG_QUERY })
   await client.query(

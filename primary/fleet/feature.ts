@@ -47,4 +47,11 @@ export const fleetFeature = feature({
     ports: () => (isThorough ? checkFleetAddress(parts.settings, parts.storage.keys.tls.pin) : []),
     nodes: () => checkNodes(parts),
   }),
+  state: {
+    tables: {
+      node_join: { is: 'carried', parcel: 'node', by: 'id' },
+      node_policy: { is: 'carried', parcel: 'node', by: 'id' },
+      node_status: { is: 'rebuilt' },
+    },
+  },
 })

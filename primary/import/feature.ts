@@ -1,5 +1,6 @@
 /** Imports from other registries, and exports that another Cairn can import. */
 
+import { hashOf } from '../database/feature-state.js'
 import { feature } from '../feature.js'
 import type { PrimaryUpstreams } from '../packages/upstream/open.js'
 import type { PrimaryStorage } from '../storage/open.js'
@@ -13,9 +14,20 @@ interface ImportFeatureParts extends Omit<ImportParts, 'sealingKey' | 'credentia
   upstreams: PrimaryUpstreams
 }
 
+const JOURNAL = { is: 'lost', as: 'plans and journals of imports' } as const
+
 export const importFeature = feature({
   open: (parts: ImportFeatureParts) => ({
     imports: openImports({ ...parts, sealingKey: parts.storage.sealingKey, credentials: parts.upstreams.credentials }),
   }),
   endpoints: [importEndpoints, exportEndpoint],
+  state: {
+    tables: {
+      import: JOURNAL,
+      import_repository: { ...JOURNAL, repository: 'kept' },
+      import_item: JOURNAL,
+      imported_access: { is: 'carried', parcel: 'imported-access', by: hashOf('source') },
+      import_series: { is: 'carried', parcel: 'import-series', by: 'scope', repository: 'kept' },
+    },
+  },
 })

@@ -7,6 +7,9 @@ import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'
 import { jobEndpoints } from './jobs.endpoints.js'
 import { Jobs } from './jobs.js'
+import { planSchedules, UNPLANNED } from './rescued-schedules.js'
+
+const JOBS = { is: 'lost', as: 'waiting jobs, and the logs of jobs and plugins' } as const
 
 export const jobsFeature = feature({
   open: ({ pool, log, nowMs }: ProcessParts & { pool: pg.Pool }) => ({ jobs: new Jobs({ pool, log, nowMs }) }),
@@ -18,6 +21,19 @@ export const jobsFeature = feature({
   observe: ({ jobs }, metrics) =>
     metrics.gauge('cairn_jobs_failed', 'Kinds of jobs whose last run failed.', () => jobs.failing()),
   checks: ({ jobs }) => ({ jobs: () => checkJobs(jobs) }),
+  state: {
+    tables: {
+      job: JOBS,
+      job_log: JOBS,
+      job_schedule: {
+        is: 'carried',
+        parcel: 'schedule',
+        by: 'kind',
+        reset: { next_at: UNPLANNED },
+        afterRescue: planSchedules,
+      },
+    },
+  },
 })
 
 async function checkJobs(jobs: Jobs): Promise<Diagnosis[]> {

@@ -21,6 +21,10 @@ import { tokenEndpoints } from './tokens.endpoints.js'
 
 const EXPIRING_MS = 60_000
 
+const SESSIONS = { is: 'lost', as: 'sessions and refresh tokens' } as const
+const AUDIT = { is: 'lost', as: 'the audit trail' } as const
+const OF_USER = { is: 'carried', parcel: 'user', by: 'user_name', user: 'deleted' } as const
+
 export const peopleFeature = feature({
   open: async (parts: ProcessParts & AccessControlParts) => {
     const access = await openAccessControl(parts.settings, parts)
@@ -49,6 +53,19 @@ export const peopleFeature = feature({
     certificates: () => checkCertificate(settings, Date.now()),
     credentials: () => checkCredentials(expiring),
   }),
+  state: {
+    tables: {
+      password: OF_USER,
+      totp: { ...OF_USER, reset: { step: 0 } },
+      recovery_code: OF_USER,
+      passkey: { ...OF_USER, reset: { counter: 0, used_at: null } },
+      console_session: { ...SESSIONS, user: 'deleted' },
+      refresh_token: { ...SESSIONS, user: 'deleted' },
+      token_use: { is: 'lost', as: 'counts of downloads, who downloaded, and other statistics' },
+      audit: AUDIT,
+      audit_head: AUDIT,
+    },
+  },
 })
 
 /** Reports credentials of machines before they expire, the certificates of both ports included. */

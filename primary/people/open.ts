@@ -14,6 +14,7 @@ import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Principal } from '../../protocol/ports.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { LOCAL_TOKEN_FILE, type PrimarySettings } from '../../protocol/settings.js'
+import type { DeclaredState } from '../database/declared-state.js'
 import { credentialKey } from '../database/sealing.js'
 import { Egress } from '../network/egress.js'
 import type { UpstreamClientOptions } from '../packages/upstream/client.js'
@@ -55,6 +56,7 @@ export interface AccessControl {
 }
 
 export interface AccessControlParts {
+  declared: DeclaredState
   storage: PrimaryStorage
   /** How identity providers are reached. */
   outside: UpstreamClientOptions
@@ -64,12 +66,13 @@ export interface AccessControlParts {
 
 export async function openAccessControl(
   settings: PrimarySettings,
-  { storage, outside, log, life }: AccessControlParts,
+  { storage, declared, outside, log, life }: AccessControlParts,
 ): Promise<AccessControl> {
   const { pool, ledger, state, keysDir, sealingKey } = storage
   const audit = auditTrail(settings, storage, log, life)
   const accounts: PrimaryAccounts = new PrimaryAccounts({
     pool,
+    declared,
     ledger,
     metadata: state,
     checkWithProviders: (user, password) => providers.password(user, password),

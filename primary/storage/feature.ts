@@ -51,4 +51,18 @@ export const storageFeature = feature({
     database: async () => checkDatabase(storage, await databaseProblem()),
   }),
   checksWhenStopped: (settings, root) => ({ database: () => checkUnopenedDatabase(settings, root) }),
+  state: {
+    tables: {
+      migration: { is: 'rebuilt' },
+      log: { is: 'rebuilt', repository: 'kept' },
+      head: { is: 'rebuilt' },
+      checkpoint: { is: 'rebuilt' },
+      epoch: { is: 'rebuilt' },
+      record: { is: 'rebuilt', repository: 'kept' },
+      usage: { is: 'rebuilt', repository: 'kept' },
+      log_position: { is: 'derived' },
+      active_primary: { is: 'rebuilt' },
+      shared_key: { is: 'rebuilt' },
+    },
+  },
 })

@@ -10,6 +10,7 @@ import { errorFields, type Logger } from '../../protocol/observe/log.js'
 import type { Tracing } from '../../protocol/observe/tracing.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
+import type { DeclaredState } from '../database/declared-state.js'
 import { loadKeys, type PrimaryKeys } from '../database/log/keys.js'
 import { restoreLog } from '../database/log/restore.js'
 import { Signer } from '../database/log/signer.js'
@@ -66,6 +67,7 @@ interface SharedDatabase {
 }
 
 export interface OpenStorageParts {
+  declared: DeclaredState
   log: Logger
   life: Lifetime
   now: () => string
@@ -77,13 +79,13 @@ export interface OpenStorageParts {
 export async function openStorage(
   settings: PrimarySettings,
   root: string,
-  { log, life, now, role, tracing }: OpenStorageParts,
+  { declared, log, life, now, role, tracing }: OpenStorageParts,
 ): Promise<PrimaryStorage> {
   const keysDir = join(settings.data, 'keys')
   const keys = await (role?.shareKeys() ?? loadKeys(keysDir, new Date()))
   const sealingKey = await credentialKey(join(keysDir, 'upstreams.key'))
 
-  const database = await openDatabase(settings, root, log, life, role?.admission)
+  const database = await openDatabase(settings, root, { declared, log, life }, role?.admission)
   const pool = tracing?.database(database) ?? database
   life.regularly(() => dropOldCopy(pool, Date.now()), OLD_COPY_MS, 'the backup of the last upgrade was not removed')
   const recent = new RecentRows()
@@ -170,8 +172,7 @@ export async function openStorage(
 export async function openDatabase(
   settings: PrimarySettings,
   root: string,
-  log: Logger,
-  life: Pick<Lifetime, 'onClose' | 'ending'>,
+  { declared, log, life }: Pick<OpenStorageParts, 'declared' | 'log' | 'life'>,
   admission?: PoolAdmission,
 ): Promise<pg.Pool> {
   const migrations = join(root, 'migrations')
@@ -191,7 +192,7 @@ export async function openDatabase(
     ...(supervisor && { whyAway: () => supervisor.failure }),
   })
   life.onClose(() => pool.end())
-  await migrate(pool, migrations, copyBeforeUpgrade(log)).catch((cause: unknown) => {
+  await migrate(pool, migrations, copyBeforeUpgrade(declared, log)).catch((cause: unknown) => {
     if (cause instanceof RegistryError) throw cause
     const sentence = `The database cannot be used: ${cause instanceof Error ? cause.message : String(cause)}`
     throw new RegistryError('unavailable', sentence, { cause, code: 'database_unavailable' })

@@ -2,6 +2,7 @@
  * A restore in place that is killed (`kill -9`) at each of its steps leaves the old state or the new one, complete, and can be repeated. The
  * steps are those that the program names.
  */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -14,6 +15,7 @@ import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
 import { addBackup } from '../../primary/backups/create.js'
 import { Vault } from '../../primary/backups/vault.js'
+import { DECLARED } from '../../primary/features.js'
 import { openStorage, type PrimaryStorage } from '../../primary/storage/open.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { logger } from '../../protocol/observe/log.js'
@@ -48,7 +50,9 @@ describe('a restore in place', () => {
     const log = logger('primary', 'silent')
     const life = new Lifetime(() => undefined)
     try {
-      await life.begin(async () => use(await openStorage(settings, packageRoot(), { log, life, now, role: undefined })))
+      await life.begin(async () =>
+        use(await openStorage(settings, packageRoot(), { declared: DECLARED, log, life, now, role: undefined })),
+      )
     } finally {
       await life.close()
     }
@@ -100,6 +104,7 @@ describe('a restore in place', () => {
       for (const name of ['a', 'b']) digests.push(await publish(opened, name))
       const vault = await Vault.open(join(dir, 'place'), [])
       await addBackup(vault, {
+        declared: DECLARED,
         settings,
         database: database.url,
         version: '1',

@@ -1,4 +1,5 @@
 /** What protects users and data goes on working after garbage collection, a restore and a rescue, or says that it cannot. */
+
 import assert from 'node:assert/strict'
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { packageRoot } from '../../deploy/root.js'
 import type { RescueReport } from '../../primary/backups/rescue/report.js'
+import { DECLARED } from '../../primary/features.js'
 import { startPrimary } from '../../primary/main.js'
 import { collectGarbage } from '../../primary/packages/repositories/garbage.js'
 import { runRescue } from '../../primary/rescue.js'
@@ -117,12 +119,24 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     assert.match(await text('waiting/reed/-/reed-1.0.0.tgz'), /^403 /)
     await fleet.stopPrimary()
     const life = new Lifetime(() => undefined)
-    const parts = { log: logger('primary', 'silent'), life, now: () => new Date().toISOString(), role: undefined }
+    const parts = {
+      declared: DECLARED,
+      log: logger('primary', 'silent'),
+      life,
+      now: () => new Date().toISOString(),
+      role: undefined,
+    }
     const { pool, blobs, state } = await life.begin(() => openStorage(settings, packageRoot(), parts))
     const times = { graceMs: DAY_MS, restoreMs: DAY_MS, nowMs: () => Date.now() + 40 * DAY_MS }
-    await collectGarbage({ pool, blobs, metadata: state, keeps: () => false, perSecond: 1e6, ...times }).finally(() =>
-      life.close(),
-    )
+    await collectGarbage({
+      declared: DECLARED,
+      pool,
+      blobs,
+      metadata: state,
+      keeps: () => false,
+      perSecond: 1e6,
+      ...times,
+    }).finally(() => life.close())
     await writeFile(join(settings.data, 'version'), 'cairn primary 1\n')
     const environment = {
       CAIRN_DATA: settings.data,

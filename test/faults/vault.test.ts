@@ -2,6 +2,7 @@
  * Backups at `CAIRN_BACKUP`, with a primary and a node as processes: incremental ones follow the changes, a restore goes back to a moment,
  * and the node follows it. A single repository comes back while the primary runs.
  */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -19,6 +20,7 @@ import { Vault } from '../../primary/backups/vault.js'
 import { withSnapshot } from '../../primary/database/postgres/contents.js'
 import { openEmbedded } from '../../primary/database/postgres/embedded.js'
 import { stopEmbedded } from '../../primary/database/postgres/stop.js'
+import { DECLARED } from '../../primary/features.js'
 import { logger } from '../../protocol/observe/log.js'
 import { parseRecoveryKey } from '../../protocol/recovery/key.js'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
@@ -241,6 +243,7 @@ describe('backups at a place', () => {
     const settings = { ...(fleet.primary.settings as PrimarySettings), data: join(dir, 'next') }
     const [newest = ''] = await vault.ids()
     await restoreFromVault(settings, {
+      declared: DECLARED,
       vault,
       backup: await vault.backup(newest),
       target: undefined,

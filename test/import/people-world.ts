@@ -1,6 +1,8 @@
 /** Accounts and a gate without a fleet, for tests that import people and then ask who may do what. */
+
 import assert from 'node:assert/strict'
 import type pg from 'pg'
+import { DECLARED } from '../../primary/features.js'
 import { applyPeople, type PeopleImport } from '../../primary/import/people/apply.js'
 import type { SourcePeople } from '../../primary/import/people/people.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
@@ -18,7 +20,7 @@ export async function peopleWorld(pool: pg.Pool) {
   const ledger = await MemoryLedger.open(() => new Date(clock.ms).toISOString())
   const { state } = ledger
   const [key, hashes, nowMs] = [Buffer.alloc(32, 7), new PasswordHashes(1024), () => clock.ms]
-  const accounts = new PrimaryAccounts({ pool, ledger, metadata: state, key, hashes, nowMs })
+  const accounts = new PrimaryAccounts({ declared: DECLARED, pool, ledger, metadata: state, key, hashes, nowMs })
   await accounts.createFirstAdministrator('the first password')
   const gate = new Gate(state, accounts, { nowMs })
   const target = { pool, accounts, source: 'https://old.example/' }

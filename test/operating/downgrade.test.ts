@@ -10,6 +10,7 @@ import { withDatabase } from '../../primary/backups/database.js'
 import { downgrade } from '../../primary/backups/downgrade/downgrade.js'
 import { withPool } from '../../primary/database/postgres/pool.js'
 import { copyBeforeUpgrade, dropOldCopy, readCopy } from '../../primary/database/upgrade-copy.js'
+import { DECLARED } from '../../primary/features.js'
 import { startPrimary } from '../../primary/main.js'
 import { parseRecoveryKey, type RecoveryKey } from '../../protocol/recovery/key.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
@@ -37,6 +38,7 @@ describe('a downgrade', () => {
   const startNext = () => startPrimary(settings, { root: next, version: 'next' })
   const back = (recovery?: RecoveryKey) =>
     downgrade(settings, {
+      declared: DECLARED,
       migrations: join(next, 'migrations'),
       recovery,
       isDryRun: false,
@@ -86,7 +88,7 @@ describe('a downgrade', () => {
     await inDatabase(async (pool) => {
       const client = await pool.connect()
       await client.query('begin')
-      await copyBeforeUpgrade({ warn: () => undefined })(client, [])
+      await copyBeforeUpgrade(DECLARED, { warn: () => undefined })(client, [])
       await client.query('commit')
       client.release()
     })

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { Secret, TOTP } from 'otpauth'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { Audit, type RecordedAuditRow } from '../../primary/people/accounts/audit.js'
 import { ChainCheck, type ExportedAuditRow } from '../../primary/people/accounts/audit-chain.js'
@@ -629,6 +630,7 @@ async function world(secondFactor: SecondFactorDemand = 'optional') {
   const clock = { ms: START }
   const ledger = await MemoryLedger.open(() => new Date(clock.ms).toISOString())
   const accounts = new PrimaryAccounts({
+    declared: DECLARED,
     pool: database.pool,
     ledger,
     metadata: ledger.state,

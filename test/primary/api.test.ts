@@ -6,6 +6,7 @@ import { holdersIn } from '../../primary/database/postgres/holders.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import type { OpenBuilds } from '../../primary/delivery/builds/open.js'
+import { DECLARED } from '../../primary/features.js'
 import { Leases } from '../../primary/fleet/leases.js'
 import { LockSurveys } from '../../primary/fleet/lock-surveys.js'
 import { Nodes } from '../../primary/fleet/nodes.js'
@@ -688,6 +689,7 @@ async function build({ pool }: TestDatabase) {
   const ledger = new PostgresLedger(pool, state, () => new Date().toISOString())
   const clock = { ahead: 0 }
   const accounts = new PrimaryAccounts({
+    declared: DECLARED,
     pool,
     ledger,
     metadata: state,

@@ -2,10 +2,12 @@
  * Garbage collection races with uploads, copies and restores. Each of them refers to bytes at the last moment at which they are offered, and
  * commits as late as it may, one grace period after that. The collector runs before, in between, and around the commit.
  */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { DECLARED } from '../../primary/features.js'
 import { collectGarbage } from '../../primary/packages/repositories/garbage.js'
 import type { ListedBlob } from '../../protocol/blobs/store.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
@@ -71,6 +73,7 @@ describe('garbage collection deletes nothing that …', () => {
 
   const collect = () =>
     collectGarbage({
+      declared: DECLARED,
       pool: database.pool,
       blobs,
       metadata: state,

@@ -1,4 +1,5 @@
 /** Garbage collection with real records and files, and a clock that the test moves. */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -6,6 +7,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { DECLARED } from '../../primary/features.js'
 import { collectGarbage } from '../../primary/packages/repositories/garbage.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import { markOf } from '../../protocol/metadata/review-mark.js'
@@ -52,6 +54,7 @@ describe('a blob is deleted only when it is unreferenced, in no running transfer
   const run = async (days: number, keeps: (digest: Digest) => boolean = () => false) => {
     nowMs = startedMs + days * DAY_MS
     const { deleted } = await collectGarbage({
+      declared: DECLARED,
       pool: database.pool,
       blobs,
       graceMs: GRACE_MS,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { z } from 'zod'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { accountName } from '../../primary/people/identity/account-name.js'
@@ -270,6 +271,7 @@ async function world() {
   const ledger = await MemoryLedger.open()
   const opened: Settings[] = []
   const accounts: PrimaryAccounts = new PrimaryAccounts({
+    declared: DECLARED,
     pool: database.pool,
     ledger,
     metadata: ledger.state,

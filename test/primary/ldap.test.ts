@@ -1,9 +1,11 @@
 /** Log-in with an LDAP directory: a real OpenLDAP server with 5,000 users and some groups. */
+
 import assert from 'node:assert/strict'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Attribute, Change } from 'ldapts'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { ldap } from '../../primary/people/identity/ldap/provider.js'
@@ -42,6 +44,7 @@ describe('an LDAP directory', missing(SLAPD), () => {
     const ledger = await MemoryLedger.open()
     const clock = { ms: Date.now() }
     const accounts: PrimaryAccounts = new PrimaryAccounts({
+      declared: DECLARED,
       pool: database.pool,
       ledger,
       metadata: ledger.state,

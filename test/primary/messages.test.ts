@@ -1,4 +1,5 @@
 /** Messages over a real log and gate, with an SMTP server and a chat on this machine, on a clock that the test moves. */
+
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
@@ -6,6 +7,7 @@ import { formats } from '../../formats/index.js'
 import { readParcel, writeParcels } from '../../primary/backups/rescue/parcels.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { DECLARED } from '../../primary/features.js'
 import { assembleMessages } from '../../primary/integrations/messages/assemble.js'
 import { MessageBacklog } from '../../primary/integrations/messages/backlog.js'
 import type { Subscriber, SubscriptionDraft } from '../../primary/integrations/messages/subscriptions.js'
@@ -408,11 +410,11 @@ describe('messages', () => {
 
   it('a subscription that a rescue brings back tells of what happens from then on', async () => {
     const { id } = await subscribe('ann', channel())
-    const parcel = await readParcel(database.pool, `subscription/${id}`)
+    const parcel = await readParcel(database.pool, DECLARED, `subscription/${id}`)
     await primary.close()
     await database.pool.query('truncate subscription, message_cursor')
     await publish('earlier')
-    await writeParcels(database.pool, new Map([[`subscription/${id}`, parcel]]))
+    await writeParcels(database.pool, DECLARED, new Map([[`subscription/${id}`, parcel]]))
     await restart()
     await pass(0)
     await publish('later')

@@ -1,6 +1,8 @@
 /** Log-in at code forges with OAuth 2, with answers as in their documentation. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { oauth2 } from '../../primary/people/identity/oauth2/provider.js'
@@ -35,6 +37,7 @@ describe('log-in at a code forge', () => {
     const ledger = await MemoryLedger.open()
     const hashes = new PasswordHashes(1024)
     const accounts = new PrimaryAccounts({
+      declared: DECLARED,
       pool: database.pool,
       ledger,
       metadata: ledger.state,

@@ -1,7 +1,9 @@
 /** Refresh tokens as issued by Keycloak, Entra ID and Okta: when they are used, and what happens when a renewal fails. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { unseal } from '../../primary/database/sealing.js'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { oidc } from '../../primary/people/identity/oidc/provider.js'
@@ -180,6 +182,7 @@ async function world(more: object = {}) {
   const clock = { ms: Date.now() }
   const ledger = await MemoryLedger.open()
   const accounts = new PrimaryAccounts({
+    declared: DECLARED,
     pool: database.pool,
     ledger,
     metadata: ledger.state,

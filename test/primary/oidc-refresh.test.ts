@@ -1,6 +1,8 @@
 /** OpenID Connect sessions after the log-in: updated groups, an unreachable provider, and sessions ended by the provider. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { oidc } from '../../primary/people/identity/oidc/provider.js'
@@ -72,6 +74,7 @@ describe('an OpenID Connect session', () => {
     const clock = { ms: Date.now() }
     const ledger = await MemoryLedger.open()
     const accounts = new PrimaryAccounts({
+      declared: DECLARED,
       pool: database.pool,
       ledger,
       metadata: ledger.state,

@@ -1,6 +1,8 @@
 /** Passkeys: log-ins with a correct authenticator, and refusals that always have the same message. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { Authenticator, type Lies, UNVERIFIED } from '../support/authenticator.js'
@@ -214,6 +216,7 @@ async function world() {
   const clock = { ms: START }
   const ledger = await MemoryLedger.open(() => new Date(clock.ms).toISOString())
   const accounts = new PrimaryAccounts({
+    declared: DECLARED,
     pool: database.pool,
     ledger,
     metadata: ledger.state,

@@ -1,4 +1,5 @@
 /** Rescues from nodes that send wrong data, may not see all entries, or fail; and nodes that must answer no stranger. */
+
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
@@ -6,16 +7,15 @@ import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
-import { packageRoot } from '../../deploy/root.js'
 import { rescueHandler } from '../../node/membership/rescuing.js'
 import { Replica } from '../../node/replica/replica.js'
-import { LOST, REBUILT } from '../../primary/backups/rescue/losses.js'
-import { CARRIED, fingerprints, readParcel, writeParcels } from '../../primary/backups/rescue/parcels.js'
+import { fingerprints, readParcel, writeParcels } from '../../primary/backups/rescue/parcels.js'
 import { refuseIfInUse, rescue } from '../../primary/backups/rescue/rescue.js'
 import { fleetOf } from '../../primary/database/log/keys.js'
 import { LogTail } from '../../primary/database/log/tail.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { DECLARED } from '../../primary/features.js'
 import { Uses } from '../../primary/packages/retention/uses.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Reply } from '../../protocol/http/reply.js'
@@ -100,6 +100,7 @@ describe('rescuing a primary', () => {
   }
   const run = (nodes: string[], key = recovery, restored = false) =>
     rescue({
+      declared: DECLARED,
       restored,
       pool: database.pool,
       keys: join(dir, 'keys'),
@@ -355,16 +356,6 @@ describe('parcels of the escrow', () => {
     await to.close()
   })
 
-  it('every table is carried by a rescue, rebuilt, or named as lost in the report and in the manual', async () => {
-    const { rows } = await from.pool.query<{ tablename: string }>(
-      'select tablename from pg_tables where schemaname = current_schema()',
-    )
-    const listed = [...CARRIED, ...REBUILT, ...Object.values(LOST).flat()]
-    assert.deepEqual(listed.sort(), rows.map(({ tablename }) => tablename).sort())
-    const manual = await readFile(join(packageRoot(), 'admin/manual/operating/rescue.md'), 'utf8')
-    for (const words of Object.keys(LOST)) assert.ok(manual.includes(words), words)
-  })
-
   it('parcels contain every column of their tables', async () => {
     const { pool } = from
     await pool.query(`
@@ -388,14 +379,16 @@ describe('parcels of the escrow', () => {
       insert into job_schedule values ('retention', '{}', 86400, 180, true, now());
       insert into imported_access values ('https://old.example', '{"user": []}');
       insert into import_series values ('scope', 'weekly', 7, '2026-01-01');`)
-    const prints = await fingerprints(pool)
+    const prints = await fingerprints(pool, DECLARED)
     const ids = [...prints.keys()]
-    const parcels = new Map(await Promise.all(ids.map(async (id) => [id, await readParcel(pool, id)] as const)))
+    const parcels = new Map(
+      await Promise.all(ids.map(async (id) => [id, await readParcel(pool, DECLARED, id)] as const)),
+    )
     await to.pool.query(`insert into password values ('ann', 'older'), ('ben', 'his own')`)
     const later = new Map([...parcels, ['user/later', { from_the_future: [{ a: 1 }] }]])
-    assert.deepEqual(await writeParcels(to.pool, later), ['from_the_future'])
+    assert.deepEqual(await writeParcels(to.pool, DECLARED, later), ['from_the_future'])
     assert.equal((await to.pool.query(`delete from password where user_name = 'ben'`)).rowCount, 1)
-    assert.deepEqual(await fingerprints(to.pool), prints)
+    assert.deepEqual(await fingerprints(to.pool, DECLARED), prints)
     assert.deepEqual([...prints.keys()].map((id) => id.replace(/[0-9a-f]{32}/, 'HASH')).sort(), [
       'import-series/scope',
       'imported-access/HASH',

@@ -1,4 +1,5 @@
 /** Retention over real records, downloads and files, on a clock that the test moves. */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,6 +8,7 @@ import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { DECLARED } from '../../primary/features.js'
 import type { NodeView } from '../../primary/fleet/node-views.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
@@ -117,6 +119,7 @@ describe('retention', () => {
       nowMs: () => nowMs,
     })
     retentions = new Retentions({
+      declared: DECLARED,
       pool,
       metadata: state,
       blobs,

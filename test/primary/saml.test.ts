@@ -1,4 +1,5 @@
 /** Log-in with SAML: valid responses are accepted, and every forgery of group E is refused with the same message. */
+
 import assert from 'node:assert/strict'
 import { createSign } from 'node:crypto'
 import { createServer } from 'node:http'
@@ -7,6 +8,7 @@ import { after, before, describe, it } from 'node:test'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 // @ts-expect-error: the package has no types.
 import samlp from 'samlp'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import { saml } from '../../primary/people/identity/saml/provider.js'
@@ -637,6 +639,7 @@ async function world(changes: object = {}, nowMs: () => number = Date.now) {
   const trail: { who: string; action: string; outcome: string; detail: unknown }[] = []
   const ledger = await MemoryLedger.open()
   const accounts: PrimaryAccounts = new PrimaryAccounts({
+    declared: DECLARED,
     pool: database.pool,
     ledger,
     metadata: ledger.state,

@@ -1,4 +1,5 @@
 /** The daily check of all files, as a job that is interrupted. */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -6,6 +7,7 @@ import { join } from 'node:path'
 import { it } from 'node:test'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { DECLARED } from '../../primary/features.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
 import { maintainStore } from '../../primary/packages/repositories/store-maintenance.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
@@ -61,6 +63,7 @@ it('the check of all files goes on where it was interrupted, and fails if files 
     })
     const storage = { pool: database.pool, blobs: watched, ledger, state }
     maintainStore({ scrubRate: 1e9, restoreDays: 30, garbageRate: 100 } as PrimarySettings, {
+      declared: DECLARED,
       storage,
       keeps: () => false,
       jobs,

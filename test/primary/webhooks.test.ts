@@ -1,4 +1,5 @@
 /** Webhooks over a real log and a receiver on this machine, on a clock that the test moves. */
+
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, afterEach, before, describe, it } from 'node:test'
@@ -8,6 +9,7 @@ import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { LogPages } from '../../primary/events/log-pages.js'
 import type { LogReader } from '../../primary/events/log-reader.js'
+import { DECLARED } from '../../primary/features.js'
 import { Alarms } from '../../primary/integrations/webhooks/alarms.js'
 import { send } from '../../primary/integrations/webhooks/send.js'
 import { signedHeaders } from '../../primary/integrations/webhooks/signature.js'
@@ -404,9 +406,9 @@ describe('webhooks', () => {
     const first = await open()
     await first.webhooks.create({ name: 'ci', url: receiver.url, isEnabled: true, ...ALL })
     await first.close()
-    const parcel = await readParcel(database.pool, 'webhook/ci')
+    const parcel = await readParcel(database.pool, DECLARED, 'webhook/ci')
     await publish('before', '1.0.0')
-    await writeParcels(database.pool, new Map([['webhook/ci', parcel]]))
+    await writeParcels(database.pool, DECLARED, new Map([['webhook/ci', parcel]]))
     const { webhooks } = await open()
     await until(async () => (await webhooks.get('ci')).position.number === state.head.number)
     await publish('since', '1.0.0')

@@ -1,10 +1,12 @@
 /** What changes a snapshot and what does not: rights, rules, upstreams, garbage collection and restores, at a primary and at a node. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
+import { DECLARED } from '../../primary/features.js'
 import { collectGarbage } from '../../primary/packages/repositories/garbage.js'
 import { openStorage } from '../../primary/storage/open.js'
 import { logger } from '../../protocol/observe/log.js'
@@ -397,12 +399,26 @@ describe('snapshots in a fleet', () => {
     await fleet.stopPrimary()
 
     const life = new Lifetime(() => undefined)
-    const parts = { log: logger('primary', 'silent'), life, now: () => new Date().toISOString(), role: undefined }
+    const parts = {
+      declared: DECLARED,
+      log: logger('primary', 'silent'),
+      life,
+      now: () => new Date().toISOString(),
+      role: undefined,
+    }
     const settings = await primaryAt(fleet.dir, { databaseUrl })
     const { pool, blobs, state } = await life.begin(() => openStorage(settings, packageRoot(), parts))
     try {
       const times = { graceMs: DAY_MS, restoreMs: DAY_MS, nowMs: () => Date.now() + 400 * DAY_MS }
-      await collectGarbage({ pool, blobs, metadata: state, keeps: () => false, perSecond: 1e6, ...times })
+      await collectGarbage({
+        declared: DECLARED,
+        pool,
+        blobs,
+        metadata: state,
+        keeps: () => false,
+        perSecond: 1e6,
+        ...times,
+      })
       const has = (text: string) => blobs.has(sha256(text) as Digest)
       assert.deepEqual([await has('first'), await has('second')], [true, false])
     } finally {

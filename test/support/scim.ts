@@ -1,5 +1,7 @@
 /** SCIM over accounts in memory and a real Postgres, as the primary composes it, and clients that send what companies' providers do. */
+
 import type pg from 'pg'
+import { DECLARED } from '../../primary/features.js'
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import type { ProviderKind } from '../../primary/people/identity/provider.js'
@@ -39,6 +41,7 @@ export async function scimWorld(pool: pg.Pool, kinds: readonly ProviderKind[] = 
     await pool.query(`delete from ${table}`)
   const ledger = await MemoryLedger.open()
   const accounts = new PrimaryAccounts({
+    declared: DECLARED,
     pool,
     ledger,
     metadata: ledger.state,

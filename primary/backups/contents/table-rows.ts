@@ -3,11 +3,12 @@
  * the audit trail. An incremental backup reads what they have gained, so its time and size follow the changes, not the registry. All other
  * tables are read whole, in the order of their keys, and cut where their contents say so: chunks without a change are stored already.
  */
+
 import { crc32 } from 'node:zlib'
 import pg from 'pg'
 import { to as copyTo } from 'pg-copy-streams'
+import type { DeclaredState } from '../../database/declared-state.js'
 import type { TableShape } from '../../database/postgres/contents.js'
-import { DERIVED, PLACE } from '../../database/tables.js'
 import type { VaultManifest } from './manifest.js'
 
 const MIN_CHUNK = 64 * 1024
@@ -16,8 +17,8 @@ const MAX_CHUNK = 4 * 1024 * 1024
 const ROWS_PER_CHUNK = 512
 
 /** `hasBlobs`: whether the backup has the files, too. */
-export function isBackedUp(table: string, hasBlobs: boolean): boolean {
-  return !DERIVED.includes(table) && !(hasBlobs && PLACE.includes(table))
+export function isBackedUp(declared: DeclaredState, table: string, hasBlobs: boolean): boolean {
+  return !declared.derivedTables.includes(table) && !(hasBlobs && declared.placeTables.includes(table))
 }
 
 /** Condition for the rows that a growing table has gained since a backup. undefined: the table is always read whole. */

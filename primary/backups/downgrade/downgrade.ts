@@ -9,10 +9,10 @@ import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { type DatabaseShape, makeSchema, rowsOf, shapeOf, withClient } from '../../database/postgres/contents.js'
 import { refuseNewer } from '../../database/postgres/migrate.js'
 import { withPool } from '../../database/postgres/pool.js'
-import { DERIVED } from '../../database/tables.js'
 import { isShared } from '../../database/term.js'
 import { COPY_SCHEMA, dropCopy, readCopy, type UpgradeCopy } from '../../database/upgrade-copy.js'
 import { demandPrimary } from '../create.js'
@@ -25,6 +25,7 @@ import { type ChangesSince, changesSince } from './since.js'
 export interface DowngradeOptions {
   /** Folder of the program's migrations. */
   migrations: string
+  declared: DeclaredState
   /** Begins the epoch in which nodes take back what they know of the time since. */
   recovery: RecoveryKey | undefined
   /** Nothing is written. */
@@ -55,7 +56,7 @@ export async function downgrade(settings: PrimarySettings, options: DowngradeOpt
       if (options.isDryRun) return plan
       if (await isShared(pool)) throw new RegistryError('conflict', 'A primary runs on this database; stop all first')
       const recovery = nodes === 'recovery-key' ? demandKey(options.recovery, signing) : undefined
-      await prepareTables(url, copy, options.migrations)
+      await prepareTables(url, copy, options)
       if (recovery) await options.onEpoch(await nextEpoch(settings.data, url, pool, recovery, options))
       // The primary would take the later changes for lost ones, and write them back.
       else if (nodes === 'rejoin') await rm(join(settings.data, 'log'), { recursive: true, force: true })
@@ -97,11 +98,15 @@ function demandKey(recovery: RecoveryKey | undefined, signing: string | undefine
   })
 }
 
-async function prepareTables(url: string, copy: UpgradeCopy, migrations: string): Promise<void> {
+async function prepareTables(
+  url: string,
+  copy: UpgradeCopy,
+  { migrations, declared }: DowngradeOptions,
+): Promise<void> {
   await withClient(url, async (source) => {
     await source.query('begin')
     const made = new Set((await madeBy(source, migrations, copy)).map(({ name }) => name.replaceAll('"', '')))
-    const tables = copy.tables.filter(({ name }) => made.has(name) && !DERIVED.includes(name))
+    const tables = copy.tables.filter(({ name }) => made.has(name) && !declared.derivedTables.includes(name))
     // A table is read from the copy if that has it, and otherwise as it is now.
     await source.query(`select set_config('search_path', '${COPY_SCHEMA}, ' || quote_ident(current_schema()), false)`)
     await fillRestoredSchema(url, migrations, { ...copy, tables }, (table) => rowsOf(source, table))

@@ -1,8 +1,10 @@
 /** Restores a repository from a backup as a job. */
+
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
 import { parseRecoveryKey, type RecoveryKey } from '../../../protocol/recovery/key.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { jobKind } from '../../jobs/job.js'
 import type { JobRecord } from '../../jobs/job-table.js'
 import type { Jobs } from '../../jobs/jobs.js'
@@ -63,7 +65,7 @@ export class RepositoryRestores {
 
   define(
     { pool, rows, state, ledger, blobs, pieceRequests }: PrimaryStorage,
-    { repositories }: Pick<OpenRepositories, 'repositories'>,
+    { repositories, declared }: Pick<OpenRepositories, 'repositories'> & { declared: DeclaredState },
   ): void {
     if (!this.#watch.isOn) return
     const kind = jobKind({
@@ -78,7 +80,7 @@ export class RepositoryRestores {
           withVaultLock(vault.files, 'read', async () => {
             const found = await vault.backup(backup)
             return restoreRepository(
-              { pool, rows, metadata: state, ledger, blobs, pieceRequests, repositories },
+              { pool, declared, rows, metadata: state, ledger, blobs, pieceRequests, repositories },
               {
                 backup: found,
                 contents: new SealedBackup(vault, found, recovery),

@@ -17,6 +17,7 @@ import type { PackageFile, RecordedFile } from '../../../protocol/records/files.
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { hasReviews, withReviews } from '../../../protocol/rules/review.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { connectionUrlOf } from '../../database/postgres/pool.js'
 import type { PostgresRows } from '../../database/postgres/rows.js'
 import { filesOfReview } from '../../packages/admission/review-blobs.js'
@@ -24,9 +25,9 @@ import { formerRepository, isSameRepository, type RestorableRepository } from '.
 import type { Repositories } from '../../packages/repositories/repositories.js'
 import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
 import { type RepositoryQuestion, withBackedUpRepository } from './records.js'
-import { adoptReferences } from './references.js'
 
 export interface RepositoryRestoreParts {
+  declared: DeclaredState
   pool: Pick<pg.Pool, 'query' | 'options'>
   rows: Pick<PostgresRows, 'get'>
   metadata: Metadata
@@ -83,7 +84,7 @@ export async function restoreRepository(
       const { project: _, ...unowned } = before
       const former = (await formerRepository(parts.pool, before)) ?? { record: { ...unowned, public: false }, grants }
       const record = existing ?? (await parts.repositories.recreate(former, as ?? key, by))
-      await adoptReferences(parts.pool, record)
+      await parts.declared.adoptRows(parts.pool, record)
       if (hasReviews(before) && !hasReviews(record))
         await parts.repositories.update(record.key, ({ rules }) => ({ rules: withReviews(rules) }), by)
       const report = {

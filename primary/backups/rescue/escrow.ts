@@ -3,17 +3,20 @@
  * from the log. The copy is sealed to the operator's recovery key. Every few seconds, whatever has changed is sealed again. Without a
  * recovery key nothing happens.
  */
+
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Step } from '../../../protocol/records/changes.js'
 import { sealTo } from '../../../protocol/recovery/sealed.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { type KeyFiles, readKeys } from './key-files.js'
 import { fingerprints, readParcel } from './parcels.js'
 
 export interface EscrowOptions {
   pool: pg.Pool
+  declared: DeclaredState
   ledger: Pick<Ledger, 'commit'>
   metadata: Pick<Metadata, 'access'>
   /** Folder of the primary's keys. */
@@ -32,8 +35,14 @@ const CERTIFICATE = 'tls.crt'
 type Queryable = Pick<pg.Pool, 'query'>
 
 /** Marks the parcels of a rescued primary as sealed, since its database was written from them. */
-export async function noteRescued(db: Queryable, ids: ReadonlySet<string>, files: KeyFiles, sealing: string) {
-  const prints = [...(await fingerprints(db)), [KEYS_PARCEL, keysPrint(files)] as const]
+export async function noteRescued(
+  db: Queryable,
+  declared: DeclaredState,
+  ids: ReadonlySet<string>,
+  files: KeyFiles,
+  sealing: string,
+) {
+  const prints = [...(await fingerprints(db, declared)), [KEYS_PARCEL, keysPrint(files)] as const]
   await noteSealed(
     db,
     prints.filter(([id]) => ids.has(id)),
@@ -57,11 +66,11 @@ export class Escrow {
   }
 
   async #refresh(): Promise<number> {
-    const { metadata, pool } = this.#options
+    const { metadata, pool, declared } = this.#options
     const recovery = metadata.access('recovery', 'key')
     if (!recovery) return 0
     const { [CERTIFICATE]: _, ...files } = await readKeys(this.#options.keys)
-    const wanted = await fingerprints(pool)
+    const wanted = await fingerprints(pool, declared)
     wanted.set(KEYS_PARCEL, keysPrint(files))
     const { rows } = await pool.query<{ id: string; fingerprint: string; sealed_to: string }>(
       'select id, fingerprint, sealed_to from escrow',
@@ -75,11 +84,11 @@ export class Escrow {
   }
 
   async #seal(due: [string, string][], sealing: string, files: KeyFiles): Promise<void> {
-    const { pool, ledger, nowMs } = this.#options
+    const { pool, declared, ledger, nowMs } = this.#options
     const to = Buffer.from(sealing, 'base64url')
     const steps: Step[] = []
     for (const [id] of due) {
-      const parcel = id === KEYS_PARCEL ? files : await readParcel(pool, id)
+      const parcel = id === KEYS_PARCEL ? files : await readParcel(pool, declared, id)
       const sealed = sealTo(to, id, Buffer.from(JSON.stringify(parcel))).toString('base64')
       const record = { id, sealed, at: new Date(nowMs()).toISOString() }
       steps.push({ kind: 'access', subject: 'escrow', id, record })

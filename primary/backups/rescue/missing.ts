@@ -10,14 +10,16 @@ import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import type { DeclaredState } from '../../database/declared-state.js'
+import type { KeptBlob } from '../../database/feature-state.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
-import { firstBlobs, type KeptBlob, keptBlobs } from '../../packages/repositories/kept-blobs.js'
 import { isMutable } from '../../packages/upstream/mutable.js'
 import { type PieceRequests, piecesFromNodes } from '../../storage/content/piece-requests.js'
 import { ahead } from '../streams.js'
 
 export interface MissingOptions {
   pool: Pick<pg.Pool, 'query'>
+  declared: DeclaredState
   blobs: Pick<ContentStore, 'has' | 'write'>
   pieceRequests: Pick<PieceRequests, 'fetch' | 'retry'>
   metadata: Pick<Metadata, 'scope' | 'repositories' | 'snapshots' | 'accessAll'>
@@ -51,13 +53,13 @@ export async function fetchMissing(
   options: MissingOptions,
   onProgress: (done: BlobRecovery) => void,
 ): Promise<BlobRecovery> {
-  const { pool, metadata } = options
+  const { pool, declared, metadata } = options
   const search = new BlobSearch(options, onProgress)
-  await search.settleAll(alone(firstBlobs(metadata)))
+  await search.settleAll(alone(declared.firstBlobs(metadata)))
   await search.settleAll(recorded(options))
   // A snapshot that cannot be read is among the missing blobs itself.
   const isWanted = (digest: Digest) => search.lacks(digest)
-  await search.settleAll(alone(keptBlobs(pool, metadata, { onUnreadable: () => undefined, isWanted })))
+  await search.settleAll(alone(declared.otherBlobs(pool, metadata, { onUnreadable: () => undefined, isWanted })))
   return search.done
 }
 

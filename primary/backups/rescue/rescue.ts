@@ -3,6 +3,7 @@
  * the records that follow from it, opens the keys and accounts that are sealed in it, and begins the next epoch. Blobs are fetched
  * afterwards, when the nodes have connected to the new primary (missing.ts). An interrupted rescue can be run again.
  */
+
 import type { KeyObject } from 'node:crypto'
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -12,6 +13,7 @@ import { isSuccession, LogKeys } from '../../../protocol/log/keys.js'
 import { MetadataState } from '../../../protocol/metadata/state.js'
 import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
 import { openSealed } from '../../../protocol/recovery/sealed.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { fleetOf } from '../../database/log/keys.js'
 import { RescuedLog } from '../../database/log/rescued-log.js'
 import { LogTail } from '../../database/log/tail.js'
@@ -25,6 +27,7 @@ import { type LostChange, recoverTail } from './recover-tail.js'
 import { RescueSource } from './source.js'
 
 export interface RescueOptions {
+  declared: DeclaredState
   /** An empty database, with its schema. */
   pool: pg.Pool
   /** Folder for the primary's keys. */
@@ -120,7 +123,7 @@ export async function rescue(options: RescueOptions): Promise<Rescued> {
     !files || options.restored
       ? await inTransaction(pool, async (client) => {
           await log.begin(client, length, { key, recovery, now: options.now() })
-          return writeParcels(client, accountsIn(added), Date.parse(options.now()))
+          return writeParcels(client, options.declared, accountsIn(added), Date.parse(options.now()))
         })
       : await restoreDatabase(options, log, parcels, files, key)
   if (files) await writeKeys(options.keys, options.restored ? keysOfLog(files) : files)
@@ -142,7 +145,7 @@ export async function rescue(options: RescueOptions): Promise<Rescued> {
  * the names of unknown tables.
  */
 async function restoreDatabase(
-  { pool, recovery, now }: RescueOptions,
+  { pool, declared, recovery, now }: RescueOptions,
   log: RescuedLog,
   parcels: ReadonlyMap<string, Parcel | KeyFiles>,
   files: KeyFiles,
@@ -151,8 +154,8 @@ async function restoreDatabase(
   return inTransaction(pool, async (client) => {
     const { rows } = await client.query<{ done: boolean }>('select exists (select from escrow) as done')
     if (rows[0]?.done) return []
-    const unknown = await writeParcels(client, accountsIn(parcels), Date.parse(now()))
-    await noteRescued(client, new Set(parcels.keys()), files, publicHalves(recovery).sealing)
+    const unknown = await writeParcels(client, declared, accountsIn(parcels), Date.parse(now()))
+    await noteRescued(client, declared, new Set(parcels.keys()), files, publicHalves(recovery).sealing)
     await log.begin(client, log.number, { key, recovery, now: now() })
     return unknown
   })

@@ -6,8 +6,8 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { MetadataState } from '../../../protocol/metadata/state.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { PostgresRows } from '../../database/postgres/rows.js'
-import { keptBlobs } from '../../packages/repositories/kept-blobs.js'
 import type { BackupContents } from '../contents/backup-contents.js'
 import { type BlobRecovery, fetchMissing } from '../rescue/missing.js'
 import { ahead, begun } from '../streams.js'
@@ -22,6 +22,7 @@ const WEIGHT_BYTES = 128 * 1024
 /** Adds the blobs that the content store lacks. */
 export async function copyBlobs(
   url: string,
+  declared: DeclaredState,
   contents: BackupContents,
   blobs: ContentStore,
   onProgress: (sentence: string) => void,
@@ -41,8 +42,10 @@ export async function copyBlobs(
     for await (const _ of ahead(currentBlobs(client), AT_ONCE, copy, weightOf));
     const metadata = await MetadataState.open(new PostgresRows(client), { epoch: 1, number: 0 })
     metadata.snapshots.readFrom(blobs)
-    const kept = keptBlobs(client, metadata, {
-      onUnreadable: (key) => onProgress(`The snapshot ${key} cannot be read yet`),
+    const first = declared.firstBlobs(metadata).map(({ stored }) => stored)
+    for await (const _ of ahead(first, AT_ONCE, copy, weightOf));
+    const kept = declared.otherBlobs(client, metadata, {
+      onUnreadable: (name) => onProgress(`${name} cannot be read yet`),
     })
     for await (const _ of ahead(
       kept,
@@ -59,11 +62,15 @@ function weightOf({ size }: StoredBlob): number {
 }
 
 /** Blobs that the restored records name and the content store lacks. The primary asks nodes for them. */
-export async function missingIn(restored: pg.Pool, blobs: ContentStore): Promise<BlobRecovery> {
+export async function missingIn(
+  restored: pg.Pool,
+  declared: DeclaredState,
+  blobs: ContentStore,
+): Promise<BlobRecovery> {
   const nobody = { fetch: async () => undefined, retry: () => undefined }
   const metadata = await MetadataState.open(new PostgresRows(restored), { epoch: 1, number: 0 })
   metadata.snapshots.readFrom(blobs)
-  return await fetchMissing({ pool: restored, blobs, pieceRequests: nobody, metadata }, () => undefined)
+  return await fetchMissing({ pool: restored, declared, blobs, pieceRequests: nobody, metadata }, () => undefined)
 }
 
 /** Blobs that the backup lacks or has damaged are asked of nodes later. */
@@ -78,9 +85,7 @@ async function* currentBlobs(client: pg.Client): AsyncGenerator<StoredBlob, void
      select distinct on (digest) digest, stored from (
        select coalesce(digest, listing_digest) as digest,
          case kind when 'file' then value::json else value::json -> 'blob' end as stored
-       from record where until is null and kind in ('file', 'listing')
-       union all select value::json #>> '{snapshot,rows,digest}', value::json #> '{snapshot,rows}'
-       from record where until is null and kind = 'repository') as found
+       from record where until is null and kind in ('file', 'listing')) as found
      where digest is not null order by digest`,
   )
   for (;;) {

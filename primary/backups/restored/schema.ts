@@ -2,11 +2,13 @@
  * Fills a schema of its own beside the one in use, so that a restore can be prepared while the old state stays as it is, and become
  * visible in one transaction.
  */
+
 import { pipeline } from 'node:stream/promises'
 import pg from 'pg'
 import { from as copyFrom } from 'pg-copy-streams'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { failpoint } from '../../../protocol/runtime/failpoint.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import {
   columnsOf,
   continueNumbers,
@@ -16,7 +18,6 @@ import {
   withClient,
 } from '../../database/postgres/contents.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
-import { PLACE } from '../../database/tables.js'
 
 export const RESTORED = 'cairn_restored'
 /** Tables that have the same row several times after several incremental backups, and which of two is outdated. */
@@ -25,8 +26,6 @@ const OUTDATED: Readonly<Record<string, string>> = {
     and a.until is null and b.until > b.since`,
   checkpoint: 'a.epoch = b.epoch and a.number = b.number',
 }
-/** They belong to this installation, not to the state that is restored. */
-const KEPT = ['audit', 'audit_head', ...PLACE]
 
 export async function withRestoredSchema<T>(url: string, use: (client: pg.Client) => Promise<T>): Promise<T> {
   return await withClient(url, async (client) => {
@@ -117,19 +116,21 @@ export async function rewind(client: pg.Client, number: number): Promise<void> {
 }
 
 /** A backup without blobs leaves them where they are, in a bucket for instance. `pool`: of the tables in use. */
-export async function keepPlace(pool: Pick<pg.Pool, 'query'>): Promise<void> {
-  for (const table of PLACE)
+export async function keepPlace(pool: Pick<pg.Pool, 'query'>, declared: DeclaredState): Promise<void> {
+  for (const table of declared.placeTables)
     await pool.query(`insert into ${table} select * from ${RESTORED}.${table} on conflict do nothing`)
 }
 
 /** Replaces the tables in use by the restored ones. `client` must be in a transaction. */
-export async function switchTables(client: pg.ClientBase): Promise<void> {
+export async function switchTables(client: pg.ClientBase, declared: DeclaredState): Promise<void> {
+  // These tables belong to this installation, not to the state that is restored.
+  const kept = ['audit', 'audit_head', ...declared.placeTables]
   const { rows } = await client.query<{ name: string; schema: string }>(
     `select relname::text as name, quote_ident(current_schema()) as schema from pg_class
      where relkind = 'r' and relnamespace = $1::regnamespace order by relname`,
     [RESTORED],
   )
-  for (const { name, schema } of rows.filter((row) => !KEPT.includes(row.name))) {
+  for (const { name, schema } of rows.filter((row) => !kept.includes(row.name))) {
     const table = pg.escapeIdentifier(name)
     await client.query(`drop table if exists ${schema}.${table} cascade`)
     await client.query(`alter table ${RESTORED}.${table} set schema ${schema}`)

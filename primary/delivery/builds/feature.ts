@@ -10,6 +10,8 @@ import type { BuildReaderParts } from './reader.js'
 import { BuildReader } from './reader.js'
 import { usingBuilds } from './using-builds.js'
 
+const BUILDS = { is: 'lost', as: 'build records' } as const
+
 export const buildsFeature = feature({
   open: (parts: ProcessParts & BuildReaderParts & { storage: PrimaryStorage }) => {
     const builds = openBuilds(parts.storage, parts.log, parts.life)
@@ -18,4 +20,12 @@ export const buildsFeature = feature({
     return { builds, publishLedger: builds.ledger, findUsingBuilds }
   },
   endpoints: [buildEndpoints],
+  state: {
+    tables: {
+      // The column `owner_since` tells the owner from a later user of the same name.
+      build: { ...BUILDS, user: 'kept' },
+      build_input: { ...BUILDS, repository: { adopted: [] } },
+      build_output: { ...BUILDS, repository: { adopted: [] } },
+    },
+  },
 })

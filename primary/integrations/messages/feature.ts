@@ -6,6 +6,8 @@ import type { OpenMessagesParts } from './open.js'
 import { openMessages } from './open.js'
 import { subscriptionEndpoints } from './subscriptions.endpoints.js'
 
+const UNSENT = { is: 'lost', as: 'events and messages that were not sent yet, and which warnings were' } as const
+
 export const messagesFeature = feature({
   open: async (parts: ProcessParts & OpenMessagesParts) => ({
     subscriptions: await openMessages(parts.settings, parts),
@@ -23,4 +25,12 @@ export const messagesFeature = feature({
       return [warning(`Notifications fail: ${failing.problem}`, remedy, '/admin/notifications?show=failing')]
     },
   }),
+  state: {
+    tables: {
+      subscription: { is: 'carried', parcel: 'subscription', by: 'id' },
+      message_cursor: UNSENT,
+      message_event: UNSENT,
+      message_recipient: UNSENT,
+    },
+  },
 })

@@ -1,6 +1,7 @@
 /** Plugins: administrators' own code, which runs in a sandbox. */
 
 import { warning } from '../../../protocol/doctor/examine.js'
+import { AT_THE_END, hashOf } from '../../database/feature-state.js'
 import { feature } from '../../feature.js'
 import type { OpenPluginsParts } from './open.js'
 import { openPlugins } from './open.js'
@@ -21,4 +22,16 @@ export const pluginsFeature = feature({
           warning(`Plugin ${name} fails`, 'Read its log; repair or disable it', `/admin/plugins/${name}`),
         ),
   }),
+  state: {
+    tables: {
+      plugin: { is: 'carried', parcel: 'plugin', by: 'name', reset: AT_THE_END },
+      plugin_value: {
+        is: 'carried',
+        parcel: 'plugin-value',
+        by: hashOf(`plugin || '/' || key`),
+        where: 'plugin in (select name from plugin)',
+      },
+      plugin_log: { is: 'lost', as: 'waiting jobs, and the logs of jobs and plugins' },
+    },
+  },
 })

@@ -2,12 +2,15 @@
 
 import type { Diagnosis } from '../../../protocol/doctor/examine.js'
 import { warning } from '../../../protocol/doctor/examine.js'
+import { AT_THE_END } from '../../database/feature-state.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import type { OpenWebhooksParts } from './open.js'
 import { openWebhooks } from './open.js'
 import { webhookEndpoints } from './webhooks.endpoints.js'
 import type { Webhooks } from './webhooks.js'
+
+const UNSENT = { is: 'lost', as: 'events and messages that were not sent yet, and which warnings were' } as const
 
 export const webhooksFeature = feature({
   open: (parts: ProcessParts & OpenWebhooksParts) => ({ webhooks: openWebhooks(parts.settings, parts) }),
@@ -18,6 +21,13 @@ export const webhooksFeature = feature({
       webhooks.failing(),
     ),
   checks: ({ webhooks }) => ({ webhooks: () => checkWebhooks(webhooks) }),
+  state: {
+    tables: {
+      webhook: { is: 'carried', parcel: 'webhook', by: 'name', reset: { ...AT_THE_END, failing_since: null } },
+      webhook_delivery: UNSENT,
+      reported_alarm: UNSENT,
+    },
+  },
 })
 
 async function checkWebhooks(webhooks: Webhooks): Promise<Diagnosis[]> {

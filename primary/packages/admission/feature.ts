@@ -8,6 +8,7 @@ import { feature } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { Admission } from './admission.js'
 import { quarantineEndpoints } from './quarantine.endpoints.js'
+import { quarantinedBlobs } from './review-blobs.js'
 
 interface AdmissionFeatureParts extends ProcessParts {
   storage: PrimaryStorage
@@ -29,4 +30,5 @@ export const admissionFeature = feature({
     }),
   }),
   endpoints: [quarantineEndpoints],
+  state: { blobs: quarantinedBlobs },
 })

@@ -2,15 +2,32 @@
  * The blobs that held versions need for their decision, and that no current record of a file may name: the files that a rejection brings
  * back, and the files of an upstream that wait for their release.
  */
+
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Digest, RecordedFile } from '../../../protocol/records/files.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { BlobKeeper } from '../../database/feature-state.js'
 import { includesFile, storedFiles } from './versions.js'
 
 type Queryable = Pick<pg.Pool, 'query'>
 
 const PAGE = 1000
+
+export const quarantinedBlobs: BlobKeeper = {
+  others: {
+    async *list(database, metadata) {
+      const scopes = metadata.repositories().map(({ scope }) => scope)
+      for await (const { stored, scope } of blobsOfReviews(database, scopes))
+        yield { stored, scope, name: stored.path, package: '' }
+    },
+    keeper: async (database, _, { scopes, removedSince }) => {
+      const kept = await keptForReviews(database, scopes, removedSince)
+      return (digest) => kept.has(digest)
+    },
+    forBackup: (database) => keptForReviews(database),
+  },
+}
 
 /** The files that only the review of a version names. */
 export function filesOfReview({ files, review }: VersionRecord): RecordedFile[] {
@@ -22,7 +39,7 @@ export function filesOfReview({ files, review }: VersionRecord): RecordedFile[] 
  * `scopes`: of the repositories that count. Default: all that ever existed. `removedSince`: versions count, too, that were removed after
  * this time (ISO 8601). No index finds those, so it reads every version.
  */
-export async function* blobsOfReviews(
+async function* blobsOfReviews(
   database: Queryable,
   scopes?: readonly string[],
   removedSince?: string,
@@ -46,7 +63,7 @@ export async function* blobsOfReviews(
 }
 
 /** The sizes of these blobs, by digest. */
-export async function keptForReviews(
+async function keptForReviews(
   database: Queryable,
   scopes?: readonly string[],
   removedSince?: string,

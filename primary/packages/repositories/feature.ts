@@ -18,8 +18,8 @@ interface RepositoriesFeatureParts extends ProcessParts, OpenRepositoriesParts {
 }
 
 function open(parts: RepositoriesFeatureParts) {
-  const { settings, storage, jobs, baselines } = parts
-  const maintenance = maintainStore(settings, { storage, jobs, keeps: (digest) => baselines.has(digest) })
+  const { settings, storage, declared, jobs, baselines } = parts
+  const maintenance = maintainStore(settings, { storage, declared, jobs, keeps: (digest) => baselines.has(digest) })
   const opened = openRepositories(settings, parts)
   const { registry } = opened
   return {
@@ -30,6 +30,8 @@ function open(parts: RepositoriesFeatureParts) {
     handleFor: registry.handleFor.bind(registry),
   }
 }
+
+const STATISTICS = { is: 'lost', as: 'counts of downloads, who downloaded, and other statistics' } as const
 
 export const repositoriesFeature = feature({
   open,
@@ -44,4 +46,12 @@ export const repositoriesFeature = feature({
     observeDownloads(metrics, traffic.own)
   },
   checks: ({ storage, jobs }) => ({ consistency: () => checkConsistency(storage, jobs) }),
+  state: {
+    tables: {
+      // A repository that is restored signs with the key that it had.
+      signing_key: { is: 'carried', parcel: 'signing-key', by: 'scope', repository: 'kept' },
+      download: { ...STATISTICS, repository: { adopted: ['path', 'day'] } },
+      downloader: { ...STATISTICS, user: 'kept', repository: { adopted: ['path', 'day', 'user_name', 'address'] } },
+    },
+  },
 })

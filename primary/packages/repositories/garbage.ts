@@ -2,21 +2,22 @@
  * Deletes blobs that no record has referred to for the grace period: uploads that were refused, files that were replaced, files whose time
  * for being restored is over, and those of deleted repositories. Nobody restores old generations of an index set (protocol/format/index-set.ts).
  *
- * The files of a snapshot stay for as long as it exists, and those that a held version would replace stay until the decision, or
- * until that version can no longer be restored. Uploads go on meanwhile. Whoever refers to a blob has either just written it, which makes it
- * new, or has seen a record that keeps it for at least another grace period. The grace period is longer than anything takes from there to
- * its commit.
+ * Blobs that a feature declares as kept stay, too. Uploads go on meanwhile. Whoever refers to a blob has either just written it, which makes
+ * it new, or has seen a record that keeps it for at least another grace period. The grace period is longer than anything takes from there
+ * to its commit.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { Digest } from '../../../protocol/records/files.js'
-import { keptForReviews } from '../admission/review-blobs.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 
 export interface GarbageOptions {
   pool: Pick<pg.Pool, 'query'>
+  declared: DeclaredState
   blobs: Pick<ContentStore, 'list' | 'delete' | 'expireUploads'>
   metadata: Pick<Metadata, 'repositories' | 'snapshots'>
   graceMs: number
@@ -62,8 +63,8 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
     expiredUploads: await blobs.expireUploads(before),
   }
   const scopes = await scopesWithFiles(options)
-  const isInSnapshot = await options.metadata.snapshots.keeper()
-  const reviewed = await keptForReviews(options.pool, scopes, new Date(nowMs() - options.restoreMs).toISOString())
+  const removedSince = new Date(nowMs() - options.restoreMs).toISOString()
+  const isKept = await options.declared.keeper(options.pool, options.metadata, { scopes, removedSince })
   let batch: Candidate[] = []
   const examine = async () => {
     signal?.throwIfAborted()
@@ -87,8 +88,7 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
   for await (const { digest, size, writtenAtMs } of blobs.list()) {
     collected.examined++
     collected.storedBytes += size
-    if (writtenAtMs < before && !keeps(digest) && !isInSnapshot(digest) && !reviewed.has(digest))
-      batch.push({ digest, size })
+    if (writtenAtMs < before && !keeps(digest) && !isKept(digest)) batch.push({ digest, size })
     if (batch.length === BATCH) await examine()
   }
   await examine()

@@ -18,6 +18,7 @@ import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { Registry } from '../../../protocol/serving/registry.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
@@ -51,6 +52,7 @@ export interface OpenRepositories {
 }
 
 export interface OpenRepositoriesParts {
+  declared: DeclaredState
   storage: PrimaryStorage
   access: {
     gate: Gate
@@ -90,7 +92,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     addressing: (format) => formats.find(({ name }) => name === format),
     remoteFormats: formats.filter(({ upstream }) => upstream !== undefined).map(({ name }) => name),
     credentials: upstreams.credentials,
-    documents: upstreams.documents,
+    forget: (scope) => parts.declared.forgetRepository(pool, scope),
     turn: accounts.directory.turn,
   })
 

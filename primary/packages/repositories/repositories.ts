@@ -17,7 +17,6 @@ import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { refuseSnapshot, type SnapshotRecord, sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import { checkSnapshotChange, following, withFollowers } from '../snapshots/followers.js'
 import type { UpstreamCredential, UpstreamCredentials } from '../upstream/credentials.js'
-import type { Documents } from '../upstream/documents.js'
 import {
   checkDraft,
   checkFields,
@@ -46,8 +45,8 @@ export interface RepositoriesOptions extends OfferedRepositories {
   now?: () => Date
   /** Where credentials for upstreams are kept. */
   credentials?: Pick<UpstreamCredentials, 'set'>
-  /** Remembered validators and URLs of upstream documents. */
-  documents?: Pick<Documents, 'forget'>
+  /** Deletes the rows that features keep for a repository only while it exists. */
+  forget?: (scope: string) => Promise<void>
   /** Serializes changes. Shared with the code that changes projects. */
   turn?: SerialQueue
 }
@@ -238,7 +237,7 @@ export class Repositories {
    */
   remove(key: string, by: string): Promise<void> {
     return this.#turn.run(async () => {
-      const { metadata, credentials, documents } = this.#options
+      const { metadata, credentials, forget } = this.#options
       const gone = [this.#existing(key), ...metadata.repositories().filter(({ snapshot }) => snapshot?.partOf === key)]
       const staying = metadata.repositories().filter((record) => !gone.includes(record))
       for (const record of gone) {
@@ -259,8 +258,9 @@ export class Repositories {
       // Snapshots go on using what is known about the upstream of their source.
       for (const scope of new Set(gone.flatMap((record) => [record.scope, sourceScope(record)]))) {
         if (staying.some((record) => sourceScope(record) === scope)) continue
+        await forget?.(scope)
+        // The credential is also cached in memory.
         await credentials?.set(scope, undefined)
-        await documents?.forget(scope)
       }
     })
   }

@@ -9,12 +9,12 @@ import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import { type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { type CollectedGarbage, collectGarbage } from './garbage.js'
-import { firstBlobs, keptBlobs } from './kept-blobs.js'
 import { recordedDigests } from './recorded-digests.js'
 
 const HOUR_S = 3600
@@ -28,6 +28,7 @@ export interface StoreMaintenanceParts {
   storage: Pick<PrimaryStorage, 'pool' | 'blobs' | 'ledger' | 'state'>
   /** Whether a blob is wanted although no record refers to it. */
   keeps: (digest: Digest) => boolean
+  declared: DeclaredState
   jobs: Jobs
 }
 
@@ -55,7 +56,7 @@ export function restorableMs(restoreDays: number): number {
 
 function garbageJob(
   { restoreDays, garbageRate }: PrimarySettings,
-  { storage: { pool, blobs, ledger, state }, keeps }: StoreMaintenanceParts,
+  { storage: { pool, blobs, ledger, state }, declared, keeps }: StoreMaintenanceParts,
 ): JobKind {
   return jobKind({
     name: 'garbage',
@@ -76,6 +77,7 @@ function garbageJob(
       })
       const collected = await collectGarbage({
         pool,
+        declared,
         blobs,
         metadata: state,
         keeps,
@@ -102,7 +104,7 @@ interface CheckedFiles extends ScrubResult {
 
 function scrubJob(
   { scrubRate }: PrimarySettings,
-  { storage: { pool, blobs, state } }: StoreMaintenanceParts,
+  { storage: { pool, blobs, state }, declared }: StoreMaintenanceParts,
   count: (bytes: number) => void,
 ): JobKind {
   return jobKind({
@@ -128,8 +130,8 @@ function scrubJob(
       }
       const onDone = (digest: Digest) => job.progress({ done: done.bytes, unit: 'bytes' }, { after: digest, ...done })
       const others = async function* () {
-        yield* firstBlobs(state)
-        yield* keptBlobs(pool, state, { onUnreadable: (key) => job.log(`${key}: the snapshot cannot be read`) })
+        yield* declared.firstBlobs(state)
+        yield* declared.otherBlobs(pool, state, { onUnreadable: (name) => job.log(`${name} cannot be read`) })
       }
       await scrub({
         store: { list: () => recordedDigests(pool, after, onDone), check },

@@ -2,21 +2,22 @@
  * Retention of what remote repositories hold of their upstreams. A file that nobody has used for long expires: its bytes are deleted when
  * the time for restoring is over, unless somebody uses it before. Its record stays, so that the same bytes can be fetched again.
  */
+
 import type pg from 'pg'
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
-
 import type { Digest } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
 import { Retention } from '../../../protocol/retention.js'
-import { keptForReviews } from '../admission/review-blobs.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { isMutable } from '../upstream/mutable.js'
 import type { Uses } from './uses.js'
 
 export interface CachedFilesParts {
+  declared: DeclaredState
   pool: Pick<pg.Pool, 'query'>
   metadata: Pick<Metadata, 'files' | 'snapshots'>
   blobs: Pick<ContentStore, 'delete'>
@@ -114,18 +115,18 @@ export class CachedFiles {
     return { expired: rowCount ?? 0, freedBytes }
   }
 
-  /** Returns the number of bytes that were deleted. Bytes that another file, a listing, a review or a snapshot needs stay. */
+  /** Returns the number of bytes that were deleted. Bytes that another file, a listing or a feature needs stay. */
   async #delete(scope: string, files: readonly FileRecord[]): Promise<number> {
     if (files.length === 0) return 0
-    const { pool, blobs, metadata, nowMs, restoreMs } = this.#parts
-    const isKept = await metadata.snapshots.keeper()
+    const { pool, declared, blobs, metadata, nowMs, restoreMs } = this.#parts
     const { rows } = await pool.query<{ digest: Digest }>(
       `select digest from record where kind = 'file' and until is null and digest = any($1)
          and not exists (select from expired_file e where e.scope = record.scope and e.path = record.name and e.at <= $2)
        union select listing_digest from record where kind = 'listing' and until is null and listing_digest = any($1)`,
       [files.map(({ digest }) => digest), new Date(nowMs() - restoreMs).toISOString()],
     )
-    const needed = new Set([...rows.map(({ digest }) => digest), ...(await keptForReviews(pool)).keys()])
+    const needed = new Set(rows.map(({ digest }) => digest))
+    const isKept = await declared.keeper(pool, metadata)
     let freed = 0
     for (const { digest, size } of files)
       if (!needed.has(digest) && !isKept(digest) && (await blobs.delete(digest, nowMs() - restoreMs))) freed += size

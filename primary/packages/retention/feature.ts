@@ -6,7 +6,15 @@ import type { OpenRetentionsParts } from './open.js'
 import { openRetentions } from './open.js'
 import { retentionEndpoints } from './retention.endpoints.js'
 
+const REMOVALS = { is: 'lost', as: 'the list of what retention removed' } as const
+
 export const retentionFeature = feature({
   open: (parts: ProcessParts & OpenRetentionsParts) => ({ retentions: openRetentions(parts.settings, parts) }),
   endpoints: [retentionEndpoints],
+  state: {
+    tables: {
+      retention_removal: { ...REMOVALS, repository: { adopted: [] } },
+      expired_file: { ...REMOVALS, repository: 'kept' },
+    },
+  },
 })

@@ -2,6 +2,7 @@
 
 import { formats } from '../../../formats/index.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { OpenRepositories } from '../repositories/open.js'
@@ -11,6 +12,7 @@ import { type CountingNode, Uses } from './uses.js'
 import type { VictimsParts } from './victims.js'
 
 export interface OpenRetentionsParts extends Pick<OpenRepositories, 'openSingle' | 'downloads' | 'registry'> {
+  declared: DeclaredState
   storage: Pick<PrimaryStorage, 'pool' | 'state' | 'blobs'>
   nodes: { list(): Promise<CountingNode[]> }
   jobs: Jobs
@@ -19,7 +21,16 @@ export interface OpenRetentionsParts extends Pick<OpenRepositories, 'openSingle'
 
 export function openRetentions(
   { restoreDays }: Pick<PrimarySettings, 'restoreDays'>,
-  { storage: { pool, state, blobs }, openSingle, downloads, registry, nodes, jobs, releases }: OpenRetentionsParts,
+  {
+    storage: { pool, state, blobs },
+    declared,
+    openSingle,
+    downloads,
+    registry,
+    nodes,
+    jobs,
+    releases,
+  }: OpenRetentionsParts,
 ): Retentions {
   const nowMs = Date.now
   const uses = new Uses({
@@ -33,6 +44,7 @@ export function openRetentions(
   const restoreMs = restorableMs(restoreDays)
   const retentions = new Retentions({
     pool,
+    declared,
     metadata: state,
     blobs,
     formats,

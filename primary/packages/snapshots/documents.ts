@@ -28,10 +28,6 @@ export class SharedDocuments implements Documents {
         if (!(await this.#stored.get(one.scope, name))) await this.#stored.put(one.scope, name, before)
     await this.#stored.put(scope, name, document)
   }
-
-  forget(scope: string): Promise<void> {
-    return this.#stored.forget(scope)
-  }
 }
 
 function losesUrls(before: UpstreamDocument, after: UpstreamDocument): boolean {

@@ -6,6 +6,7 @@ import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { OpenRepositories } from '../repositories/open.js'
+import { snapshotBlobs } from './kept-blobs.js'
 import { snapshotEndpoints } from './snapshots.endpoints.js'
 import type { TakeSnapshot } from './take.js'
 
@@ -21,4 +22,8 @@ function open({ storage, repositories, registry, indexer, knownAdvisories: advis
   return { takeSnapshot }
 }
 
-export const snapshotsFeature = feature({ open, endpoints: [snapshotEndpoints] })
+export const snapshotsFeature = feature({
+  open,
+  endpoints: [snapshotEndpoints],
+  state: { blobs: snapshotBlobs },
+})

@@ -18,8 +18,6 @@ export interface UpstreamDocument {
 export interface Documents {
   get(scope: string, name: string): Promise<UpstreamDocument | undefined>
   put(scope: string, name: string, document: UpstreamDocument): Promise<void>
-  /** Removes everything about a repository that was removed. */
-  forget(scope: string): Promise<void>
 }
 
 /** undefined as well for a document of an upstream that the repository had before. */
@@ -59,9 +57,5 @@ export class PostgresDocuments implements Documents {
              on conflict (scope, name) do update set upstream = $3, etag = $4, modified = $5, urls = $6`,
       values: [scope, name, upstream, etag ?? null, modified ?? null, JSON.stringify(urls)],
     })
-  }
-
-  async forget(scope: string): Promise<void> {
-    await this.#pool.query('delete from upstream_document where scope = $1', [scope])
   }
 }

@@ -28,4 +28,10 @@ export const upstreamsFeature = feature({
     proxies: () => checkOutgoingProxy(settings),
     upstreams: () => upstreamOptions(settings).then(() => [], failedWith('Correct the setting')),
   }),
+  state: {
+    tables: {
+      upstream_credential: { is: 'carried', parcel: 'upstream', by: 'scope', repository: 'deleted' },
+      upstream_document: { is: 'lost', as: 'the addresses of files at upstreams', repository: 'deleted' },
+    },
+  },
 })

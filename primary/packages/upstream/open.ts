@@ -10,6 +10,7 @@ import { ListingCache } from '../../../protocol/kinds/listings.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { Admission } from '../admission/admission.js'
 import { SharedDocuments } from '../snapshots/documents.js'
@@ -35,6 +36,7 @@ export interface PrimaryUpstreams {
 }
 
 export interface PrimaryUpstreamsParts {
+  declared: DeclaredState
   storage: PrimaryStorage
   admission: Admission
   outside: UpstreamClientOptions
@@ -45,7 +47,7 @@ export interface PrimaryUpstreamsParts {
 
 export async function openUpstreams(
   { data, remoteCacheBytes, maxUploadBytes }: PrimarySettings,
-  { storage, admission, outside, now, log, life }: PrimaryUpstreamsParts,
+  { storage, declared, admission, outside, now, log, life }: PrimaryUpstreamsParts,
 ): Promise<PrimaryUpstreams> {
   const { pool, state, blobs: store, sealingKey } = storage
   const client = new UpstreamClient(outside)
@@ -56,6 +58,7 @@ export async function openUpstreams(
   const blobs = new RemoteBlobs({
     store,
     pool,
+    declared,
     metadata: state,
     formats,
     limit: remoteCacheBytes,

@@ -4,6 +4,7 @@
  * the recorded bytes. Blobs that hosted repositories, snapshots or listings refer to are never evicted, nor files that may change at the
  * upstream.
  */
+
 import type pg from 'pg'
 import type { Blobs, Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -14,10 +15,11 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { Change } from '../../../protocol/records/changes.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { keptForReviews } from '../admission/review-blobs.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { isMutable } from './mutable.js'
 
 export interface RemoteBlobsParts {
+  declared: DeclaredState
   store: ContentStore
   pool: Pick<pg.Pool, 'query'>
   metadata: Metadata
@@ -208,7 +210,7 @@ export class RemoteBlobs implements Blobs {
   }
 
   async #evictable(digests: Digest[]): Promise<Set<Digest>> {
-    const { pool, metadata, formats } = this.#parts
+    const { pool, declared, metadata, formats } = this.#parts
     const { rows } = await pool.query<{ digest: Digest; scope: string; name: string }>({
       name: 'evictable',
       text: `select digest, scope, name from record where kind = 'file' and until is null and digest = any($1)
@@ -220,8 +222,8 @@ export class RemoteBlobs implements Blobs {
       const format = formats.find((one) => one.name === record?.format)
       return record?.type !== 'remote' || record.snapshot || !format || isMutable(record, format, name)
     })
-    const stay = new Set([...staying.map(({ digest }) => digest), ...(await keptForReviews(pool)).keys()])
-    const isKept = await metadata.snapshots.keeper()
+    const stay = new Set(staying.map(({ digest }) => digest))
+    const isKept = await declared.keeper(pool, metadata)
     return new Set(digests.filter((digest) => !stay.has(digest) && !isKept(digest)))
   }
 }

@@ -20,6 +20,7 @@ import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { TokenRecord, UserRecord } from '../../../protocol/records/people.js'
 import type { SecondFactorDemand, TokenLifetime } from '../../../protocol/settings.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import { BreachedPasswords } from './breached.js'
 import { ConsoleLogin } from './console-login.js'
 import { ConsoleSessions } from './console-sessions.js'
@@ -40,6 +41,7 @@ import { FOR_EVER, type Rotation, type TokenDraft, Tokens } from './tokens.js'
 import { Users } from './users.js'
 
 export interface PrimaryAccountsOptions {
+  declared: DeclaredState
   pool: pg.Pool
   ledger: Ledger
   metadata: Metadata
@@ -120,7 +122,7 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
     const { passkeys } = this
     const breached = options.breached ?? new BreachedPasswords()
     const parts = { pool, directory, sessions: this.sessions }
-    this.users = new Users({ ...parts, hashes, breached, factor, passkeys, nowMs })
+    this.users = new Users({ ...parts, hashes, breached, factor, declared: options.declared, nowMs })
     this.passwordLinks = new PasswordLinks(directory, this.users, options.key, nowMs)
     this.groups = new Groups(this.directory, nowMs)
     this.roles = new Roles(this.directory, nowMs)

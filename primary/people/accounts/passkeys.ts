@@ -191,11 +191,6 @@ export class Passkeys {
     })
   }
 
-  /** Called when the user is removed. */
-  async removeAll(user: string): Promise<void> {
-    await this.#parts.pool.query('delete from passkey where user_name = $1', [user])
-  }
-
   /** Whether the password is kept here. A user who logs in elsewhere may be blocked there, so a passkey here must not let them in. */
   async hasPassword(user: string): Promise<boolean> {
     const { rows } = await this.#parts.pool.query('select 1 from password where user_name = $1', [user])

@@ -2,13 +2,14 @@
  * Users. Their records are replicated; their passwords stay in Postgres. Removing a user also removes their tokens, grants and
  * sessions in one commit. The last administrator cannot be removed.
  */
+
 import type pg from 'pg'
 import { isService } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
+import type { DeclaredState } from '../../database/declared-state.js'
 import type { BreachedPasswords } from './breached.js'
 import type { Directory } from './directory.js'
-import type { Passkeys } from './passkeys.js'
 import { checkNewPassword, IMPORTED_HASH, isPlausible, type PasswordHashes } from './password.js'
 import { dropUsers } from './removal-steps.js'
 import type { SecondFactor } from './second-factor.js'
@@ -40,7 +41,7 @@ export interface UsersParts {
   hashes: PasswordHashes
   breached: BreachedPasswords
   factor: SecondFactor
-  passkeys: Pick<Passkeys, 'removeAll'>
+  declared: DeclaredState
   nowMs: () => number
 }
 
@@ -59,17 +60,17 @@ export class Users {
   readonly #hashes: PasswordHashes
   readonly #breached: BreachedPasswords
   readonly #factor: SecondFactor
-  readonly #passkeys: Pick<Passkeys, 'removeAll'>
+  readonly #declared: DeclaredState
   readonly #nowMs: () => number
 
-  constructor({ pool, directory, sessions, hashes, breached, factor, passkeys, nowMs }: UsersParts) {
+  constructor({ pool, directory, sessions, hashes, breached, factor, declared, nowMs }: UsersParts) {
     this.#pool = pool
     this.#directory = directory
     this.#sessions = sessions
     this.#hashes = hashes
     this.#breached = breached
     this.#factor = factor
-    this.#passkeys = passkeys
+    this.#declared = declared
     this.#nowMs = nowMs
   }
 
@@ -129,10 +130,7 @@ export class Users {
       this.#keepAnAdministrator(name)
       await this.#sessions.closeAll(name)
       await this.#directory.commit(dropUsers(this.#directory, [name]), by)
-      await this.#pool.query('delete from password where user_name = $1', [name])
-      await this.#pool.query('delete from identity where user_name = $1', [name])
-      await this.#passkeys.removeAll(name)
-      await this.#factor.remove(name)
+      await this.#declared.forgetUser(this.#pool, name)
     })
   }
 
@@ -204,11 +202,9 @@ export class Users {
     }
     if (project !== undefined && !this.#directory.project(project))
       throw new RegistryError('missing', `There is no project ${project}`)
-    // Removes passwords, passkeys and external identities that an earlier user of the same name left behind.
-    await this.#passkeys.removeAll(name)
-    await this.#pool.query('delete from identity where user_name = $1', [name])
-    if (hash === undefined) await this.#pool.query('delete from password where user_name = $1', [name])
-    else await this.#store(name, hash)
+    // An earlier user of the same name may have left a password, a second factor or an external identity behind.
+    await this.#declared.forgetUser(this.#pool, name)
+    if (hash !== undefined) await this.#store(name, hash)
     await this.#directory.commit([{ kind: 'access', subject: 'user', id: name, record }], by)
     return record
   }

@@ -3,4 +3,11 @@
 import { feature } from '../../feature.js'
 import { trustEndpoints } from './trust.endpoints.js'
 
-export const ciFeature = feature({ endpoints: [trustEndpoints] })
+export const ciFeature = feature({
+  endpoints: [trustEndpoints],
+  state: {
+    tables: {
+      trust_rule: { is: 'carried', parcel: 'trust', by: 'key' },
+    },
+  },
+})

@@ -24,4 +24,19 @@ function open({ storage, access, log, nowMs }: ProcessParts & { storage: Primary
   return { scim }
 }
 
-export const scimFeature = feature({ open })
+export const scimFeature = feature({
+  open,
+  state: {
+    tables: {
+      scim_group: { is: 'carried', parcel: 'scim-group', by: 'id' },
+      scim_user: { is: 'carried', parcel: 'scim-user', by: 'id' },
+      scim_member: {
+        is: 'carried',
+        parcel: 'scim-user',
+        by: 'user_id',
+        where: 'group_id in (select id from scim_group)',
+      },
+      scim_promise: { is: 'rebuilt' },
+    },
+  },
+})

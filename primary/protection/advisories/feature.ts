@@ -1,6 +1,8 @@
 /** Advisories. Repositories are opened with their lists, while everything else needs repositories, so the list of features has two entries. */
 
 import { failure } from '../../../protocol/doctor/examine.js'
+import { FLEET } from '../../../protocol/records/changes.js'
+import type { KeepingMetadata, KeptBlob } from '../../database/feature-state.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'
@@ -29,4 +31,20 @@ export const advisoriesFeature = feature({
     advisories: () => (advisories.problem === undefined ? [] : [failure(advisories.problem, UNREADABLE)]),
   }),
   impairment: ({ advisories }) => advisories.problem,
+  state: {
+    tables: {
+      advisory_check: { is: 'rebuilt' },
+      advisory_subject: { is: 'rebuilt', repository: 'kept' },
+      // Only earlier versions of Cairn use this table.
+      advisory_progress: { is: 'rebuilt' },
+    },
+    blobs: { first: advisoryLists },
+  },
 })
+
+/** Each list is a listing of the fleet, which keeps it from garbage collection. */
+function advisoryLists(metadata: KeepingMetadata): KeptBlob[] {
+  return metadata
+    .accessAll('advisorySource')
+    .flatMap(({ id, list }) => (list ? { stored: list.blob, scope: FLEET, name: `advisories/${id}` } : []))
+}

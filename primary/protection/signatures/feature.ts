@@ -12,9 +12,17 @@ interface SignaturesFeatureParts extends Omit<OpenSignaturesParts, 'origin'> {
   upstreams: PrimaryUpstreams
 }
 
+const VERDICTS = { is: 'lost', as: 'verdicts on signatures' } as const
+
 export const signaturesFeature = feature({
   open: ({ admission, jobs, pool, metadata, blobs, upstreams, now }: SignaturesFeatureParts) => ({
     signatures: openSignatures({ admission, jobs, pool, metadata, blobs, origin: upstreams.origin, now }),
   }),
   endpoints: [signaturePolicyEndpoints, signatureVerdictEndpoints, trustRootEndpoints],
+  state: {
+    tables: {
+      signature_result: { ...VERDICTS, repository: { adopted: ['package', 'version'] } },
+      upstream_signature: { ...VERDICTS, repository: 'kept' },
+    },
+  },
 })

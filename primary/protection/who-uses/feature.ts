@@ -6,7 +6,22 @@ import type { WhoUsesParts } from './open.js'
 import { openWhoUses } from './open.js'
 import { whoUsesEndpoints } from './who-uses.endpoints.js'
 
+const LOCK_FILES = { is: 'lost', as: 'saved lock files' } as const
+
 export const whoUsesFeature = feature({
   open: (parts: ProcessParts & WhoUsesParts) => ({ whoUses: openWhoUses(parts.settings, parts) }),
   endpoints: [whoUsesEndpoints],
+  state: {
+    tables: {
+      ingredient: { is: 'derived' },
+      unread_image: { is: 'derived' },
+      layer_contents: { is: 'derived' },
+      // The lock files of a removed user stay with their projects.
+      lock_file: { ...LOCK_FILES, user: 'kept', repository: { adopted: ['owner', 'name'] } },
+      lock_entry: LOCK_FILES,
+      warned_user: { is: 'lost', as: 'events and messages that were not sent yet, and which warnings were' },
+      // Only earlier versions of Cairn use this table.
+      ingredient_position: { is: 'derived' },
+    },
+  },
 })

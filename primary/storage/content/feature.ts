@@ -23,4 +23,15 @@ export const contentFeature = feature({
     const problem = await contentProblem()
     return problem && `${problem}. Publishing fails until it works again; files in the cache are served`
   },
+  state: {
+    tables: {
+      content_place: {
+        is: 'lost',
+        as: 'the settings of the primary, and the place that its files were moved to',
+        isPlace: true,
+      },
+      bucket_blob: { is: 'rebuilt', isPlace: true },
+      bucket_upload: { is: 'rebuilt', isPlace: true },
+    },
+  },
 })

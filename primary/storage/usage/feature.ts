@@ -17,6 +17,8 @@ interface UsageParts extends ProcessParts {
   openSingle: ConstructorParameters<typeof UsageReports>[0]['open']
 }
 
+const STATISTICS = { is: 'lost', as: 'counts of downloads, who downloaded, and other statistics' } as const
+
 export const usageFeature = feature({
   open: ({ settings, storage: { pool, state, ledger, usage }, openSingle, nowMs }: UsageParts) => ({
     reports: new UsageReports({ pool, metadata: state, stored: usage, formats, open: openSingle, nowMs }),
@@ -35,4 +37,15 @@ export const usageFeature = feature({
         return Number(rows[0]?.bytes ?? 0)
       },
     ),
+  state: {
+    tables: {
+      blob_use: { is: 'derived' },
+      package_use: { is: 'derived' },
+      repository_use: { is: 'derived' },
+      repository_use_day: { ...STATISTICS, repository: 'kept' },
+      traffic: STATISTICS,
+      // Only earlier versions of Cairn use this table.
+      usage_position: { is: 'derived' },
+    },
+  },
 })

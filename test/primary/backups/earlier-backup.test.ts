@@ -2,6 +2,7 @@
  * Backups that earlier programs made of registries with two small files: an encrypted one (commit b8b5000), and a single unencrypted copy
  * (commit bd085ff8). Their keys are no secrets: the seed of the recovery key is the hash of a sentence.
  */
+
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -15,6 +16,7 @@ import { addBackup } from '../../../primary/backups/create.js'
 import { restoreFromVault } from '../../../primary/backups/restore.js'
 import { Vault } from '../../../primary/backups/vault.js'
 import { verifyBackup } from '../../../primary/backups/verify.js'
+import { DECLARED } from '../../../primary/features.js'
 import { logger } from '../../../protocol/observe/log.js'
 import { parseRecoveryKey, publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
@@ -40,6 +42,7 @@ async function restored(name: string, recovery: RecoveryKey | undefined, changes
   const data = join(dir, `${name}-data`)
   const settings = { data, databaseUrl: database.url, storage, reverifySeconds: 3600 } as unknown as PrimarySettings
   const report = await restoreFromVault(settings, {
+    declared: DECLARED,
     vault,
     backup,
     target: undefined,
@@ -95,6 +98,7 @@ it('an unencrypted copy of an earlier release is verified, restored, and replace
   const vault = await Vault.open(join(dir, 'copy'), [])
   const own = (await ownKey(vault)) ?? assert.fail()
   const { added, absent } = await addBackup(vault, {
+    declared: DECLARED,
     settings,
     database: database.url,
     version: '1',

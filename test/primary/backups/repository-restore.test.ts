@@ -14,6 +14,7 @@ import { verifyBackup } from '../../../primary/backups/verify.js'
 import { loadKeys } from '../../../primary/database/log/keys.js'
 import { PostgresLedger } from '../../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../../primary/database/postgres/rows.js'
+import { DECLARED } from '../../../primary/features.js'
 import { Repositories } from '../../../primary/packages/repositories/repositories.js'
 import { Gate } from '../../../protocol/access/gate.js'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
@@ -51,6 +52,7 @@ describe('a repository in a backup', () => {
   }
   const backUp = async () =>
     addBackup(await Vault.open(join(dir, 'place'), []), {
+      declared: DECLARED,
       settings: { data: dir },
       database: database.url,
       version: '1',
@@ -64,6 +66,7 @@ describe('a repository in a backup', () => {
     refused.length = 0
     return await restoreRepository(
       {
+        declared: DECLARED,
         pool: database.pool,
         rows: new PostgresRows(database.pool),
         metadata: state,

@@ -1,7 +1,9 @@
 /** What a primary says about its backups when it is started again without CAIRN_BACKUP. */
+
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { BackupWatch, defineVaultJobs } from '../../../primary/backups/jobs.js'
+import { DECLARED } from '../../../primary/features.js'
 import { Jobs } from '../../../primary/jobs/jobs.js'
 import type { PrimaryStorage } from '../../../primary/storage/open.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
@@ -23,7 +25,7 @@ function start(backups: PrimarySettings['backups']) {
   const jobs = new Jobs({ pool: database.pool, log: SILENT, nowMs })
   const watch = new BackupWatch(settings, nowMs)
   const storage = { pool: database.pool } as PrimaryStorage
-  defineVaultJobs(settings, watch, { storage, jobs, version: '1', nowMs })
+  defineVaultJobs(settings, watch, { declared: DECLARED, storage, jobs, version: '1', nowMs })
   return { jobs, watch }
 }
 

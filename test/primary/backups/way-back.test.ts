@@ -1,4 +1,5 @@
 /** Restores to a moment, and the way back from them, by the commands of the program on a stopped primary. */
+
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -8,6 +9,7 @@ import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../../deploy/root.js'
 import { pruneVault } from '../../../primary/backups/prune.js'
 import { manifestPath, Vault } from '../../../primary/backups/vault.js'
+import { DECLARED } from '../../../primary/features.js'
 import { openStorage, type PrimaryStorage } from '../../../primary/storage/open.js'
 import { logger } from '../../../protocol/observe/log.js'
 import { FLEET } from '../../../protocol/records/changes.js'
@@ -36,7 +38,9 @@ describe('a restore in place', () => {
     const [log, now] = [logger('primary', 'silent'), () => new Date().toISOString()]
     const life = new Lifetime(() => undefined)
     try {
-      await life.begin(async () => use(await openStorage(settings, packageRoot(), { log, life, now, role: undefined })))
+      await life.begin(async () =>
+        use(await openStorage(settings, packageRoot(), { declared: DECLARED, log, life, now, role: undefined })),
+      )
     } finally {
       await life.close()
     }

@@ -1,8 +1,10 @@
 /** Plugins in the database, after a rescue and after the loss of the key. */
+
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
 import { fingerprints, readParcel, writeParcels } from '../../../../primary/backups/rescue/parcels.js'
+import { DECLARED } from '../../../../primary/features.js'
 import { DEFAULT_CHOICES, type InstalledPlugin } from '../../../../primary/integrations/plugins/plugin.js'
 import { PluginTable } from '../../../../primary/integrations/plugins/plugin-table.js'
 import { storeOf } from '../../../../primary/integrations/plugins/store.js'
@@ -51,12 +53,12 @@ describe('a plugin in the database', () => {
   })
 
   it('comes back from its parcel for a rescue, which does not change with each event', async () => {
-    const before = await fingerprints(database.pool)
+    const before = await fingerprints(database.pool, DECLARED)
     await table.advance('gate', { epoch: 1, number: 9 })
-    assert.deepEqual(await fingerprints(database.pool), before)
-    const parcel = await readParcel(database.pool, 'plugin/gate')
+    assert.deepEqual(await fingerprints(database.pool, DECLARED), before)
+    const parcel = await readParcel(database.pool, DECLARED, 'plugin/gate')
     await table.remove('gate')
-    await writeParcels(database.pool, new Map([['plugin/gate', parcel]]))
+    await writeParcels(database.pool, DECLARED, new Map([['plugin/gate', parcel]]))
     assert.deepEqual(await table.all(), [PLUGIN])
   })
 })

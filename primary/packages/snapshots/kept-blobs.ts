@@ -1,54 +1,37 @@
-/**
- * The blobs that are needed although no current record of a file names them: the lists of advisories, the files that held versions need,
- * and those that only snapshots keep. Code that goes through the blobs of all records goes through these afterwards.
- */
+/** The blobs that snapshots keep: their rows, and the files that these name, for as long as the snapshot exists. */
+
 import type pg from 'pg'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
-import type { Metadata } from '../../../protocol/ports.js'
-import { FLEET } from '../../../protocol/records/changes.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
-import { blobsOfReviews } from '../admission/review-blobs.js'
-
-export interface KeptBlob {
-  stored: StoredBlob
-  scope: string
-  /** The path of a file, the name of a listing, or what else the blob is. */
-  name: string
-  /** The package of a file; undefined: the blob is no file. */
-  package?: string
-}
-
-export interface KeptBlobsOptions {
-  onUnreadable: (snapshot: string) => void
-  /** Whether a blob of a snapshot is wanted even if another record names it, too. Default: none is. */
-  isWanted?: (digest: Digest) => boolean
-}
-
-type KeepingMetadata = Pick<Metadata, 'snapshots' | 'repositories' | 'accessAll'>
+import type { BlobKeeper, KeepingMetadata, KeptBlob, KeptBlobsOptions } from '../../database/feature-state.js'
 
 const BATCH = 1000
 
-/** The lists of advisories, and the rows of snapshots. Whoever restores blobs begins with these, since `keptBlobs` reads the rows. */
-export function firstBlobs(metadata: KeepingMetadata): KeptBlob[] {
-  const lists = metadata
-    .accessAll('advisorySource')
-    .flatMap(({ id, list }) => (list ? { stored: list.blob, scope: FLEET, name: `advisories/${id}` } : []))
-  const rows = metadata.snapshots
-    .all()
-    .map(({ record: { scope, snapshot } }) => ({ stored: snapshot.rows, scope, name: '(the whole snapshot)' }))
-  return [...lists, ...rows]
+export const snapshotBlobs: BlobKeeper = {
+  first: (metadata) =>
+    metadata.snapshots
+      .all()
+      .map(({ record: { scope, snapshot } }) => ({ stored: snapshot.rows, scope, name: '(the whole snapshot)' })),
+  others: { list: contentsOfSnapshots, keeper: (_, metadata) => metadata.snapshots.keeper(), forBackup: rowsSince },
 }
 
-/** All others than `firstBlobs`. A blob may come several times. */
-export async function* keptBlobs(
+/** A backup needs only the rows, because it also has the files of records that were replaced later. */
+async function rowsSince(database: Pick<pg.Pool, 'query'>, after: number): Promise<Map<Digest, number>> {
+  const { rows } = await database.query<{ blob: StoredBlob }>(
+    `select value::json #> '{snapshot,rows}' as blob from record
+     where since > $1 and kind = 'repository' and value::json #> '{snapshot,rows}' is not null`,
+    [after],
+  )
+  return new Map(rows.map(({ blob }) => [blob.digest, blob.size]))
+}
+
+async function* contentsOfSnapshots(
   database: Pick<pg.Pool, 'query'>,
   metadata: KeepingMetadata,
   { onUnreadable, isWanted = () => false }: KeptBlobsOptions,
 ): AsyncGenerator<KeptBlob, void, undefined> {
   const scopes = metadata.repositories().map(({ scope }) => scope)
-  for await (const { stored, scope } of blobsOfReviews(database, scopes))
-    yield { stored, scope, name: stored.path, package: '' }
   const seen = new Set<Digest>()
   for (const frozen of metadata.snapshots.all()) {
     const { scope, key } = frozen.record
@@ -58,7 +41,7 @@ export async function* keptBlobs(
       for await (const { key: row, value } of frozen.scan('listing', {}))
         yield { stored: value.blob, scope, name: row.name }
     }
-    for await (const batch of inBatches(contents(), () => onUnreadable(key))) {
+    for await (const batch of inBatches(contents(), () => onUnreadable(`The snapshot ${key}`))) {
       const recorded = await recordedAmong(database, batch, scopes)
       for (const blob of batch) {
         const { digest } = blob.stored
