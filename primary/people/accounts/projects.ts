@@ -7,7 +7,6 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { ProjectMember, ProjectRecord, UserRecord } from '../../../protocol/records/people.js'
 import type { RetentionPolicy } from '../../../protocol/records/repositories.js'
 import type { Directory } from './directory.js'
-import { dropUsers } from './removal-steps.js'
 import type { Users } from './users.js'
 
 export interface ProjectChanges {
@@ -24,10 +23,10 @@ const MAX_MEMBERS = 1000
 
 export class Projects {
   readonly #directory: Directory
-  readonly #users: Pick<Users, 'create'>
+  readonly #users: Pick<Users, 'create' | 'drop'>
   readonly #nowMs: () => number
 
-  constructor(directory: Directory, users: Pick<Users, 'create'>, nowMs: () => number) {
+  constructor(directory: Directory, users: Pick<Users, 'create' | 'drop'>, nowMs: () => number) {
     this.#directory = directory
     this.#users = users
     this.#nowMs = nowMs
@@ -60,12 +59,9 @@ export class Projects {
         throw new RegistryError('conflict', `${repository.key} belongs to ${key}; remove it from the project first`, {
           code: 'project_in_use',
         })
-      const steps = dropUsers(
-        this.#directory,
-        this.serviceAccounts(key).map(({ name }) => name),
-      )
+      const accounts = this.serviceAccounts(key).map(({ name }) => name)
       // The project's own record is removed last, because earlier steps may write it again.
-      await this.#directory.commit([...steps, { kind: 'access', subject: 'project', id: key, record: null }], by)
+      await this.#users.drop(accounts, by, [{ kind: 'access', subject: 'project', id: key, record: null }])
     })
   }
 
@@ -124,7 +120,7 @@ export class Projects {
   removeServiceAccount(project: ProjectRecord, name: string, by: string): Promise<void> {
     return this.#directory.turn.run(async () => {
       this.serviceAccount(project, name)
-      await this.#directory.commit(dropUsers(this.#directory, [name]), by)
+      await this.#users.drop([name], by)
     })
   }
 

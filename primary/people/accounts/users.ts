@@ -6,6 +6,7 @@
 import type pg from 'pg'
 import { isService } from '../../../protocol/access/rule.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import type { Step } from '../../../protocol/records/changes.js'
 import type { UserRecord } from '../../../protocol/records/people.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { BreachedPasswords } from './breached.js'
@@ -129,9 +130,14 @@ export class Users {
       this.#existing(name)
       this.#keepAnAdministrator(name)
       await this.#sessions.closeAll(name)
-      await this.#directory.commit(dropUsers(this.#directory, [name]), by)
-      await this.#declared.forgetUser(this.#pool, name)
+      await this.drop([name], by)
     })
+  }
+
+  /** Removes users without any check, and commits `further` steps with that. The caller has the directory's turn. */
+  async drop(names: readonly string[], by: string, further: readonly Step[] = []): Promise<void> {
+    await this.#directory.commit([...dropUsers(this.#directory, names), ...further], by)
+    for (const name of names) await this.#declared.forgetUser(this.#pool, name)
   }
 
   /** Ends the user's sessions. API tokens stay valid and are revoked one by one. */
