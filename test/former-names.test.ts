@@ -92,6 +92,43 @@ describe('former names', () => {
         await assert.rejects(api('PATCH', `repositories/${key}`, { [former]: first, [current]: fourth }), contradiction)
     })
 
+  for (const [current, former, [first, second]] of RULES)
+    for (const edited of [former, current])
+      it(`a document in which only ${edited} was edited has the same effect each time it is sent`, async () => {
+        const key = `twice-${edited.replaceAll('_', '-')}`
+        const remote = { key, format: 'npm', repo_type: 'remote', upstream_url: 'https://upstream.example' }
+        await api('POST', 'repositories', { ...remote, [former]: first })
+        const read = await api('GET', `repositories/${key}`)
+        for (const value of [second, second, first, first, second]) {
+          const reply = await api('PATCH', `repositories/${key}`, { ...read, [edited]: value })
+          assert.deepEqual([reply[current], reply[former]], [value, value])
+        }
+      })
+
+  it('a repository is created from a copy of another document in which only a former name was edited', async () => {
+    await run('repo create model --format npm --quarantine')
+    const { url, used_bytes, created_at, members, ...model } = await api('GET', 'repositories/model')
+    const filled = Object.entries(model).filter(([, value]) => value !== null)
+    const copy = await api('POST', 'repositories', {
+      ...Object.fromEntries(filled),
+      key: 'copy',
+      hold_new_versions: false,
+    })
+    assert.equal(copy.quarantine_new_versions, false)
+  })
+
+  it('the reply to an upload names the reason for the quarantine as `held`, too', async () => {
+    await run('repo create reviewed --format generic --quarantine')
+    const reply = await fetch(`${fleet.primaryUrl}/api/v1/repositories/reviewed/upload/tool.bin`, {
+      method: 'PUT',
+      headers: { authorization: fleet.admin },
+      body: 'tool',
+    })
+    const { quarantine_reason, held } = record(await reply.json())
+    assert.match(String(quarantine_reason), /is quarantined in reviewed/)
+    assert.equal(held, quarantine_reason)
+  })
+
   it('the list of upstreams has the minimum age under both names', async () => {
     await run('repo create aged --format npm --type remote --upstream https://upstream.example --minimum-age 4')
     const aged = records((await api('GET', 'upstreams')).items).find(({ repository }) => repository === 'aged')

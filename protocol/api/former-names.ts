@@ -2,7 +2,8 @@
  * Routes and fields of REST that have been renamed. A former name keeps working, and OpenAPI marks it as deprecated: replies have a field
  * under both names, and requests may use either.
  */
-import type { z } from 'zod'
+import { isDeepStrictEqual } from 'node:util'
+import { z } from 'zod'
 import { RegistryError } from '../errors.js'
 import type { ApiEndpoint } from './endpoint.js'
 
@@ -50,19 +51,46 @@ export function withFormerFields<T extends object, N extends Record<string, stri
 }
 
 /**
- * Gives every field its current name. Throws `invalid` if the two names of a field have different values. A request that sends back a whole
- * document must be reduced to its changed fields first, since a client changes only the name that it knows.
+ * The field in which a document that can be sent back repeats its renamed fields. A client edits only the name that it knows, and this
+ * copy shows which name that was. The stored value cannot show it, because it changes when the document is sent for the first time.
  */
-export function withCurrentNames<T extends object>(names: Record<string, string>, given: T): T {
+export const asReadField = {
+  as_read: z.record(z.string(), z.unknown()).optional().meta({
+    description:
+      'The renamed fields as they were read. Send it back unchanged: it shows which of the two names of a field you edited',
+  }),
+}
+
+/** Like `withFormerFields`, for a document that clients edit and send back. */
+export function withFormerFieldsAsRead<T extends object, N extends Record<string, string>>(
+  names: N,
+  document: T,
+): T & FormerFields<T, N> & { as_read: Record<string, unknown> } {
+  const renamed = Object.entries(document).filter(([field]) => names[field])
+  return { ...withFormerFields(names, document), as_read: Object.fromEntries(renamed) }
+}
+
+/** Leaves one name of each field: the one that the client edited. Throws `invalid` if that cannot be told and the values differ. */
+export function withEditedNames<T extends object>(names: Record<string, string>, given: T): T {
   const fields = new Map<string, unknown>(Object.entries(given))
+  const asRead = asReadField.as_read.parse(fields.get('as_read'))
+  fields.delete('as_read')
   for (const [current, former] of Object.entries(names)) {
-    if (!fields.has(former)) continue
-    if (fields.has(current) && JSON.stringify(fields.get(current)) !== JSON.stringify(fields.get(former)))
+    if (!fields.has(current) || !fields.has(former)) continue
+    const isUnedited = (name: string) => isDeepStrictEqual(fields.get(name), asRead?.[current])
+    if (isUnedited(current) || isDeepStrictEqual(fields.get(current), fields.get(former))) fields.delete(current)
+    else if (isUnedited(former)) fields.delete(former)
+    else
       throw new RegistryError('invalid', `${former} is the former name of ${current}, but their values differ`, {
         code: 'body_invalid',
       })
-    fields.set(current, fields.get(former))
-    fields.delete(former)
   }
   return Object.fromEntries(fields) as T
+}
+
+/** Gives every field its current name. Throws like `withEditedNames`. */
+export function withCurrentNames<T extends object>(names: Record<string, string>, given: T): T {
+  const currentNames = new Map(Object.entries(names).map(([current, former]) => [former, current]))
+  const fields = Object.entries(withEditedNames(names, given))
+  return Object.fromEntries(fields.map(([name, value]) => [currentNames.get(name) ?? name, value])) as T
 }

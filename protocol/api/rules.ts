@@ -8,7 +8,7 @@ import type { Format } from '../format.js'
 import type { Digest } from '../records/files.js'
 import type { RepositoryRules } from '../records/repositories.js'
 import { NO_RULES, ownBlocks } from '../rules/review.js'
-import { FORMER_RULE_NAMES, withFormerFields, withFormerSchemas } from './former-names.js'
+import { FORMER_RULE_NAMES, withFormerFieldsAsRead, withFormerSchemas } from './former-names.js'
 
 export const MAX_RULES = 1000
 
@@ -95,7 +95,7 @@ export function checkNewBlocks(format: Format | undefined, before: RepositoryRul
 }
 
 export function rulesJson(rules: RepositoryRules = NO_RULES) {
-  return withFormerFields(FORMER_RULE_NAMES, {
+  return withFormerFieldsAsRead(FORMER_RULE_NAMES, {
     minimum_age_days: rules.cooldownDays,
     minimum_age_exceptions: rules.cooldownExceptions,
     blocked: ownBlocks(rules),

@@ -7,7 +7,7 @@ import type { FileRecord } from '../records/packages.js'
 import type { TokenRecord, UserRecord } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { stalenessBound } from '../snapshots/snapshot.js'
-import { FORMER_PUBLISH_NAMES, withFormerSchemas } from './former-names.js'
+import { asReadField, FORMER_PUBLISH_NAMES, withFormerSchemas } from './former-names.js'
 import { pageOf } from './page.js'
 import { ruleFields, rulesJson } from './rules.js'
 import { time } from './time.js'
@@ -74,6 +74,7 @@ export const repositoryShape = z
     settings: settingsShape.optional().meta({ description: "The format's own settings, where any are chosen" }),
     ...addressFields,
     ...ruleFields,
+    ...asReadField,
     description: z.string(),
     members: z.array(z.string()),
     merge_remote_members: mergeRemoteMembers,

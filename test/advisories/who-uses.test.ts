@@ -228,7 +228,9 @@ describe('who uses a version', () => {
     assert.deepEqual(reply.repositories, ['images'])
     assert.deepEqual([await pull('bad'), await pull('replaced')], [403, 200])
     assert.deepEqual((await uses('shop@bad', fleet.admin, '&format=oci')).blocked_in, ['images'])
-    await api('POST', 'who-uses/unblock', question)
+    const unblocked = blockedShape.parse(await api('POST', 'who-uses/unblock', question))
+    assert.match(String(unblocked.unblocked_images), /^sha256:\w+$/)
+    assert.deepEqual(unblocked.released_images, unblocked.unblocked_images)
     assert.equal(await pull('bad'), 200)
     await assert.rejects(
       api('POST', 'who-uses/block', { ...question, q: 'shop@other', reason: 'Bad' }),

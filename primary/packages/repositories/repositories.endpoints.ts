@@ -6,7 +6,12 @@
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { FORMER_RULE_NAMES, withCurrentNames } from '../../../protocol/api/former-names.js'
+import {
+  asReadField,
+  FORMER_RULE_NAMES,
+  withCurrentNames,
+  withEditedNames,
+} from '../../../protocol/api/former-names.js'
 import { API, seenMembers } from '../../../protocol/api/reads.js'
 import { changedRules, checkNewBlocks, givesRules, ruleFields } from '../../../protocol/api/rules.js'
 import {
@@ -135,6 +140,7 @@ export function repositoryEndpoints(parts: {
     settings: settingsOf(formats),
     ...addressFields,
     ...ruleFields,
+    ...asReadField,
   }
   return [
     endpoint({
@@ -222,7 +228,7 @@ export function repositoryEndpoints(parts: {
           const members = seenMembers({ metadata, gate }, principal, record).map(({ member_key }) => member_key)
           return repositoryJson(record, { origin: siteUrl(request), inspects: true, members })
         }
-        const body = changedFields(sent, shown(repository))
+        const body = changedFields(withEditedNames(FORMER_RULE_NAMES, sent), shown(repository))
         Object.assign(note, changeNote(body, shown(repository).blocked ?? []))
         refuseFixed(repository, body)
         const { quota_bytes, max_staleness_seconds, upstream_url, upstream_mirrors, upstream_auth, upstream_keys } =
