@@ -109,6 +109,11 @@ export function size(bytes: unknown): string {
   return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${UNITS[power]}`
 }
 
+/** For example '1 version' and '2 versions'. */
+export function counted(value: unknown, noun: string): string {
+  return `${value} ${noun}${value === 1 ? '' : 's'}`
+}
+
 /** Asks the user for a line; `hidden` does not show it while it is typed. Throws `invalid` without a terminal. */
 export async function ask(question: string, terminal: Terminal, hidden = false): Promise<string> {
   if (!terminal.interactive)

@@ -100,9 +100,9 @@ describe('rules of a repository', () => {
         assert.equal('2.0.0' in found.time, false)
         assert.match(
           await refusal('slow/left/-/left-2.0.0.tgz', { side }),
-          /left@2\.0\.0 .* may be used from .* slow waits 7 days/,
+          /left@2\.0\.0 .* may be used from .* slow has a minimum age of 7 days/,
         )
-        assert.match(await refusal('slow/left/2.0.0', { side }), /slow waits 7 days/)
+        assert.match(await refusal('slow/left/2.0.0', { side }), /slow has a minimum age of 7 days/)
         assert.equal((await get('slow/left/1.0.0', { side })).status, 200)
         assert.equal((await get('slow/left/-/left-1.0.0.tgz', { side })).status, 200)
       }
@@ -144,7 +144,7 @@ describe('rules of a repository', () => {
     it('counts the age of a version without a publishing time from when it was first seen', async () => {
       await remote('slow', 'npm', { cooldownDays: 2 })
       offer('left', { '1.0.0': undefined })
-      assert.match(await refusal('slow/left'), /left@1\.0\.0 .* slow waits 2 days/)
+      assert.match(await refusal('slow/left'), /left@1\.0\.0 .* slow has a minimum age of 2 days/)
       fleet.nowMs += 2 * DAY_MS + 1000
       assert.deepEqual(Object.keys((await packument('slow/left')).versions), ['1.0.0'])
     })
@@ -266,7 +266,7 @@ describe('rules of a repository', () => {
         assert.deepEqual(await seen('inner', side), ['1.0.0', '1.1.0'])
         assert.deepEqual(await seen('outer', side), ['1.1.0'])
         assert.match(await refusal('outer/left/-/left-1.0.0.tgz', { side }), /blocked in outer: here/)
-        assert.match(await refusal('outer/left/-/left-2.0.0.tgz', { side }), /inner waits 7 days/)
+        assert.match(await refusal('outer/left/-/left-2.0.0.tgz', { side }), /inner has a minimum age of 7 days/)
         assert.match(await refusal('outer/left/-/left-3.0.0.tgz', { side }), /blocked in npm: everywhere/)
         assert.equal((await get('inner/left/-/left-1.0.0.tgz', { side })).status, 200)
         // Versions published here have no waiting period.
@@ -395,7 +395,7 @@ describe('rules of a repository', () => {
           [cooling.found, cooling.allowed, cooling.rule, cooling.served_by],
           [true, false, 'cooldown', null],
         )
-        assert.match(cooling.reason, /npm waits 7 days/)
+        assert.match(cooling.reason, /npm has a minimum age of 7 days/)
         assert.equal(cooling.members[0]?.until, new Date(fleet.nowMs + 6 * DAY_MS).toISOString())
         assert.equal(cooling.members[0]?.files_held, 0)
         const blocked = await explain('npm', 'left', '1.0.0')
@@ -593,7 +593,7 @@ describe('rules of a repository', () => {
     await remote('files', 'generic', { cooldownDays: 1, blocked: [{ name: 'bad/*', reason: 'no' }] })
     upstream.answer('/tool.bin', bytes(Buffer.from('tool')))
     for (const side of SIDES) {
-      assert.match(await refusal('files/tool.bin', { side }), /tool\.bin .* files waits a day/)
+      assert.match(await refusal('files/tool.bin', { side }), /tool\.bin .* files has a minimum age of 1 day/)
       await refusal('files/tool.bin', { side, method: 'HEAD' })
       await refusal('files/tool.bin', { side, headers: { range: 'bytes=1-' } })
       await refusal('files/tool.bin.sha256', { side })

@@ -142,7 +142,7 @@ function preview(terminal: Terminal): Command {
               `${node} has not reported since ${since}; everything that it may serve counts as used.`,
           ),
           tableOf(FORESEEN, items),
-          `${items.length} versions, ${size(bytesOf(items))}`,
+          `${counted(items.length, 'version')}, ${size(bytesOf(items))}`,
         ].join('\n'),
       )
     })

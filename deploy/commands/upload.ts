@@ -34,7 +34,7 @@ export function uploadCommand(terminal: Terminal): Command {
       const { upload } = guideShape.parse(await client.json('GET', guidePath))
       checkFields(typed, upload)
 
-      const done: { file: string; published: PublishedFile['published'] }[] = []
+      const done: ({ file: string } & Pick<PublishedFile, 'published' | 'quarantine_reason'>)[] = []
       const companions: NonNullable<PublishedFile['companions']>[] = []
       try {
         for (const file of inOrder(files, upload)) {
@@ -47,8 +47,10 @@ export function uploadCommand(terminal: Terminal): Command {
             })
             .finally(() => shown.end())
           if (sent.companions) companions.push(sent.companions)
-          done.push({ file: name, published: sent.published })
-          if (!flags.json) print(terminal, flags, undefined, () => linesFor(name, sent.published))
+          // A primary of the previous version sends only the former name.
+          const quarantineReason = sent.quarantine_reason ?? sent.held
+          done.push({ file: name, published: sent.published, quarantine_reason: quarantineReason })
+          if (!flags.json) print(terminal, flags, undefined, () => linesFor(name, sent.published, quarantineReason))
         }
       } finally {
         if (flags.json) print(terminal, flags, done, () => '')
@@ -80,9 +82,11 @@ function inOrder(files: readonly string[], upload: UploadGuide): string[] {
   return [...files].sort((a, b) => rank(a) - rank(b))
 }
 
-function linesFor(name: string, published: PublishedFile['published']): string {
+function linesFor(name: string, published: PublishedFile['published'], quarantineReason: string | undefined): string {
   const lines = published.map((one) => printable(`Published ${one.package} ${one.version}`.trim()))
-  return lines.length > 0 ? lines.join('\n') : `Published ${name}`
+  const text = lines.length > 0 ? lines.join('\n') : `Published ${name}`
+  if (quarantineReason === undefined) return text
+  return `${text}\nNobody can download it until it has been reviewed. ${printable(quarantineReason)}`
 }
 
 function naming(name: string, error: unknown): unknown {

@@ -5,7 +5,7 @@ import type { z } from 'zod'
 import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { readText, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
-import { type ClientFlags, connect, print, type Terminal, table } from '../terminal.js'
+import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
 import { outputsText } from './build.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand, wholeNumber } from './options.js'
@@ -162,5 +162,5 @@ async function save(file: string, flags: SaveFlags, terminal: Terminal): Promise
   const saved = record(JSON.parse(await readText(reply, 64 * 1024)))
   const left =
     saved.unchecked === 0 ? '' : ` Entries without a version, and included files, were left out: ${saved.unchecked}.`
-  print(terminal, flags, saved, () => `Saved ${name} with ${saved.versions} versions.${left}`)
+  print(terminal, flags, saved, () => `Saved ${name} with ${counted(saved.versions, 'version')}.${left}`)
 }

@@ -187,7 +187,7 @@ async function* upTo(
   for await (const chunk of body) {
     left -= chunk.length
     if (left < 0)
-      throw new RegistryError('over_quota', `The ${whose}'s quota of ${amount(quota)} does not hold this file`, {
+      throw new RegistryError('over_quota', `This file would exceed the ${whose}'s quota of ${amount(quota)}`, {
         code: 'quota_exceeded',
       })
     yield chunk

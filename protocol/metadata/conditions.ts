@@ -140,7 +140,7 @@ export function checkQuota(quota: number, used: number, grows: number, whose: st
   if (grows > 0 && used > quota)
     throw new RegistryError(
       'over_quota',
-      `The ${whose}'s quota of ${amount(quota)} does not hold ${amount(used) === amount(quota) ? `${used} bytes` : amount(used)}`,
+      `The ${whose} would grow to ${amount(used) === amount(quota) ? `${used} bytes` : amount(used)}, which exceeds its quota of ${amount(quota)}`,
       {
         code: 'quota_exceeded',
       },

@@ -16,8 +16,8 @@ export function cooldownJudge(key: string, days: number, exceptions: readonly Ve
     const untilMs = publishedMs + days * DAY_MS
     if (nowMs >= untilMs) return undefined
     const [from, until] = [minute(publishedMs), minute(untilMs)]
-    const wait = days === 1 ? 'a day' : `${days} days`
-    const reason = `${labelOf(judged)} is of ${from} and may be used from ${until} on: ${key} waits ${wait}`
+    const age = days === 1 ? '1 day' : `${days} days`
+    const reason = `${labelOf(judged)} was published at ${from} and may be used from ${until}: ${key} has a minimum age of ${age}`
     return { rule: 'cooldown', reason, untilMs }
   }
 }
@@ -30,7 +30,7 @@ export function freezeJudge(at: string, exceptions: readonly VersionRange[]): Ve
     if (judged.publishedAt === '') return UNDECIDED
     const publishedMs = Date.parse(judged.publishedAt)
     if (publishedMs <= atMs) return undefined
-    const reason = `${labelOf(judged)} is of ${minute(publishedMs)}, and the registry takes nothing newer than ${minute(atMs)}`
+    const reason = `${labelOf(judged)} was published at ${minute(publishedMs)}, and the registry accepts nothing newer than ${minute(atMs)}`
     return { rule: 'cooldown', reason }
   }
 }
@@ -56,5 +56,5 @@ export function namesPackage(glob: string, name: string, { name: spelled = (text
 }
 
 function minute(ms: number): string {
-  return Number.isNaN(ms) ? 'an unknown day' : `${new Date(ms).toISOString().slice(0, 16)}Z`
+  return Number.isNaN(ms) ? 'an unknown time' : `${new Date(ms).toISOString().slice(0, 16)}Z`
 }

@@ -184,7 +184,7 @@ describe('who uses a version', () => {
       return command('lock-file', 'save', 'package-lock.json', '--repository', 'all', '--name', 'shop/web')
     }
     await save('1.0.0')
-    assert.match(await save('1.1.0'), /with 1 versions/)
+    assert.match(await save('1.1.0'), /with 1 version\./)
     assert.deepEqual((await uses('worm-food@1.0.0')).lock_files, [])
     assert.match(await command('who-uses', 'worm-food@1.1.0'), /^shop\/web +worm-food@1\.1\.0 +admin/m)
   })
@@ -412,7 +412,7 @@ describe('who uses a version', () => {
 
   it('holds young versions of all upstreams back, with exceptions of the registry and of a repository', async () => {
     await command('safeguards', 'set', '--minimum-age', '7', '--except', 'midd*', '--except', 'other@not-a-version')
-    await becomes(/^403.*the registry waits 7 days/, 'all', 'worm-food', '1.0.0')
+    await becomes(/^403.*the registry has a minimum age of 7 days/, 'all', 'worm-food', '1.0.0')
     assert.equal(await downloadNpm(node, 'all', 'middle', '1.0.0'), '200')
     assert.equal(await downloadNpm(node, 'own', 'web', '1.0.0'), '200')
     await api('PATCH', 'repositories/cache', { cooldown_exceptions: ['*'] })

@@ -132,10 +132,13 @@ describe('rules that are set at the primary', () => {
         await explained('all', 'left@1.1.0'),
         /^Yes: left@1\.1\.0 is given out by public\.\n.*own \(local\): own does not know left\./,
       )
-      assert.match(await explained('all', 'left@2.0.0'), /^No: left@2\.0\.0 is of .* public waits 7 days\./)
+      assert.match(
+        await explained('all', 'left@2.0.0'),
+        /^No: left@2\.0\.0 was published at .* public has a minimum age of 7 days\./,
+      )
       assert.match(
         await explained('all', 'left'),
-        /^Yes: .*\nThe newest version, 2\.0\.0, cannot be used: .* waits 7 days\.\n/,
+        /^Yes: .*\nThe newest version, 2\.0\.0, cannot be used: .* has a minimum age of 7 days\.\n/,
       )
     } finally {
       await spy.close()

@@ -57,6 +57,17 @@ describe('cairn upload', () => {
     assert.deepEqual(await published('jars/org/example/lib/1.0/lib-1.0.jar'), jar)
   })
 
+  it('says that a quarantined version waits for a review', async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'wary', format: 'generic', quarantine_new_versions: true })
+    await writeFile(join(fleet.dir, 'new.txt'), 'new')
+    const { code, out } = await run('upload', 'wary', 'new.txt')
+    assert.equal(code, 0)
+    assert.match(
+      out,
+      /^Published new\.txt.*\nNobody can download it until it has been reviewed\. .* is quarantined in wary: /,
+    )
+  })
+
   it('fields tell what the file does not, and unknown ones are wrong usage', async () => {
     await writeFile(join(fleet.dir, 'a.txt'), 'hello')
     const { code, out } = await run('upload', 'files', 'a.txt', '--field', 'path=docs/2026/', '--json')

@@ -246,7 +246,10 @@ describe(`the use of space (CAIRN_SEED=${SEED})`, () => {
     for (const version of ['1', '2', '3', '4']) await commit(publish('same', version, ['base', 'base']))
     await commit(publish('other', '1', ['other']))
     await commit(publish('more', '1', ['more!', 'base']))
-    await assert.rejects(commit(publish('full', '1', ['something'])), /quota of 350 bytes does not hold 423 bytes/)
+    await assert.rejects(
+      commit(publish('full', '1', ['something'])),
+      /grow to 423 bytes, which exceeds its quota of 350 bytes/,
+    )
     await commit(publish('full', '1', ['more!']))
     await commit({ kind: 'remove', package: 'other', version: '1' })
     await commit(publish('full', '2', ['something']))

@@ -181,7 +181,7 @@ ${quota_used_until !== null && html`<small>some requests wait until ${moment(quo
 }
 
 function rulesOf({ minimum_age_days: days, blocked }: z.output<typeof upstreamShape>): string {
-  const words = [days > 0 && `waits ${count(days, 'day')}`, blocked > 0 && `${blocked} blocked`].filter(Boolean)
+  const words = [days > 0 && `minimum age ${count(days, 'day')}`, blocked > 0 && `${blocked} blocked`].filter(Boolean)
   return words.join(', ') || 'none'
 }
 

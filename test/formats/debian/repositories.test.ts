@@ -98,6 +98,6 @@ describe('Debian repositories with rules and upstreams', () => {
       assert.equal((await get(`far/${path}`)).status, 200, path)
     const refused = await get('far/pool/leaf/1.0/leaf_1.0_amd64.deb')
     assert.equal(refused.status, 403)
-    assert.match(await refused.text(), /waits 7 days/)
+    assert.match(await refused.text(), /minimum age of 7 days/)
   })
 })

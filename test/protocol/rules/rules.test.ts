@@ -129,7 +129,7 @@ describe('repository rules', () => {
     const refusal = refusalOf(rules, judged('left'), '2026-01-07T23:59:59Z')
     assert.equal(
       refusal?.reason,
-      'left@1.0.0 is of 2026-01-01T00:00Z and may be used from 2026-01-08T00:00Z on: slow waits 7 days',
+      'left@1.0.0 was published at 2026-01-01T00:00Z and may be used from 2026-01-08T00:00Z: slow has a minimum age of 7 days',
     )
     assert.equal(refusal?.untilMs, Date.parse('2026-01-08T00:00:00Z'))
     assert.equal(refusalOf(rules, judged('left'), '2026-01-08T00:00:00Z'), undefined)

@@ -100,7 +100,7 @@ describe('recipes from an upstream', () => {
       ]) {
         const { status, text } = await get(path, side)
         assert.equal(status, 403, text)
-        assert.match(text, /^zlib@1\.[34] is of 2025-12-31T10:00Z and may be used from 2026-01-07T10:00Z on/)
+        assert.match(text, /^zlib@1\.[34] was published at 2025-12-31T10:00Z and may be used from 2026-01-07T10:00Z/)
       }
     }
   })
