@@ -169,7 +169,7 @@ async function compose(
     async ({ repositories }, scope, digest) => {
       if (!covers(repositories, scope)) return undefined
       const passes = await registry.passes(scope, digest, (member) => isWithinLimits(repositories, member))
-      return logSources.snapshots.held(scope, digest) ?? (passes ? replica.held(scope, digest) : undefined)
+      return logSources.baselines.held(scope, digest) ?? (passes ? replica.held(scope, digest) : undefined)
     },
     () => state.head.epoch * 2 ** 40 + state.head.number,
   )

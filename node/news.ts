@@ -6,7 +6,7 @@
 import type { Blobs } from '../protocol/blobs/store.js'
 import type { Cache } from '../protocol/cache/cache.js'
 import { RegistryError } from '../protocol/errors.js'
-import { encodeParts } from '../protocol/log/snapshot.js'
+import { encodeParts } from '../protocol/log/baseline.js'
 import { errorFields, type Logger } from '../protocol/observe/log.js'
 import { FLEET } from '../protocol/records/changes.js'
 import type { RepositoryRecord } from '../protocol/records/repositories.js'
@@ -20,12 +20,12 @@ import type { PrimaryLink } from './link/link.js'
 import { Notices } from './link/notices.js'
 import { Rebroadcast } from './mesh/connections/rebroadcast.js'
 import type { Mesh } from './mesh/mesh.js'
+import { NodeBaselines } from './replica/baselines.js'
 import { LogFollower } from './replica/follow.js'
+import { LogRepairer } from './replica/log-repair.js'
 import { serveLog } from './replica/log-server.js'
-import { Mender } from './replica/mending.js'
 import { RangeFetch } from './replica/range-fetch.js'
 import type { Replica } from './replica/replica.js'
-import { NodeSnapshots } from './replica/snapshots.js'
 import { logPeers, logSources } from './replica/sources.js'
 
 export interface NewsParts {
@@ -42,7 +42,7 @@ export interface NewsParts {
   holds: (record: RepositoryRecord) => boolean
   /** Called with each notice, besides the parts that are composed here. */
   onNotice: (notice: Record<string, unknown>) => void
-  /** Called when records were adopted from a snapshot, without their changes. */
+  /** Called when records were adopted from a baseline, without their changes. */
   onAdopted: () => void
   /** The node exists only for a short time, so it does not fetch history that it does not need. */
   isEphemeral: boolean
@@ -52,8 +52,8 @@ export interface NewsParts {
 
 export interface News {
   ranges: RangeFetch
-  mender: Mender
-  snapshots: NodeSnapshots
+  repairer: LogRepairer
+  baselines: NodeBaselines
   follow: LogFollower
   /** Starts listening. */
   start(): void
@@ -102,29 +102,29 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
     random: Math.random,
     onError: (error) => log.warn(errorFields(error), 'peers could not be told what the primary said'),
   })
-  const mender = new Mender({
+  const repairer = new LogRepairer({
     replica,
     ranges,
     bytesPerSecond: scrubRate,
     onError: (error) => log.info(errorFields(error), 'the log that is held was not looked through to its end'),
   })
-  if (scrubRate > 0 && !isEphemeral) mender.start()
-  life.onClose(() => mender.close())
-  const snapshots = new NodeSnapshots({
+  if (scrubRate > 0 && !isEphemeral) repairer.start()
+  life.onClose(() => repairer.close())
+  const baselines = new NodeBaselines({
     fleet: parts.fleet,
     replica,
     sources: () => logSources(mesh, link, repositories(), replica),
     blobs: parts.blobs,
     holds: parts.holds,
     onAdopted: () => {
-      log.info({ number: replica.head.number }, 'this node goes on from a snapshot')
+      log.info({ number: replica.head.number }, 'this node goes on from a baseline')
       parts.onAdopted()
-      if (!isEphemeral) mender.fill()
+      if (!isEphemeral) repairer.fill()
     },
-    onError: (error) => log.info(errorFields(error), 'a snapshot was not taken'),
+    onError: (error) => log.info(errorFields(error), 'a baseline was not taken'),
   })
   mesh.handle('snapshot', async function* ({ certificate }) {
-    yield encodeParts(snapshots.parts((scope) => covers(certificate.repositories, scope) && !isStale(scope)))
+    yield encodeParts(baselines.parts((scope) => covers(certificate.repositories, scope) && !isStale(scope)))
   })
   const follow = new LogFollower({
     onNotice: (notice) => notices.hear(notice),
@@ -136,7 +136,7 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
     hasHub: () => mesh.hubs().length > 0,
     seesAll,
     ranges,
-    shorten: (signal) => snapshots.shorten(signal),
+    shorten: (signal) => baselines.shorten(signal),
     isPublic: (scope) => scope === FLEET || state.scope(scope)?.public === true,
     log: (sentence, error) => log.warn(errorFields(error), sentence),
   })
@@ -149,8 +149,8 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
   })
   return {
     ranges,
-    mender,
-    snapshots,
+    repairer,
+    baselines,
     follow,
     start: () => {
       follow.start()

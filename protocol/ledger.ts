@@ -38,8 +38,8 @@ export interface Proposal {
    */
   returned?: LeasedProposal & { at: string }
   imported?: ImportOrigin
-  /** Called after the commit, with the reason, if a version of the proposal is held for review. */
-  onHeld?: ((sentence: string) => void) | undefined
+  /** Called after the commit, with the reason, if a version of the proposal is quarantined. */
+  onQuarantined?: ((sentence: string) => void) | undefined
 }
 
 export interface Ledger {

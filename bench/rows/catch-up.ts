@@ -50,10 +50,10 @@ async function run({ rig, quick, full, say }: Context): Promise<Row[]> {
       unit: '/s',
       must: { be: 'at least', value: 20_000 },
       raw: { seconds: [fresh.seconds], 'highest memory, MiB': [fresh.peak / 1024 ** 2] },
-      notes: ['From its first answer to its last record, from a snapshot of the primary on the same cores.'],
+      notes: ['From its first answer to its last record, from a baseline of the primary on the same cores.'],
     },
     {
-      what: `the same, bytes of the snapshot ÷ the records' own`,
+      what: `the same, bytes of the baseline ÷ the records' own`,
       value: fresh.bytes / size,
       unit: 'x',
       must: { be: 'at most', value: 1.3 },
@@ -128,7 +128,7 @@ async function follow(
   }
 }
 
-/** Starts a node without records once there is a snapshot, and measures from its first reply until it has everything. */
+/** Starts a node without records once there is a baseline, and measures from its first reply until it has everything. */
 async function anew(cairn: Cairn, number: number): Promise<{ seconds: number; bytes: number; peak: number }> {
   const rig = new Rig()
   const edge = cairn.edges[0] ?? ''
@@ -136,7 +136,7 @@ async function anew(cairn: Cairn, number: number): Promise<{ seconds: number; by
   try {
     await up(rig, cairn)
     const isMade = async () => ((await told(cairn.primary, 'cairn_snapshot_number')) ?? 0) >= number
-    await until(isMade, { what: 'a snapshot', deadlineMs: FOLLOW_MS, everyMs: 1000 })
+    await until(isMade, { what: 'a baseline', deadlineMs: FOLLOW_MS, everyMs: 1000 })
     await rig.close()
     await rm(join(cairn.dir, 'node-1', 'replica'), { recursive: true })
     const running = up(rig, cairn)
@@ -147,7 +147,7 @@ async function anew(cairn: Cairn, number: number): Promise<{ seconds: number; by
     await until(isThere, { what: `the node having ${number}`, deadlineMs: FOLLOW_MS, everyMs: LOOK_MS })
     const seconds = (performance.now() - beganAt) / 1000
     await running
-    // Wait for the entries before the snapshot, which the node fetches in the background.
+    // Wait for the entries before the baseline, which the node fetches in the background.
     const mended = async () => ((await told(edge, 'cairn_log_mended_total')) ?? 0) >= number
     await until(mended, { what: 'the node having the log', deadlineMs: FOLLOW_MS, everyMs: 1000 })
     const bytes = (await told(edge, 'cairn_primary_received_bytes_total')) ?? Number.NaN

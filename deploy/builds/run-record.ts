@@ -51,6 +51,6 @@ export async function recordStep(
 }
 
 function reasonOf(error: unknown): string {
-  if (error instanceof RegistryError && error.kind === 'missing') return 'the primary is of an older release'
+  if (error instanceof RegistryError && error.kind === 'missing') return 'the primary runs an older version of Cairn'
   return printable(error instanceof Error ? error.message : String(error))
 }

@@ -8,6 +8,7 @@ import {
   type ClientFlags,
   type Columns,
   connect,
+  counted,
   type Fields,
   print,
   size,

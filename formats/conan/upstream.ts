@@ -13,7 +13,7 @@ import { folderOf, parseRecipe, parseReference, type Reference, textOf } from '.
 import { compareVersions } from './version-order.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
-/** Number of a name's newest versions whose age is looked up, for cooldowns. Older ones count as old. */
+/** Number of a name's newest versions whose age is looked up, for the minimum age. Older ones count as old. */
 const NEWEST = 3
 /** The time of a version's first revision does not change. */
 const FIRST_REVISION_SECONDS = 86_400

@@ -45,7 +45,7 @@ export async function readList(call: RouteCall<unknown>): Promise<Reply> {
     }))
     if (reply) return isText(path) ? reply : withoutTime(reply)
   } catch (error) {
-    return joinedReply(call, [await listHeld(repository, path, error)], headers)
+    return joinedReply(call, [await listStored(repository, path, error)], headers)
   }
   throw new RegistryError('missing', `There is no ${path} here yet`)
 }
@@ -89,7 +89,7 @@ async function findList(
     if (repository === call.repository && call.request.method === 'GET') await call.file(file)
     return { of: repository, bytes: await repository.open(file), digest: file.digest }
   } catch (error) {
-    return listHeld(repository, path, error)
+    return listStored(repository, path, error)
   }
 }
 
@@ -102,7 +102,7 @@ async function packedReply(list: Buffer, headers: Record<string, string>): Promi
 }
 
 /** Throws the error again unless it says that the list cannot be had for the time being, and gems are held here. */
-async function listHeld(repository: Repository, path: string, error: unknown): Promise<FoundList> {
+async function listStored(repository: Repository, path: string, error: unknown): Promise<FoundList> {
   const isCutOff = error instanceof RegistryError && error.kind === 'unavailable'
   const list = isCutOff ? await recordedList(repository.held(), path) : undefined
   if (!list) throw error

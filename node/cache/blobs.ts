@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
-import { HeldBytes, rangeWithin } from '../../protocol/blobs/disk-bytes.js'
+import { BufferedBytes, rangeWithin } from '../../protocol/blobs/disk-bytes.js'
 import { verifyPiece } from '../../protocol/blobs/piece.js'
 import type { Blobs, Bytes, Upload } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
@@ -248,7 +248,7 @@ export class NodeBlobs implements Blobs {
     if (of === 'peer' && fetching.isPointless) throw blobUnavailable(file, name, false)
     const fetch = (): Promise<FetchedPiece> => fetching.piece(0, this.#stop.signal, of === 'client')
     const fetched = await this.#arrivingSmall.get(file, of, fetch)
-    return fetched ? new HeldBytes(fetched.bytes, fetched.source) : this.open(file, scope)
+    return fetched ? new BufferedBytes(fetched.bytes, fetched.source) : this.open(file, scope)
   }
 
   // Transfers
@@ -314,7 +314,7 @@ export class NodeBlobs implements Blobs {
 
 function emptyBytes(file: StoredBlob): Bytes {
   if (file.root !== EMPTY_ROOT) throw new RegistryError('corrupt', `The record of ${file.digest} contradicts itself`)
-  return new HeldBytes(new Uint8Array(0), 'cache')
+  return new BufferedBytes(new Uint8Array(0), 'cache')
 }
 
 /** Lets a consumer stop early without ending the stream for the others. */

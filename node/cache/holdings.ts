@@ -28,14 +28,14 @@ export class HoldingsReporter {
     const asked = holdingsIn(notice)
     if (!asked || this.#answering) return
     this.#answering = true
-    this.#tell(asked)
+    this.#report(asked)
       .catch(this.#options.onError)
       .finally(() => {
         this.#answering = false
       })
   }
 
-  async #tell({ id, bits, digests }: HoldingsRequest): Promise<void> {
+  async #report({ id, bits, digests }: HoldingsRequest): Promise<void> {
     const { link, cache, site } = this.#options
     const held = digests
       ? encodeHoldings(

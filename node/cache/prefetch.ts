@@ -86,7 +86,7 @@ export class Prefetch {
     this.#lastWindow = window ?? ''
   }
 
-  /** Called when records were adopted from a snapshot, without their changes. */
+  /** Called when records were adopted from a baseline, without their changes. */
   recheck(): Promise<void> {
     this.#keepSnapshots()
     return this.#sweep('due')

@@ -133,7 +133,7 @@ export class LeaseReplication implements CopyingToPeers {
     for (;;) {
       const last = this.#options.pending.of(lease).at(-1)?.number
       if (last === undefined || this.#confirmed.get(member.peer)?.get(lease)?.shown === last) return
-      if (!(await this.#tell(member, { lease, shown: last, last }))) return
+      if (!(await this.#sendCopy(member, { lease, shown: last, last }))) return
     }
   }
 
@@ -144,7 +144,7 @@ export class LeaseReplication implements CopyingToPeers {
     let found = 0
     const one = async (): Promise<void> => {
       for (let member = waiting.shift(); member; member = waiting.shift())
-        if (await this.#tell(member, ask)) {
+        if (await this.#sendCopy(member, ask)) {
           found++
           return
         }
@@ -166,7 +166,7 @@ export class LeaseReplication implements CopyingToPeers {
   }
 
   /** False if the peer refuses or does not answer. */
-  async #tell({ peer }: ConnectedPeer, ask: CopyAsk): Promise<boolean> {
+  async #sendCopy({ peer }: ConnectedPeer, ask: CopyAsk): Promise<boolean> {
     const options = { signal: this.#stop.signal, limit: ANSWER_BYTES, idleMs: SILENCE_MS }
     try {
       for await (const _ of this.#options.mesh.request(peer, 'lease-copy', encodeAsk(ask), options));

@@ -117,7 +117,7 @@ export class HeartbeatSender {
 
   async now(): Promise<void> {
     const { removal } = this.#options
-    const learned = await this.#tell()
+    const learned = await this.#sendHeartbeat()
       .catch((error: unknown) => this.#rejoinAfter(error))
       .catch(async (error: unknown) => {
         if (error instanceof RegistryError && error.code === NODE_REVOKED) await removal.note(true)
@@ -134,10 +134,10 @@ export class HeartbeatSender {
     const { rejoin } = this.#options
     if (!rejoin || !(error instanceof RegistryError && error.kind === 'unauthenticated')) throw error
     await rejoin()
-    return await this.#tell()
+    return await this.#sendHeartbeat()
   }
 
-  async #tell(): Promise<HeartbeatReply> {
+  async #sendHeartbeat(): Promise<HeartbeatReply> {
     const { link, status, downloads, served, uses } = this.#options
     const counts = downloads.take(MOST_COUNTS)
     const tokenUses = uses.take()

@@ -25,12 +25,12 @@ const PATIENCE_MS = 60_000
  * `unauthenticated` if it does not have the same secret.
  */
 export async function primaryKeys({ url, secret }: SharedJoin, patienceMs = PATIENCE_MS): Promise<PinnedKeys> {
-  const reply = replySchema.safeParse(jsonIn(await askPatiently(url, deadline(patienceMs)))).data
+  const reply = replySchema.safeParse(jsonIn(await askWithRetries(url, deadline(patienceMs)))).data
   if (reply && isSameSecret(reply.proof, primaryProof(secret, reply))) return reply
   throw new RegistryError('unauthenticated', `The primary at ${url} does not have the same CAIRN_JOIN_SECRET`)
 }
 
-async function askPatiently(url: string, end: AbortSignal): Promise<string> {
+async function askWithRetries(url: string, end: AbortSignal): Promise<string> {
   for (;;) {
     try {
       return await ask(url)

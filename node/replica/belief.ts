@@ -32,7 +32,7 @@ export interface LogTrustOptions {
 }
 
 /** The log as it is held here. */
-export interface HeldTree {
+export interface StoredTree {
   head: Position
   /** Root over the first `number` entries; undefined if fewer are held, or some of them are damaged. */
   rootAt(number: number): Promise<Uint8Array | undefined>
@@ -124,12 +124,12 @@ export class LogTrust {
   }
 
   /** Throws `corrupt` for a checkpoint of an epoch that this node does not follow, and for one that contradicts what is known. */
-  async judge(signed: SignedCheckpoint, held: HeldTree): Promise<void> {
+  async judge(signed: SignedCheckpoint, held: StoredTree): Promise<void> {
     const { checkpoint } = signed
     this.#refuseEpoch(checkpoint)
     const highest = this.highest?.checkpoint
     if (!highest) return
-    const sentence = contradicts(checkpoint, highest) ?? (await contradictsHeld(checkpoint, held))
+    const sentence = contradicts(checkpoint, highest) ?? (await contradictsStored(checkpoint, held))
     if (sentence !== undefined) await this.accuse(signed, sentence)
   }
 
@@ -179,7 +179,7 @@ export class LogTrust {
    * Accepts keys that their predecessors named, and epochs that the recovery key began. It yields each new epoch, and the caller brings its
    * records there before the next one. Throws `corrupt` for any other note, and then nothing changes.
    */
-  async *begin(notes: readonly string[], held: HeldTree): AsyncGenerator<EpochBeginning, void, undefined> {
+  async *begin(notes: readonly string[], held: StoredTree): AsyncGenerator<EpochBeginning, void, undefined> {
     await this.#learnKeys(notes.filter(isSuccession))
     for (const note of notes) {
       if (isSuccession(note)) continue
@@ -217,8 +217,8 @@ export class LogTrust {
   }
 
   /** Throws if the log that the epoch continues is not the one that is held here. */
-  async #refuseOther({ checkpoint }: EpochBeginning, held: HeldTree): Promise<void> {
-    if ((await contradictsHeld(checkpoint, held)) === undefined) return
+  async #refuseOther({ checkpoint }: EpochBeginning, held: StoredTree): Promise<void> {
+    if ((await contradictsStored(checkpoint, held)) === undefined) return
     const sentence = `Epoch ${checkpoint.epoch} goes on from another log than the one that is held here`
     throw this.reported(new RegistryError('corrupt', sentence))
   }
@@ -237,7 +237,7 @@ export class LogTrust {
 }
 
 /** Checks that a signed shorter log is a prefix of the one held here. Returns a message if it is not. */
-async function contradictsHeld({ number, root }: Checkpoint, held: HeldTree): Promise<string | undefined> {
+async function contradictsStored({ number, root }: Checkpoint, held: StoredTree): Promise<string | undefined> {
   // If entries are damaged here, the checkpoint is judged after they have been restored.
   const own = number === 0 ? undefined : await held.rootAt(number)
   return own === undefined || Buffer.compare(own, root) === 0

@@ -12,7 +12,7 @@ import { deadlineBy } from '../../protocol/runtime/deadline.js'
 import { decodeFrames, encodeFrame } from '../../protocol/wire/feed.js'
 import type { PrimaryLink } from '../link/link.js'
 import { catchUp } from './catch-up.js'
-import { mendLog } from './mending.js'
+import { repairLog } from './log-repair.js'
 import type { RangeFetch } from './range-fetch.js'
 import type { BatchResult, Replica } from './replica.js'
 
@@ -38,7 +38,7 @@ export interface LogFollowerOptions {
   /** True if a hub of this node's region is connected. */
   hasHub: () => boolean
   ranges: Pick<RangeFetch, 'fetch'>
-  /** Continues from a snapshot if that is shorter. */
+  /** Continues from a baseline if that is shorter. */
   shorten?: (signal: AbortSignal) => Promise<void>
   /** True if this node may see every repository. A peer that hides entries from it is then not believed. */
   seesAll: () => boolean
@@ -128,8 +128,8 @@ export class LogFollower {
    */
   async reloadVisible(): Promise<void> {
     const { replica, link, ranges } = this.#options
-    // Entries that a snapshot made unnecessary are needed for this.
-    await mendLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY }, this.#stop.signal)
+    // Entries that a baseline made unnecessary are needed for this.
+    await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY }, this.#stop.signal)
     const end = replica.head.number
     for (let after = 0; after < end; ) {
       const reply = await link.request('GET', `/fleet/v1/log?after=${after}&limit=${PAGE}`, {

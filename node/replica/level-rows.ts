@@ -9,7 +9,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { RegistryError } from '../../protocol/errors.js'
-import type { SnapshotRow } from '../../protocol/log/snapshot.js'
+import type { BaselineRow } from '../../protocol/log/baseline.js'
 import {
   isInScan,
   LARGE_ROW,
@@ -91,7 +91,7 @@ export class LevelRows implements Rows {
   }
 
   /** Creates operations for rows that arrive in their stored form. */
-  given(rows: readonly SnapshotRow[]): DatabaseOperation[] {
+  given(rows: readonly BaselineRow[]): DatabaseOperation[] {
     return rows.flatMap(({ key, json }): DatabaseOperation[] => {
       const name = `${this.generation}\0${key}`
       const put: DatabaseOperation = { type: 'put', key: name, value: seal(name, json) }

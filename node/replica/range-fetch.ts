@@ -23,8 +23,8 @@ export interface LogSource {
   /** Asked only if no other source is available. */
   isReserve?: boolean
   range(ask: RangeAsk, signal: AbortSignal): AsyncIterable<Uint8Array>
-  /** Yields the parts of its newest snapshot, encoded. */
-  snapshot?(signal: AbortSignal): AsyncIterable<Uint8Array>
+  /** Yields the parts of its newest baseline, encoded. */
+  baseline?(signal: AbortSignal): AsyncIterable<Uint8Array>
 }
 
 export interface RangeFetchOptions {

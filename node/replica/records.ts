@@ -1,14 +1,14 @@
 /**
  * The log that a node holds and the rows that result from it, in one LevelDB that is always at a single position. If rows are damaged or
- * lost, all rows are rebuilt from the stored log as the next generation. The log itself is repaired separately (mending.ts).
+ * lost, all rows are rebuilt from the stored log as the next generation. The log itself is repaired separately (log-repair.ts).
  */
 import { join } from 'node:path'
+import type { BaselineRow } from '../../protocol/log/baseline.js'
 import type { EpochBeginning } from '../../protocol/log/beginning.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import { decodeChange, type LogItem, leafOf } from '../../protocol/log/entry.js'
 import { wholeRuns } from '../../protocol/log/groups.js'
 import { Frontier } from '../../protocol/log/merkle.js'
-import type { SnapshotRow } from '../../protocol/log/snapshot.js'
 import { LogTree } from '../../protocol/log/tree.js'
 import type { Rows } from '../../protocol/metadata/rows.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
@@ -56,8 +56,8 @@ export interface ProvedEntries {
   sync: boolean
 }
 
-/** The position of a snapshot in the log. */
-export interface SnapshotStart {
+/** The position of a baseline in the log. */
+export interface BaselineStart {
   epoch: number
   /** The edge of the tree over the entries before it. */
   frontier: Frontier
@@ -368,10 +368,10 @@ export class Records {
   }
 
   /**
-   * Replaces all rows by those of a snapshot (log/snapshot.ts). They belong to a longer log, whose entries are missing here until they have
+   * Replaces all rows by those of a baseline (log/baseline.ts). They belong to a longer log, whose entries are missing here until they have
    * been mended. The caller must hold the turn.
    */
-  async adopt(start: SnapshotStart, given: AsyncIterable<readonly SnapshotRow[]>): Promise<void> {
+  async adopt(start: BaselineStart, given: AsyncIterable<readonly BaselineRow[]>): Promise<void> {
     const generation = this.#stand.generation + 1
     const rows = new LevelRows(this.#db, `g${generation}`, () => this.rebuild())
     await rows.clear()

@@ -6,6 +6,7 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
+import type { BaselineRow } from '../../protocol/log/baseline.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
 import { type LogItem, leafOf } from '../../protocol/log/entry.js'
@@ -15,7 +16,6 @@ import type { Frontier } from '../../protocol/log/merkle.js'
 import type { ProvableLog } from '../../protocol/log/prover.js'
 import type { ProvedRange } from '../../protocol/log/range.js'
 import type { RangeLog } from '../../protocol/log/ranges.js'
-import type { SnapshotRow } from '../../protocol/log/snapshot.js'
 import type { Rows } from '../../protocol/metadata/rows.js'
 import type { MetadataState } from '../../protocol/metadata/state.js'
 import type { Position } from '../../protocol/records/changes.js'
@@ -32,7 +32,7 @@ import { LogTrust, type LogTrustOptions, type VerifiedNote } from './belief.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
 import type { StoredNote, Tail } from './log-store.js'
-import { Records, type SnapshotStart } from './records.js'
+import { type BaselineStart, Records } from './records.js'
 import type { StoppedRepositories } from './stopped.js'
 
 /** The result of a batch. `behind`: entries are missing and must be fetched, which is impossible while the disk accepts no writes. */
@@ -209,10 +209,10 @@ export class Replica {
   }
 
   /**
-   * Continues from a snapshot that is newer than the replica, but not newer than its target; false otherwise. Later entries prove that the
-   * snapshot belongs to the same log.
+   * Continues from a baseline that is newer than the replica, but not newer than its target; false otherwise. Later entries prove that the
+   * baseline belongs to the same log.
    */
-  adopt(start: SnapshotStart, rows: AsyncIterable<readonly SnapshotRow[]>): Promise<boolean> {
+  adopt(start: BaselineStart, rows: AsyncIterable<readonly BaselineRow[]>): Promise<boolean> {
     return this.#turn.run(async () => {
       const { epoch = 0, number = 0 } = this.highest ?? {}
       const { size } = start.frontier
@@ -224,7 +224,7 @@ export class Replica {
   }
 
   /** Restores entries that were damaged or lost here. They must be of the epoch that is held. */
-  mend(range: ProvedRange, epoch: number): Promise<void> {
+  repair(range: ProvedRange, epoch: number): Promise<void> {
     return this.#turn.run(async () => {
       // Entries that were taken back meanwhile are not restored.
       if (epoch !== this.head.epoch || range.end > this.head.number) return

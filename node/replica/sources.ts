@@ -1,6 +1,6 @@
 /** The sources of the log: peers that hold at least what this node may see, and the primary. */
 import { RegistryError } from '../../protocol/errors.js'
-import { MAX_PARTS_BYTES } from '../../protocol/log/snapshot.js'
+import { MAX_PARTS_BYTES } from '../../protocol/log/baseline.js'
 import { encodeRangeAsk, MAX_RANGE, MAX_RANGE_ANSWER_BYTES } from '../../protocol/wire/range.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Mesh } from '../mesh/mesh.js'
@@ -29,7 +29,7 @@ export function logPeers(mesh: Asked, repositories: readonly string[]): (LogPeer
         mesh.request(peer, 'log', Buffer.from(JSON.stringify({ after, limit })), { signal, limit: TAIL_LIMIT_BYTES }),
       range: (ask, signal) =>
         mesh.request(peer, 'range', encodeRangeAsk(ask), { signal, limit: MAX_RANGE_ANSWER_BYTES, idleMs: IDLE_MS }),
-      snapshot: (signal) => mesh.request(peer, 'snapshot', Buffer.of(), { signal, limit: MAX_PARTS_BYTES }),
+      baseline: (signal) => mesh.request(peer, 'snapshot', Buffer.of(), { signal, limit: MAX_PARTS_BYTES }),
     }))
 }
 
@@ -51,7 +51,7 @@ export function logSources(
       const body = encodeRangeAsk(ask).toString('utf8')
       return answerOf(link.request('POST', '/fleet/v1/range', { headers, body, signal, idleMs: IDLE_MS }))
     },
-    snapshot: (signal) => answerOf(link.request('GET', '/fleet/v1/snapshot', { signal, idleMs: IDLE_MS })),
+    baseline: (signal) => answerOf(link.request('GET', '/fleet/v1/snapshot', { signal, idleMs: IDLE_MS })),
   }
   if (!link.reachable) return peers
   const isNear = (target?.checkpoint.number ?? 0) - head.number <= MAX_RANGE

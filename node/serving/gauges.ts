@@ -7,7 +7,7 @@ import type { Pending } from '../lease/pending.js'
 import type { LinkBytes } from '../link/bytes.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { Mesh } from '../mesh/mesh.js'
-import type { Mender } from '../replica/mending.js'
+import type { LogRepairer } from '../replica/log-repair.js'
 import type { RangeFetch } from '../replica/range-fetch.js'
 import type { Replica } from '../replica/replica.js'
 
@@ -21,12 +21,12 @@ export interface Gauged {
   primary: LinkBytes
   pending: Pending
   scrubber: Scrubber
-  mender: Mender
+  repairer: LogRepairer
   ranges: RangeFetch
 }
 
 export function gauges(metrics: Metrics, parts: Gauged): void {
-  const { replica, mesh, link, cache, blobs, primary, pending, scrubber, mender, ranges } = parts
+  const { replica, mesh, link, cache, blobs, primary, pending, scrubber, repairer, ranges } = parts
   metrics.gauge('cairn_pending', 'Publishes that wait for the primary.', () => pending.waiting)
   metrics.gauge(
     'cairn_pending_copies',
@@ -43,7 +43,11 @@ export function gauges(metrics: Metrics, parts: Gauged): void {
     Number(replica.contradiction !== undefined),
   )
   metrics.gauge('cairn_scrubbed_bytes_total', 'Bytes of the disk that were read again.', () => scrubber.bytes)
-  metrics.gauge('cairn_log_mended_total', 'Entries of the log that the disk lost and others gave.', () => mender.mended)
+  metrics.gauge(
+    'cairn_log_mended_total',
+    'Entries of the log that the disk lost and others gave.',
+    () => repairer.repaired,
+  )
   metrics.gauge('cairn_log_received_bytes_total', 'Bytes of parts of the log that were fetched.', () => ranges.received)
   metrics.gauge('cairn_log_refused_total', 'Answers about the log that were wrong.', () => ranges.refusals.wrong)
   metrics.gauge('cairn_log_silent_total', 'Answers about the log that did not come.', () => ranges.refusals.silent)

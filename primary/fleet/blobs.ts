@@ -6,14 +6,14 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Metadata } from '../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import { type BundleAsk, type BundledBlob, encodeBundled } from '../../protocol/wire/swarm.js'
-import type { SnapshotPublisher } from '../database/log/snapshots.js'
+import type { BaselinePublisher } from '../database/log/baselines.js'
 
 export interface FleetBlobsParts {
   pool: pg.Pool
   metadata: Pick<Metadata, 'snapshots'>
   blobs: Blobs & { leaves(stored: StoredBlob): Promise<Uint8Array> }
-  /** The blobs of the newest snapshot count as part of their scopes. */
-  snapshots: Pick<SnapshotPublisher, 'held'>
+  /** The blobs of the newest baseline count as part of their scopes. */
+  baselines: Pick<BaselinePublisher, 'held'>
   /** Whether the blob may be passed on to a node that sees these scopes. */
   passes: (scope: string, digest: Digest, sees: ScopeFilter) => Promise<boolean>
   /** Called with the number of bytes of each chunk that is sent. */
@@ -66,11 +66,11 @@ export class FleetBlobs {
   }
 
   async #passes(scope: string, digest: Digest, sees: ScopeFilter): Promise<boolean> {
-    return this.#parts.snapshots.held(scope, digest) !== undefined || this.#parts.passes(scope, digest, sees)
+    return this.#parts.baselines.held(scope, digest) !== undefined || this.#parts.passes(scope, digest, sees)
   }
 
   /**
-   * The blobs among `digests` that a file, a listing or the newest snapshot of the scope names. Indexes over the whole repository count
+   * The blobs among `digests` that a file, a listing or the newest baseline of the scope names. Indexes over the whole repository count
    * after they were replaced, too: a node may be about to read one when the next one comes.
    */
   async #recorded(digests: readonly string[], scope: string): Promise<Map<string, StoredBlob>> {
@@ -86,7 +86,7 @@ export class FleetBlobs {
     const found = new Map<string, StoredBlob>()
     for (const stored of [
       ...rows.map(({ value }) => JSON.parse(value) as StoredBlob),
-      ...digests.flatMap((digest) => this.#parts.snapshots.held(scope, digest) ?? []),
+      ...digests.flatMap((digest) => this.#parts.baselines.held(scope, digest) ?? []),
     ])
       found.set(stored.digest, stored)
     const frozen = this.#parts.metadata.snapshots.of(scope)

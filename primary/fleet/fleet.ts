@@ -10,7 +10,7 @@
  *     GET  feed?hub                                        -> frames without end; hub: the node passes notices on to others
  *     GET  log?after&limit                                 -> frames: entries, then a checkpoint that covers them
  *     POST range                                           wire/range.ts
- *     GET  snapshot                                        -> the parts of the newest snapshot that the node may see: log/snapshot.ts
+ *     GET  snapshot                                        -> the parts of the newest baseline that the node may see: log/baseline.ts
  *     GET  blobs/{digest}?scope                            -> bytes, with ranges
  *     POST bundle                                             small blobs together: wire/swarm.ts
  *     GET  leaves/{digest}?scope                           -> 32 bytes for each 64 KiB
@@ -32,10 +32,10 @@ import { readJson } from '../../protocol/api/body.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
+import { encodeParts } from '../../protocol/log/baseline.js'
 import type { LogKeys } from '../../protocol/log/keys.js'
 import { LEAF_BYTES } from '../../protocol/log/merkle.js'
 import { RangeAnswerer, shownTo } from '../../protocol/log/ranges.js'
-import { encodeParts } from '../../protocol/log/snapshot.js'
 import type { Metadata, Principal } from '../../protocol/ports.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
@@ -48,10 +48,10 @@ import { type LockQuestion, lockReportShape } from '../../protocol/wire/lock-sur
 import { decodeRangeAsk } from '../../protocol/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/wire/swarm.js'
 import { MOST_WANTED_LEAVES } from '../../protocol/wire/wanted.js'
+import type { BaselinePublisher } from '../database/log/baselines.js'
 import { readLog, readLogPage } from '../database/log/entries.js'
 import { rangeLog } from '../database/log/postgres-log.js'
 import type { Signer } from '../database/log/signer.js'
-import type { SnapshotPublisher } from '../database/log/snapshots.js'
 import type { PieceRequests } from '../storage/content/piece-requests.js'
 import { FleetBlobs, type FleetBlobsParts } from './blobs.js'
 import { encodeBatch, feed } from './feed.js'
@@ -84,7 +84,7 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   /** undefined: every node needs a join token. */
   selfJoined?: Pick<SelfJoinedNodes, 'keys' | 'admit'> | undefined
   witnesses: Witnesses
-  snapshots: SnapshotPublisher
+  baselines: BaselinePublisher
   /** Takes in what nodes published under their leases. */
   leaseReturns: Pick<LeaseReturns, 'handle'>
   /** Makes a certificate for a node. */
@@ -154,7 +154,7 @@ export class Fleet {
       case 'POST range':
         return this.#range(request, sees)
       case 'GET snapshot':
-        return { status: 200, headers: BYTES, body: encodeParts(this.#options.snapshots.parts(sees)) }
+        return { status: 200, headers: BYTES, body: encodeParts(this.#options.baselines.parts(sees)) }
       case 'HEAD blobs':
       case 'GET blobs': {
         const body = await this.#blobs.open(argument, query.get('scope') ?? '', sees)

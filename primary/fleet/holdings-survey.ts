@@ -32,9 +32,9 @@ export class HoldingsSurvey {
   readonly #open = new Map<string, OpenSurvey>()
 
   /** Adds a connected node. Returns the function that removes it. */
-  listen(tell: NotifyNode, isHub = false): () => void {
-    this.#nodes.set(tell, isHub)
-    return () => this.#nodes.delete(tell)
+  listen(notify: NotifyNode, isHub = false): () => void {
+    this.#nodes.set(notify, isHub)
+    return () => this.#nodes.delete(notify)
   }
 
   /** Asks for the blobs whose digests begin with `bits` zero bits, or only for the named ones. Throws `throttled`. */
@@ -50,7 +50,7 @@ export class HoldingsSurvey {
         const open = [...this.#nodes.values()].includes(true)
         this.#open.set(id, { told, expected, open, complete: resolve })
         timer = setTimeout(resolve, expected === 0 ? 0 : deadlineMs)
-        for (const tell of this.#nodes.keys()) tell({ id, bits, ...(digests ? { digests } : {}) })
+        for (const notify of this.#nodes.keys()) notify({ id, bits, ...(digests ? { digests } : {}) })
       })
     } finally {
       clearTimeout(timer)

@@ -7,8 +7,8 @@ import type { NodeRecord } from '../../protocol/records/fleet.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import { issueCertificate } from '../../protocol/trust/certificate.js'
+import type { BaselinePublisher } from '../database/log/baselines.js'
 import type { SigningKeys } from '../database/log/signing.js'
-import type { SnapshotPublisher } from '../database/log/snapshots.js'
 import type { RegistryEvent } from '../events/event.js'
 import type { Admission } from '../packages/admission/admission.js'
 import type { OpenRepositories } from '../packages/repositories/open.js'
@@ -54,7 +54,7 @@ export interface OpenFleetParts extends Pick<OpenRepositories, 'registry' | 'dow
   access: AccessControl
   upstreams: PrimaryUpstreams
   admission: Admission
-  baselines: SnapshotPublisher
+  baselines: BaselinePublisher
   webhooks: { reportNew(event: Omit<RegistryEvent, 'id' | 'time'>): void }
   log: Logger
   life: Lifetime
@@ -128,7 +128,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     members: nodes,
     selfJoined,
     witnesses,
-    snapshots: baselines,
+    baselines,
     open: (record) => registry.repository(record, gate.anonymous),
     listed: (record) => indexer.listed(record),
     buildIndexes: (record, set) => indexer.include(record, set),

@@ -41,7 +41,7 @@ export function overviewEndpoint(parts: OverviewParts): ApiEndpoint {
       // Neither removed nodes nor join keys are members.
       const members = isOpen || principal.user ? await nodes.list() : undefined
       const repositories = seen.slice(0, SHOWN).map(async (record) => {
-        const isCounted = record.type !== 'virtual' && gate.mayLook(principal, record)
+        const isCounted = record.type !== 'virtual' && gate.maySeeMetadata(principal, record)
         const usedBytes = isCounted ? await ledger.usage(record.scope) : undefined
         const known = repositoryJson(record, { origin, usedBytes, inspects: false, members: [] })
         return overviewRepository.parse({ ...known, ...snippetOf(record, formats, origin) })

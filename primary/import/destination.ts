@@ -117,7 +117,7 @@ export class Destination {
     return files.filter((file) => file !== undefined)
   }
 
-  /** A date in the future would keep a version in every cooldown. */
+  /** A date in the future would keep a version below every minimum age. */
   #targetFor(ledger: ImportLedger, publishedAt?: string): PublishTarget {
     const { metadata, blobs, settings, nowMs } = this.#parts
     const now = () => new Date(Math.min(nowMs(), publishedAt ? Date.parse(publishedAt) : Infinity)).toISOString()

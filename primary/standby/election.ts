@@ -67,7 +67,7 @@ export class Election {
   /** Call this after the own term has ended. */
   async close(): Promise<void> {
     this.#stop.abort()
-    this.#tell()
+    this.#notifyListeners()
     await this.#work
   }
 
@@ -122,7 +122,7 @@ export class Election {
     const term = this.#term
     await term?.end()
     if (this.#term === term) this.#term = undefined
-    this.#tell()
+    this.#notifyListeners()
   }
 
   async #run(): Promise<void> {
@@ -136,7 +136,7 @@ export class Election {
       } catch (error) {
         this.#options.onTrouble(error)
       }
-      if (term?.isCertain !== wasCertain) this.#tell()
+      if (term?.isCertain !== wasCertain) this.#notifyListeners()
       await delay(term?.isCertain ? RENEW_MS : LOOK_MS, undefined, { signal }).catch(() => undefined)
     }
   }
@@ -152,7 +152,7 @@ export class Election {
       unconnectedAtMs: row.isConnected ? undefined : ((isSame ? before.unconnectedAtMs : undefined) ?? nowMs),
     }
     if (row.term !== null && !isSame) this.#heardAtMs = nowMs
-    if (before?.row.term !== row.term) this.#tell()
+    if (before?.row.term !== row.term) this.#notifyListeners()
     if (!this.#isWilling || !this.#isFree(nowMs)) return
     await this.#options.check()
     const { url, address } = this.#options
@@ -161,8 +161,8 @@ export class Election {
     // What belongs to this term must end before another one can begin.
     this.#isWilling = false
     this.#term = term
-    term.lost.addEventListener('abort', () => this.#tell())
-    this.#tell()
+    term.lost.addEventListener('abort', () => this.#notifyListeners())
+    this.#notifyListeners()
   }
 
   #isFree(nowMs: number): boolean {
@@ -172,7 +172,7 @@ export class Election {
     return row.term === null || isGone || nowMs - changedAtMs >= SILENT_MS
   }
 
-  #tell(): void {
+  #notifyListeners(): void {
     for (const listener of [...this.#listeners]) listener()
   }
 }

@@ -196,15 +196,15 @@ export class Gate implements Access {
   }
 
   /** Whether the principal may see a path's metadata, with or without its bytes. */
-  mayLook(principal: Principal, repository: RepositoryRecord, path?: string): boolean {
+  maySeeMetadata(principal: Principal, repository: RepositoryRecord, path?: string): boolean {
     return (
       this.decide(principal, 'read', repository, path).allowed ||
       this.decide(principal, 'audit', repository, path).allowed
     )
   }
 
-  /** Like `mayLook`, for all paths that begin with `prefix`. undefined: that depends on the path. */
-  mayLookBelow(principal: Principal, repository: RepositoryRecord, prefix: string): boolean | undefined {
+  /** Like `maySeeMetadata`, for all paths that begin with `prefix`. undefined: that depends on the path. */
+  maySeeMetadataBelow(principal: Principal, repository: RepositoryRecord, prefix: string): boolean | undefined {
     this.#follow()
     if (this.stale(repository) !== undefined) return false
     const allowed = LOOKS.map((action) => isAllowedBelow(this.#rule(principal, action, repository), prefix))

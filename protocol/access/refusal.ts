@@ -47,7 +47,7 @@ function enforce(gate: Gate, principal: Principal, repository: RepositoryRecord,
 
 /** Like `requireAccess`, for the metadata of artifacts without their bytes. */
 export function requireLook(gate: Gate, principal: Principal, repository: RepositoryRecord, path?: string): void {
-  if (gate.mayLook(principal, repository, path)) return
+  if (gate.maySeeMetadata(principal, repository, path)) return
   const audits = gate.decide(principal, 'audit', repository, path).stale
   requireAccess(gate, principal, audits ? 'audit' : 'read', repository, path)
 }

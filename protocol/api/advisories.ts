@@ -55,7 +55,7 @@ export function seesPackage(
   name: string,
 ): boolean | undefined {
   const { path } = formats.find((format) => format.name === record.format)?.grammar ?? {}
-  return gate.mayLookBelow(principal, record, (path ? path(name) : name) ?? '')
+  return gate.maySeeMetadataBelow(principal, record, (path ? path(name) : name) ?? '')
 }
 
 function advisoryEndpoint(parts: AdvisoryReadParts): ApiEndpoint {
@@ -99,7 +99,7 @@ function versionAdvisoriesEndpoint(parts: AdvisoryReadParts & ViewParts): ApiEnd
       const general = known?.advisor(repository)
       if (!known || !general) return { is_checked: false, items: [] }
       refuseStale(gate, repository)
-      const view = CatalogueView.ofHeld(parts, repository, principal)
+      const view = CatalogueView.ofStored(parts, repository, principal)
       const { grammar } = view.format ?? {}
       const name = grammar?.name?.(query.package) ?? query.package
       const usable = await view.version(name, query.version).catch(ignoreRefusal)

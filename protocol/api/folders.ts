@@ -31,7 +31,7 @@ export function foldersEndpoint({ gate, open }: ReadOptions): ApiEndpoint {
       const { entries, next } = await readFolder(
         open(repository, principal),
         { folder, after: from, limit: most, allowedPrefixes: gate.allowedPrefixes(principal, repository) },
-        (path) => gate.mayLook(principal, repository, path),
+        (path) => gate.maySeeMetadata(principal, repository, path),
       )
       if (folder !== '' && from === undefined && entries.length === 0 && next === null)
         throw new RegistryError('missing', `${repository.key} has no folder ${folder}`, { code: 'folder_missing' })

@@ -141,7 +141,7 @@ async function byChecksum(
   const hits = found.map(async ({ key, file }): Promise<PackageHit | undefined> => {
     const record = reads.metadata.repository(key)
     if (!record) return undefined
-    const view = CatalogueView.ofHeld(reads, record, principal)
+    const view = CatalogueView.ofStored(reads, record, principal)
     const name = view.format?.parts?.packageOf(file.package) ?? file.package
     const version = name === file.package ? await view.version(name, file.version) : undefined
     const entry = { ...unknownEntry(name), version: version?.label ?? '', published: file.publishedAt }

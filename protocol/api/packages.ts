@@ -61,7 +61,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         const isDescending = query.descending === 'true'
         const request = { sort, isDescending, prefix, part: query.name.trim(), after: cursor, limit: most }
         const { items, next } = await listPackages(reads, repository, principal, request)
-        const view = CatalogueView.ofHeld(reads, repository, principal)
+        const view = CatalogueView.ofStored(reads, repository, principal)
         const tags =
           query.tags === 'true' ? await Promise.all(items.map(({ entry }) => firstTags(view, entry.name))) : []
         return {
@@ -253,7 +253,7 @@ async function rowOf(
     deprecated,
     withdrawn,
     platforms: [...platforms],
-    path: record.files.find(({ path }) => view.mayLook(path))?.path ?? null,
+    path: record.files.find(({ path }) => view.maySeeMetadata(path))?.path ?? null,
     refusal: version.refusal ? refusalJson(version.refusal) : null,
   }
 }
@@ -294,12 +294,12 @@ export async function filesOf(view: CatalogueView, version: ShownVersion): Promi
     if (at > 0 && pace.isDue) await pace.rest()
     found.push(...(await Promise.all(needs.slice(at, at + FILES_AT_ONCE).map(lookUp))))
   }
-  return found.filter((file) => file !== undefined && view.mayLook(file.path)) as PackageFile[]
+  return found.filter((file) => file !== undefined && view.maySeeMetadata(file.path)) as PackageFile[]
 }
 
 function installs(view: CatalogueView, { record, label }: ShownVersion, target: GuideTarget) {
   const { format } = view
-  const files = record.files.map(({ path }) => path).filter((path) => view.mayLook(path))
+  const files = record.files.map(({ path }) => path).filter((path) => view.maySeeMetadata(path))
   return format ? installsOf(format, { ...target, package: { name: record.package, version: label, files } }) : []
 }
 

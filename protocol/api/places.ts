@@ -22,7 +22,7 @@ export function placesEndpoint(reads: ReadOptions): ApiEndpoint {
     reply: packagePlaceList,
     handle: async ({ repository, principal, body }) => {
       const candidates = [repository, ...others(reads, repository, principal)]
-      const views = candidates.map((record) => CatalogueView.ofHeld(reads, record, principal))
+      const views = candidates.map((record) => CatalogueView.ofStored(reads, record, principal))
       const items = await Promise.all(
         body.packages.map(async (name) => ({ package: name, repository: await placeOf(views, name) })),
       )

@@ -109,7 +109,7 @@ function repositoryReads(reads: ReadOptions): ApiEndpoint[] {
       handle: async ({ repository, principal, request }) =>
         repositoryJson(repository, {
           origin: siteUrl(request),
-          usedBytes: gate.mayLook(principal, repository) ? await usage?.(repository.scope) : undefined,
+          usedBytes: gate.maySeeMetadata(principal, repository) ? await usage?.(repository.scope) : undefined,
           inspects: inspects(gate, principal, repository),
           members: seenMembers(reads, principal, repository).map(({ member_key }) => member_key),
         }),
@@ -141,7 +141,7 @@ function artifactReads({ gate, open, file: fileReply, downloads }: ReadOptions):
       reply: pageOf(artifactShape),
       handle: async ({ repository, principal, query, request }) => {
         refuseStale(gate, repository)
-        const may = (path: string) => gate.mayLook(principal, repository, path)
+        const may = (path: string) => gate.maySeeMetadata(principal, repository, path)
         const allowedPrefixes = gate.allowedPrefixes(principal, repository)
         const page = { ...query, allowedPrefixes, signal: request.signal }
         const { files, next } = await visibleFiles(open(repository, principal), page, may)

@@ -93,7 +93,7 @@ async function byDigest(
   const found: SearchHit[] = []
   for (const { scope, path } of (await over.holders?.(digest)) ?? []) {
     const record = repositories.find((one) => one.scope === scope)
-    if (!record || !over.gate.mayLook(principal, record, path)) continue
+    if (!record || !over.gate.maySeeMetadata(principal, record, path)) continue
     // Looks the file up as a listing would, without asking an origin.
     const [file] = await over.open(record, principal).files({ prefix: path, limit: 1 })
     if (file?.path === path && wanted(file)) found.push({ key: record.key, file })
@@ -122,7 +122,7 @@ async function scan(
       allowedPrefixes: gate.allowedPrefixes(principal, record),
       signal,
     }
-    const maySee = (path: string) => gate.mayLook(principal, record, path)
+    const maySee = (path: string) => gate.maySeeMetadata(principal, record, path)
     for await (const files of readVisible(open(record, principal), request, maySee)) {
       found.push(...files.filter(wanted).map((file) => ({ key, file })))
       const page = found.slice(0, most)

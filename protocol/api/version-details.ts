@@ -17,7 +17,7 @@ export async function versionDetails(
   target: GuideTarget,
 ): Promise<VersionDetails[]> {
   const pathsOf = ({ record }: ShownVersion) =>
-    record.files.map(({ path }) => path).filter((path) => view.mayLook(path))
+    record.files.map(({ path }) => path).filter((path) => view.maySeeMetadata(path))
   const { record: own, members = [] } = view.repository
   const scopes = [own.scope, ...members.map(({ record }) => record.scope)]
   const counts = await packageUses?.ofFiles(scopes, versions.flatMap(pathsOf))

@@ -29,13 +29,13 @@ export interface Reading {
 /** Blobs up to this size are verified whole when they are opened, so that damage is found before a reply begins. */
 const CHECKED_BYTES = 1024 * 1024
 /** Blobs up to this size are also read into memory then. */
-const HELD_BYTES = 256 * 1024
+const BUFFERED_BYTES = 256 * 1024
 /** Parts up to this size are read from files that stay open. */
 const KEPT_OPEN_BYTES = 1024 * 1024
 
 /** Throws `unavailable` if the store does not hold the blob, and `corrupt` if it is damaged and cannot be healed. */
 export async function openBytes(reading: Reading, stored: StoredBlob, scope: string): Promise<Bytes> {
-  if (stored.size <= HELD_BYTES) return new HeldBytes(await readWhole(reading, stored, scope), reading.source)
+  if (stored.size <= BUFFERED_BYTES) return new BufferedBytes(await readWhole(reading, stored, scope), reading.source)
   await checkFile(reading, stored, scope)
   return new DiskBytes(reading, stored, scope)
 }
@@ -47,7 +47,7 @@ export function readyBytes(reading: Reading, stored: StoredBlob, scope: string):
 }
 
 /** A blob in memory. */
-export class HeldBytes implements Bytes {
+export class BufferedBytes implements Bytes {
   readonly source: Bytes['source']
   readonly whole: Uint8Array
 

@@ -126,7 +126,7 @@ export function searchedIn(
 ): Map<RepositoryRecord, Searched> {
   return new Map(
     records.map((record) => {
-      const view = CatalogueView.ofHeld(parts, record, principal)
+      const view = CatalogueView.ofStored(parts, record, principal)
       return [record, { record, view, lines: new SeenLines(view, parts.catalogue.seen) }]
     }),
   )
@@ -185,7 +185,7 @@ async function readAgain(
 
 async function withFile(view: CatalogueView, hit: PackageHit, wanted: string): Promise<PackageHit | undefined> {
   const isWanted = ({ path }: PackageFile) =>
-    path.slice(path.lastIndexOf('/') + 1).toLowerCase() === wanted.toLowerCase() && view.mayLook(path)
+    path.slice(path.lastIndexOf('/') + 1).toLowerCase() === wanted.toLowerCase() && view.maySeeMetadata(path)
   const shown = await view.package(hit.entry.name).catch(ignoreRefusal)
   for (const { label, record } of shown?.versions ?? []) {
     const file = record.files.find(isWanted)

@@ -60,7 +60,7 @@ export async function listPackages(
   principal: Principal,
   request: PackageListRequest,
 ): Promise<{ items: PackageListItem[]; next: string | null }> {
-  const view = CatalogueView.ofHeld(parts, record, principal)
+  const view = CatalogueView.ofStored(parts, record, principal)
   const members = view.repository.members?.map((member) => member.record) ?? [record]
   const { sort, limit, after } = request
   const [value, name] = after === undefined ? [] : placeOf(after, z.tuple([z.number(), z.string()]))

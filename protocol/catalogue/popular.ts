@@ -25,7 +25,9 @@ export async function popularPackages(
   limit: number,
 ): Promise<PopularPackage[]> {
   const { metadata, gate, catalogue, packageUses, formats } = parts
-  const whole = metadata.repositories().filter((one) => one.type !== 'virtual' && gate.mayLookBelow(principal, one, ''))
+  const whole = metadata
+    .repositories()
+    .filter((one) => one.type !== 'virtual' && gate.maySeeMetadataBelow(principal, one, ''))
   const usable = whole.filter(({ format }) => formats.some(({ name }) => name === format))
   const records = new Map(usable.map((record) => [record.scope, record]))
   const page = { by: 'downloads', isDescending: true, prefix: '', after: undefined, limit: limit + SPARE } as const
@@ -33,7 +35,7 @@ export async function popularPackages(
   for (const { scope, name, downloads } of (await packageUses?.sorted([...records.keys()], page)) ?? []) {
     const record = records.get(scope)
     if (!record || downloads === 0 || found.length === limit) break
-    const view = CatalogueView.ofHeld(parts, record, principal)
+    const view = CatalogueView.ofStored(parts, record, principal)
     const known = mayRefuse(view.repository)
       ? await describeKnown(view, name)
       : { texts: await catalogue.texts.find(scope, name), refusal: undefined }

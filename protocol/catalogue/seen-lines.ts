@@ -129,7 +129,7 @@ export class SeenLines {
     if (repository.record.type !== 'local' || allowedPrefixes.includes('')) return undefined
     const names = new Set<string>()
     let count = 0
-    for await (const files of readVisible(repository, { allowedPrefixes }, (path) => this.#view.mayLook(path))) {
+    for await (const files of readVisible(repository, { allowedPrefixes }, (path) => this.#view.maySeeMetadata(path))) {
       count += files.length
       if (count > MOST_FILES) return undefined
       for (const file of files) names.add(format?.parts?.packageOf(file.package) ?? file.package)

@@ -65,7 +65,7 @@ export class CatalogueView {
   }
 
   /** Over what this machine has, so that no origin is asked. */
-  static ofHeld(parts: ViewParts, record: RepositoryRecord, principal: Principal): CatalogueView {
+  static ofStored(parts: ViewParts, record: RepositoryRecord, principal: Principal): CatalogueView {
     return new CatalogueView(parts, parts.open(record, principal).held(), principal)
   }
 
@@ -93,11 +93,11 @@ export class CatalogueView {
 
   /** Whether the principal may see everything in a package; undefined: that depends on the file. */
   maySee(name: string): boolean | undefined {
-    return this.#gate.mayLookBelow(this.#principal, this.repository.record, this.#pathOf(name))
+    return this.#gate.maySeeMetadataBelow(this.#principal, this.repository.record, this.#pathOf(name))
   }
 
-  mayLook(path: string): boolean {
-    return this.#gate.mayLook(this.#principal, this.repository.record, path)
+  maySeeMetadata(path: string): boolean {
+    return this.#gate.maySeeMetadata(this.#principal, this.repository.record, path)
   }
 
   /** undefined: there is no such package that the principal may see. */
@@ -205,7 +205,9 @@ export class CatalogueView {
   }
 
   #sees({ files, package: name }: VersionRecord): boolean {
-    return files.length === 0 ? this.mayLook(this.#pathOf(name)) : files.some(({ path }) => this.mayLook(path))
+    return files.length === 0
+      ? this.maySeeMetadata(this.#pathOf(name))
+      : files.some(({ path }) => this.maySeeMetadata(path))
   }
 
   #pathOf(name: string): string {

@@ -22,7 +22,7 @@ export async function visibleUses(
   const sums = new Map<string, SizeAndDownloads>()
   const { allowedPrefixes } = view
   let count = 0
-  for await (const files of readVisible(view.repository, { allowedPrefixes }, (path) => view.mayLook(path))) {
+  for await (const files of readVisible(view.repository, { allowedPrefixes }, (path) => view.maySeeMetadata(path))) {
     count += files.length
     if (count > MOST) return undefined
     const isWanted = ({ package: name }: FileRecord) => !name.endsWith('/') && packageOf(view, name).startsWith(prefix)
@@ -37,7 +37,7 @@ export async function visibleUse(view: CatalogueView, uses: PackageUses, name: s
   for (const recorded of view.format?.parts?.namesOf(name) ?? [name])
     for await (const version of view.repository.versions(recorded))
       for (const file of version.files)
-        if ('size' in file && view.mayLook(file.path))
+        if ('size' in file && view.maySeeMetadata(file.path))
           files.push({ package: recorded, path: file.path, size: (file as RecordedFile).size })
   const sums = new Map<string, SizeAndDownloads>()
   await add(view, uses, files, sums)

@@ -10,10 +10,10 @@ import { lru } from '../runtime/lru.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 
 /** How much is cached. `part`: good enough only if the origin cannot be asked. `final`: it never changes. */
-export type HeldState = 'nothing' | 'part' | 'all' | 'final'
+export type StoredState = 'nothing' | 'part' | 'all' | 'final'
 
 export interface OriginInquiry {
-  kept: () => Promise<HeldState>
+  kept: () => Promise<StoredState>
   ask: () => Promise<OriginCheck>
   /** Whether the origin's last answer was that this does not exist. Default: nobody knows. */
   wasAbsent?: () => Promise<boolean>

@@ -50,7 +50,7 @@ class HostedTarget implements PublishTarget {
   readonly #metadata: Metadata
   readonly #parts: HostedParts
   readonly #known: StoredBlob | undefined
-  readonly #onHeld: Proposal['onHeld']
+  readonly #onQuarantined: Proposal['onQuarantined']
   readonly #check: StepCheck | undefined
 
   constructor(
@@ -58,7 +58,7 @@ class HostedTarget implements PublishTarget {
     metadata: Metadata,
     parts: HostedParts,
     known?: StoredBlob,
-    onHeld?: Proposal['onHeld'],
+    onQuarantined?: Proposal['onQuarantined'],
     check?: StepCheck,
   ) {
     this.record = record
@@ -66,20 +66,20 @@ class HostedTarget implements PublishTarget {
     this.now = parts.now
     this.#parts = parts
     this.#known = known
-    this.#onHeld = onHeld
+    this.#onQuarantined = onQuarantined
     this.#check = check
   }
 
   knowing(stored: StoredBlob): PublishTarget {
-    return new HostedTarget(this.record, this.#metadata, this.#parts, stored, this.#onHeld, this.#check)
+    return new HostedTarget(this.record, this.#metadata, this.#parts, stored, this.#onQuarantined, this.#check)
   }
 
-  telling(onHeld: (sentence: string) => void): PublishTarget {
-    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, onHeld, this.#check)
+  withQuarantineListener(onQuarantined: (sentence: string) => void): PublishTarget {
+    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, onQuarantined, this.#check)
   }
 
   checking(check: StepCheck): PublishTarget {
-    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, this.#onHeld, check)
+    return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, this.#onQuarantined, check)
   }
 
   async lookUp(name: string, version: string, path: string): Promise<void> {
@@ -161,7 +161,7 @@ class HostedTarget implements PublishTarget {
       buildStep: by.buildStep,
       present,
       ...(unchanged ? { unchanged } : {}),
-      onHeld: this.#onHeld,
+      onQuarantined: this.#onQuarantined,
     })
   }
 

@@ -9,7 +9,7 @@ import { indexOfListing, type ListingIndex, StoredListing } from './stored-listi
 type Known = Listing | ListingIndex
 
 /** Largest listing that is kept in memory as a whole, in bytes of text. */
-const HELD_BYTES = 16 * 1024 * 1024
+const BUFFERED_BYTES = 16 * 1024 * 1024
 
 export class ListingCache {
   readonly #known: LRUCache<string, Known>
@@ -22,7 +22,7 @@ export class ListingCache {
 
   /** Adds a listing that was just stored, so that it need not be read back. */
   know(name: string, blob: StoredBlob, text: string): void {
-    if (blob.size <= HELD_BYTES)
+    if (blob.size <= BUFFERED_BYTES)
       this.#known.set(keyOf(name, blob), new Listing(name, text), { size: Math.max(1, blob.size) })
   }
 
@@ -38,7 +38,7 @@ export class ListingCache {
 
   async #read(key: string, name: string, { size }: StoredBlob, open: () => Promise<Bytes>): Promise<Known> {
     const bytes = await open()
-    if (size > HELD_BYTES) {
+    if (size > BUFFERED_BYTES) {
       const index = await indexOfListing(name, bytes)
       this.#known.set(key, index, { size: index.bytes })
       return index

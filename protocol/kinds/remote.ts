@@ -18,7 +18,7 @@ import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
 import type { Absences } from './absences.js'
 import type { Arrival } from './arrival.js'
-import { AWAY, type HeldState, OriginChecks, type OriginInquiry, RETRY_MS, unlessLate } from './checks.js'
+import { AWAY, OriginChecks, type OriginInquiry, RETRY_MS, type StoredState, unlessLate } from './checks.js'
 import { frozenOrigin } from './frozen-origin.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { ListingCache } from './listings.js'
@@ -378,13 +378,13 @@ export class RemoteRepository extends RecordedRepository {
     )
   }
 
-  async #keptListing(name: string): Promise<HeldState> {
+  async #keptListing(name: string): Promise<StoredState> {
     const { scope } = this.record
     if (await this.metadata.listing(scope, name)) return 'all'
     return (await this.metadata.package(scope, name)) ? 'part' : 'nothing'
   }
 
-  async #keptReference(name: string, reference: string): Promise<HeldState> {
+  async #keptReference(name: string, reference: string): Promise<StoredState> {
     const { scope } = this.record
     const version = await this.metadata.version(scope, name, reference)
     const { upstream } = this.#requireParts()

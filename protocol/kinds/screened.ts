@@ -202,7 +202,7 @@ export class ScreenedRepository implements SingleRepository {
     return this.#inner.ready?.(file)
   }
 
-  /** A version that has left its cooldown stays usable. */
+  /** A version that has reached the minimum age stays usable. */
   fileStamp(file: FileRecord): string | undefined {
     const stamp = this.#inner.fileStamp?.(file)
     return stamp && `${stamp}~${this.#reasons.digest}`

@@ -110,7 +110,7 @@ export class MetadataState implements Metadata {
     this.#onTouched.add(listener)
   }
 
-  /** Calls the listener each time after all rows were replaced, for example by those of a snapshot, without changes one by one. */
+  /** Calls the listener each time after all rows were replaced, for example by those of a baseline, without changes one by one. */
   onReplaced(listener: () => void): void {
     this.#onReplaced.add(listener)
   }

@@ -72,7 +72,7 @@ export interface RepositoryRules {
   reservedNames: string[]
   /** Names for which a virtual repository shows the versions of all members, whichever member publishes them. */
   mergedNames: string[]
-  /** Every new version is held until it is released. Not for virtual repositories. */
+  /** Every new version is quarantined until it is approved. Not for virtual repositories. */
   holdsNew?: true
 }
 

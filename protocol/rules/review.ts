@@ -4,7 +4,7 @@
  *
  * Nodes from before reviews must refuse such versions, too. For them, the record has a mark among its files with a digest that no file
  * has (metadata/review-mark.ts), and the repository has one rule that blocks this digest. The rule is added before the first version is
- * held, and stays. Newer programs do not show it, and take it as the sign that versions may have reviews.
+ * quarantined, and stays. Newer programs do not show it, and take it as the sign that versions may have reviews.
  */
 import { RegistryError } from '../errors.js'
 import type { Digest } from '../records/files.js'

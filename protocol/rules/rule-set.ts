@@ -4,7 +4,7 @@ import type { Grammar } from '../format/grammar.js'
 import type { RepositoryRules } from '../records/repositories.js'
 import { lru } from '../runtime/lru.js'
 import { blockJudge } from './block.js'
-import { cooldownJudge, DAY_MS, exceptionsIn, namesPackage } from './cooldown.js'
+import { DAY_MS, exceptionsIn, minimumAgeJudge, namesPackage } from './minimum-age.js'
 import type { VersionRange } from './range.js'
 import { firstOf, type ReasonSource, type VersionJudge } from './reason.js'
 import { ownBlocks } from './review.js'
@@ -14,7 +14,7 @@ interface NameRules {
   reserved: boolean
   merged: boolean
   blocks: VersionJudge | undefined
-  /** Blocks and cooldown. */
+  /** Blocks and the minimum age. */
   all: VersionJudge | undefined
 }
 
@@ -68,7 +68,7 @@ export class RuleSet implements ReasonSource {
       reserved: reservedNames.some(is),
       merged: mergedNames.some(is),
       blocks: firstOf(blocks),
-      all: firstOf([...blocks, cooldownJudge(this.#key, cooldownDays, exceptions)]),
+      all: firstOf([...blocks, minimumAgeJudge(this.#key, cooldownDays, exceptions)]),
     }
     this.#about.set(name, about)
     return about

@@ -3,13 +3,13 @@ import type { Grammar } from '../format/grammar.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { SafeguardsRecord } from '../records/safeguards.js'
 import { sha256 } from '../runtime/sha256.js'
-import { cooldownJudge, DAY_MS, exceptionsIn, freezeJudge } from './cooldown.js'
+import { DAY_MS, exceptionsIn, freezeJudge, minimumAgeJudge } from './minimum-age.js'
 import { firstOf, type ReasonSource } from './reason.js'
 
 export const NO_SAFEGUARDS: SafeguardsRecord = { id: 'registry', minimumAgeDays: 0, exceptions: [], downloaderDays: 0 }
 
 /**
- * The reasons for a remote repository; undefined: there are none. The repository's own cooldown replaces the minimum age, and its
+ * The reasons for a remote repository; undefined: there are none. The repository's own minimum age replaces the registry's, and its
  * exceptions lift it, too. Only the registry's exceptions lift a freeze.
  */
 export function safeguardReasons(
@@ -31,7 +31,7 @@ export function safeguardReasons(
       firstOf([
         ...(frozenAt === undefined ? [] : [freezeJudge(frozenAt, excepted(name))]),
         ...(ageMs < days * DAY_MS
-          ? [cooldownJudge('the registry', days, [...excepted(name), ...ownExcepted(name)])]
+          ? [minimumAgeJudge('the registry', days, [...excepted(name), ...ownExcepted(name)])]
           : []),
       ]),
   }

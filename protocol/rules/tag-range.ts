@@ -1,6 +1,6 @@
 /**
  * Retention rules can name versions by their tags, too: `tag:pr-*` is every version that has such a tag and no other. Images need this,
- * since their versions are digests. A release that does not know the notation reads it as a pattern that no version matches.
+ * since their versions are digests. A version of Cairn that does not know the notation reads it as a pattern that no version matches.
  */
 import type { Grammar } from '../format/grammar.js'
 import { matchesAny } from '../runtime/glob.js'

@@ -71,8 +71,8 @@ export class RepositoryCall implements RouteCall {
   readonly #plain: Repository
   /** The last reply, if the same reply can be sent again. `drawnFrom`: the file, or the folder of the package, that it was made from. */
   made: { reply: Reply; repeatable: Repeatable; drawnFrom: string } | undefined
-  /** Why the version that this call has published is held for review. */
-  heldNotice: string | undefined
+  /** Why the version that this call has published is quarantined. */
+  quarantineNotice: string | undefined
   /** Whether an upstream could not be asked a question of this call. The handler may have answered without it. */
   lacksUpstream = false
 
@@ -112,8 +112,8 @@ export class RepositoryCall implements RouteCall {
     const { access: gate, metadata, action } = this.#parts
     const checking = guardedTarget({ gate, metadata }, this.principal, knowing, action)
     if (!hasReviews(record)) return checking
-    return checking.telling((sentence) => {
-      this.heldNotice = sentence
+    return checking.withQuarantineListener((sentence) => {
+      this.quarantineNotice = sentence
     })
   }
 

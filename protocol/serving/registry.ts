@@ -35,9 +35,9 @@ import { type FindForClient, RepositoryCall } from './calling.js'
 import { type CountFor, counting } from './counting.js'
 import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
-import { asksAsSigner, asksForOwnPart, forPublishers, withHeldNotice } from './held-notice.js'
 import { HotReplies } from './hot.js'
 import { asOutdated, type IndexProgress } from './index-progress.js'
+import { asksAsSigner, asksForOwnPart, forPublishers, withQuarantineNotice } from './quarantine-notice.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
@@ -70,7 +70,7 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   /** Builds an index set of a virtual repository over upstreams, as in `MergedSetsParts`. */
   buildIndexes?: (record: RepositoryRecord, set: string) => Promise<boolean>
   cacheBytes: number
-  /** The clock by which cooldowns are reckoned. Default: the machine's. */
+  /** The clock by which the ages of versions are measured. Default: the machine's. */
   nowMs?: () => number
 }
 
@@ -172,7 +172,7 @@ export class Registry {
     return this.#views.repository(record, principal)
   }
 
-  /** The same for a principal that changes it: with the versions that are held for review. */
+  /** The same for a principal that changes it: with the versions that are quarantined. */
   writable(record: RepositoryRecord, principal: Principal): Repository {
     return this.#views.writable(record, principal)
   }
@@ -272,7 +272,7 @@ export class Registry {
       return route.handle(this.#call(request, address, target, principal, true))
     }
     if (!reply) throw new RegistryError('missing', `There is no ${path.slice(1) || 'such path'} in ${record.key}`)
-    if (call.heldNotice !== undefined) return withHeldNotice(reply, call.heldNotice, format)
+    if (call.quarantineNotice !== undefined) return withQuarantineNotice(reply, call.quarantineNotice, format)
     if (!isCurrent) return asOutdated(reply)
     if (call.lacksUpstream) return asIncomplete(reply)
     // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read, and a

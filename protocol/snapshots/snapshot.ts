@@ -3,7 +3,7 @@
  * lie in one blob (frozen-rows.ts), so the same kinds and formats serve it. Taking one adds a record to the log and copies no file. The
  * snapshot of a virtual repository has snapshots of the members as its members.
  *
- * The state that a new node starts from is another thing of the same name (log/snapshot.ts).
+ * The signed rows that a new node starts from are a baseline (log/baseline.ts), although the wire calls them a snapshot, too.
  */
 import { RegistryError } from '../errors.js'
 import type { RepositoryRecord, RepositorySnapshot } from '../records/repositories.js'

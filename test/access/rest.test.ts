@@ -344,9 +344,11 @@ async function done(): Promise<Reply> {
 
 /** Finds files in a reply that the visitor may neither read nor audit, and repositories that the visitor cannot see. */
 function leaksOf({ world }: Garden, visitor: Visitor, asked: Planted, url: string, { text }: Told): string[] {
-  const mayLook = (one: Planted) =>
+  const maySeeMetadata = (one: Planted) =>
     (['read', 'audit'] as const).some((action) => may(world, visitor, action, one, below(FORMAT, one.flower)))
-  const flowers = PLANTED.filter((one) => !url.includes(one.flower) && text.includes(one.flower) && !mayLook(one))
+  const flowers = PLANTED.filter(
+    (one) => !url.includes(one.flower) && text.includes(one.flower) && !maySeeMetadata(one),
+  )
   const hidden = REPOSITORIES.filter((one) => text.includes(`"${one.key}"`) && !sees(world, visitor, one))
   if (text.includes('"found":true') && !may(world, visitor, 'read', asked, below(FORMAT, 'violet')))
     return ['that it is there']

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
 import { Level } from 'level'
 import { catchUp } from '../../node/replica/catch-up.js'
-import { mendLog } from '../../node/replica/mending.js'
+import { repairLog } from '../../node/replica/log-repair.js'
 import { type LogSource, RangeFetch, type RangeFetchOptions } from '../../node/replica/range-fetch.js'
 import { Replica } from '../../node/replica/replica.js'
 import { bytesOf, type LogItem, leafOf } from '../../protocol/log/entry.js'
@@ -167,14 +167,14 @@ describe('a replica that is behind', () => {
     })
     const source = honest('one', peer)
     const options = { replica: node, ranges: fetching([source]), bytesPerSecond: 1e9 }
-    assert.equal(await mendLog(options, signal), 5)
+    assert.equal(await repairLog(options, signal), 5)
     await equal(node, peer)
     assert.deepEqual(
       source.asks.map(({ wanted }) => wanted?.reduce((sum, [from, to]) => sum + to - from, 0)),
       [3, 2],
     )
     assert.ok(source.bytes < 5 * 1000, `${source.bytes}`)
-    assert.equal(await mendLog(options, signal), 0)
+    assert.equal(await repairLog(options, signal), 0)
   })
 
   it('continues an interrupted catch-up, also after a restart', async () => {
@@ -233,7 +233,7 @@ describe('a replica that is behind', () => {
     await damage(async (db, keys) => {
       for (const at of lost) await db.del(keys[at] ?? '')
     })
-    assert.equal(await mendLog({ replica: node, ranges: measured, bytesPerSecond: 1e12 }, signal), lost.length)
+    assert.equal(await repairLog({ replica: node, ranges: measured, bytesPerSecond: 1e12 }, signal), lost.length)
     await equal(node, peer)
 
     measure((await peer.tail(COUNT + 1, 5000))?.items ?? assert.fail())

@@ -38,7 +38,7 @@ describe('blobs that nodes request from the primary', () => {
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'files', record }], by: 'admin' })
     blobs = new FleetBlobs({
       metadata: state,
-      snapshots: { held: () => undefined },
+      baselines: { held: () => undefined },
       pool: database.pool,
       blobs: disk,
       passes: async (_, digest) => !blocked.has(digest),

@@ -154,7 +154,7 @@ describe('a blob is deleted only when it is unreferenced, in no running transfer
   })
 
   it('garbage collection keeps an unreferenced blob that the primary needs for something else', async () => {
-    const { digest } = await write('a snapshot for new nodes')
+    const { digest } = await write('a baseline for new nodes')
     assert.equal(await run(600, (one) => one === digest), 0)
     assert.equal(await run(600), 1)
   })

@@ -1,7 +1,7 @@
 /** A content store in memory, for tests. Uploads survive as long as this object, which takes the place of the disk. */
 import { randomBytes } from 'node:crypto'
 import { bounded } from '../../protocol/blobs/bounded.js'
-import { HeldBytes } from '../../protocol/blobs/disk-bytes.js'
+import { BufferedBytes } from '../../protocol/blobs/disk-bytes.js'
 import { Hasher } from '../../protocol/blobs/hashing.js'
 import { isUploadId } from '../../protocol/blobs/layout.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from '../../protocol/blobs/store.js'
@@ -25,22 +25,22 @@ export class MemoryBlobs implements ContentStore {
   readonly #uploads = new Map<string, MemoryUpload>()
 
   async open(file: StoredBlob): Promise<Bytes> {
-    return new HeldBytes(this.#held(file).bytes, 'cache')
+    return new BufferedBytes(this.#held(file).bytes, 'cache')
   }
 
   ready({ digest }: StoredBlob): Bytes | undefined {
     const held = this.#blobs.get(digest)
-    return held && new HeldBytes(held.bytes, 'cache')
+    return held && new BufferedBytes(held.bytes, 'cache')
   }
 
   async *check(stored: StoredBlob): AsyncGenerator<Uint8Array, void, undefined> {
-    yield* new HeldBytes(this.#held(stored).bytes, 'cache').read()
+    yield* new BufferedBytes(this.#held(stored).bytes, 'cache').read()
   }
 
   async *unverified(digest: Digest): AsyncGenerator<Uint8Array, void, undefined> {
     const held = this.#blobs.get(digest)
     if (!held) throw absent(digest)
-    yield* new HeldBytes(held.bytes, 'cache').read()
+    yield* new BufferedBytes(held.bytes, 'cache').read()
   }
 
   async leaves(stored: StoredBlob): Promise<Uint8Array> {

@@ -56,7 +56,7 @@ const one: AdminPage = {
       ...(mayExcept && { create: { text: 'New exception', form: exceptionForm(context) } }),
       content: html`${withdrawn_at !== null && html`<p class="notice">It was withdrawn on ${moment(withdrawn_at)}, and affects nothing.</p>`}
 ${summary !== '' && html`<p class="lead">${summary}</p>`}${properties(...factsOf(advisory, context))}
-${hasAccounts && (await heldVersions(context, id))}${affectedPackages(advisory, context)}`,
+${hasAccounts && (await storedVersions(context, id))}${affectedPackages(advisory, context)}`,
     }
   },
   handlers: {
@@ -132,7 +132,7 @@ function factsOf(
   return facts
 }
 
-async function heldVersions({ rest, query, path, visitor }: PageContext, id: string): Promise<Html> {
+async function storedVersions({ rest, query, path, visitor }: PageContext, id: string): Promise<Html> {
   const after = query.get('after')
   const page = await rest.get(api`/advisories/${id}/versions`, affectedVersionList, {
     limit: PER_PAGE,

@@ -138,6 +138,6 @@ function sentenceOf(
   }
   const named = versions.slice(0, MOST_NAMED).map((one, i) => html`${i > 0 && ', '}${linkTo(one)}`)
   const what = html`${named}${versions.length > MOST_NAMED && ` and ${versions.length - MOST_NAMED} more`}`
-  const deed = SENTENCES[action][1](what, html`<span class="tag">${tag ?? ''}</span>`)
-  return html`<strong>${by ?? 'An administrator'}</strong> ${deed}${repository !== key && ` in ${repository}`}${reason !== null && html`: <q>${clipped(reason)}</q>`}`
+  const sentence = SENTENCES[action][1](what, html`<span class="tag">${tag ?? ''}</span>`)
+  return html`<strong>${by ?? 'An administrator'}</strong> ${sentence}${repository !== key && ` in ${repository}`}${reason !== null && html`: <q>${clipped(reason)}</q>`}`
 }

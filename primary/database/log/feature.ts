@@ -3,17 +3,17 @@
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
-import { SnapshotPublisher } from './snapshots.js'
+import { BaselinePublisher } from './baselines.js'
 
 const REFRESH_MS = 10_000
 
 async function open(
-  parts: ProcessParts & Omit<ConstructorParameters<typeof SnapshotPublisher>[0], 'dir'> & { metadata: MetadataState },
+  parts: ProcessParts & Omit<ConstructorParameters<typeof BaselinePublisher>[0], 'dir'> & { metadata: MetadataState },
 ) {
   const { settings, pool, blobs, signing, metadata, life } = parts
-  const baselines = new SnapshotPublisher({ pool, blobs, signing, metadata, dir: settings.data })
+  const baselines = new BaselinePublisher({ pool, blobs, signing, metadata, dir: settings.data })
   await baselines.start()
-  life.regularly(() => baselines.refresh(metadata.head), REFRESH_MS, 'no snapshot was made for new nodes')
+  life.regularly(() => baselines.refresh(metadata.head), REFRESH_MS, 'no baseline was made for new nodes')
   return { baselines }
 }
 

@@ -179,7 +179,7 @@ function versionEndpoint(parts: BuildEndpointParts): ApiEndpoint {
       // Every page of a version asks.
       if (await parts.builds.table.isEmpty()) return { built_by: [], used_by: [], has_more: false }
       refuseStale(parts.gate, repository)
-      const view = CatalogueView.ofHeld(parts, repository, principal)
+      const view = CatalogueView.ofStored(parts, repository, principal)
       const canonical = (name: string) => view.format?.grammar?.name?.(name) ?? name
       const name = canonical(query.package)
       const shown = (await view.refusedVersion(name, query.version)) ?? (await view.version(name, query.version))

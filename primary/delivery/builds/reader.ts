@@ -189,11 +189,11 @@ export class BuildReader {
 
   /** The scope of the first repository in which the principal sees an output. */
   async #seenIn(output: StoredOutput, among: readonly string[] | undefined): Promise<string | undefined> {
-    const mayLook = (scope: string) => among?.includes(scope) !== false && this.#sees({ ...output, scope })
-    if (mayLook(output.scope)) return output.scope
+    const maySeeMetadata = (scope: string) => among?.includes(scope) !== false && this.#sees({ ...output, scope })
+    if (maySeeMetadata(output.scope)) return output.scope
     const record = this.#parts.metadata.scope(output.scope)
     for (const { scope } of record ? laterRepositories(this.#parts, record) : [])
-      if (mayLook(scope) && (await isPromotedTo(this.#parts, scope, output.path, output.digest))) return scope
+      if (maySeeMetadata(scope) && (await isPromotedTo(this.#parts, scope, output.path, output.digest))) return scope
     return undefined
   }
 
@@ -202,7 +202,7 @@ export class BuildReader {
     const record = metadata.scope(scope)
     if (!record) return false
     return path === null
-      ? gate.mayLookBelow(this.#principal, record, '') === true
-      : gate.mayLook(this.#principal, record, path)
+      ? gate.maySeeMetadataBelow(this.#principal, record, '') === true
+      : gate.maySeeMetadata(this.#principal, record, path)
   }
 }

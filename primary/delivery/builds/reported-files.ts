@@ -73,7 +73,7 @@ export class ReportedFiles {
   async #downloaded(holders: readonly RepositoryRecord[], path: string, sha256: string | undefined) {
     const { metadata, gate } = this.#parts
     const found: PlacedFile[] = []
-    for (const record of holders.filter((one) => gate.mayLook(this.#principal, one, path))) {
+    for (const record of holders.filter((one) => gate.maySeeMetadata(this.#principal, one, path))) {
       const file = (await metadata.file(record.scope, path)) ?? (await metadata.removed(record.scope, path))
       if (file) found.push({ record, file })
     }
@@ -161,7 +161,7 @@ export class ReportedFiles {
   }
 
   readonly #maySee = ({ record, file }: PlacedFile): boolean =>
-    this.#parts.gate.mayLook(this.#principal, record, file.path)
+    this.#parts.gate.maySeeMetadata(this.#principal, record, file.path)
 
   #repository(key: string): RepositoryRecord | undefined {
     const record = this.#parts.metadata.repository(key)

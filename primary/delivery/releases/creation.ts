@@ -46,7 +46,7 @@ export async function prepareRelease(
       const isSeen =
         repository &&
         record &&
-        recordedFiles(record).every(({ path }) => context.gate.mayLook(principal, repository.record, path))
+        recordedFiles(record).every(({ path }) => context.gate.maySeeMetadata(principal, repository.record, path))
       if (!isSeen)
         throw new RegistryError('missing', `There is no ${reference} in the stage ${stage.id} that you may see`, {
           code: 'version_missing',

@@ -30,7 +30,10 @@ export class ReleaseRights {
     return stays.some(({ scopes }) =>
       Object.entries(scopes).every(([format, scope]) => {
         const repository = this.#metadata.scope(scope)
-        return repository && pathsOf(versions, format).every((path) => this.#gate.mayLook(principal, repository, path))
+        return (
+          repository &&
+          pathsOf(versions, format).every((path) => this.#gate.maySeeMetadata(principal, repository, path))
+        )
       }),
     )
   }

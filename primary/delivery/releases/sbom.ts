@@ -39,7 +39,7 @@ export async function releaseSbomReply(
     releaseSbom(release, (scope) => {
       const record = parts.metadata.scope(scope)
       if (!record || !parts.gate.sees(principal, record)) return undefined
-      return sbomSourceOf(parts, CatalogueView.ofHeld(parts, record, principal), request, turn)
+      return sbomSourceOf(parts, CatalogueView.ofStored(parts, record, principal), request, turn)
     })
   return wholeSbomReply(parts, sbomIn, kind, release.name)
 }

@@ -4,7 +4,7 @@
  */
 
 import type { TokenRecord } from '../../../protocol/records/people.js'
-import { DAY_MS } from '../../../protocol/rules/cooldown.js'
+import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
 import type { PeopleImport } from './apply.js'
 import { type ImportedToken, readSecrets } from './secrets-file.js'
 

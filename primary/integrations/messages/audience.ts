@@ -15,7 +15,7 @@ import type { Subscription, WaitingEvent } from './subscription.js'
 
 export interface AudienceParts {
   metadata: Pick<Metadata, 'repository' | 'access' | 'accessAll' | 'configured'>
-  gate: Pick<Gate, 'decide' | 'sees' | 'mayLook' | 'mayLookBelow'>
+  gate: Pick<Gate, 'decide' | 'sees' | 'maySeeMetadata' | 'maySeeMetadataBelow'>
   formats: readonly Format[]
 }
 
@@ -83,7 +83,7 @@ export class Audience {
     if (!repository || !source || event.time < source.createdAt || !this.isOpen(route)) return false
     // A virtual repository shows the members that may be read as a whole.
     if (source !== repository && !gate.decide(reader, 'read', source).allowed) return false
-    if (event.paths.length > 0) return event.paths.some((path) => gate.mayLook(reader, repository, path))
+    if (event.paths.length > 0) return event.paths.some((path) => gate.maySeeMetadata(reader, repository, path))
     const name = packageIn(event, subscription)
     if (name !== undefined) return this.seesPackage(reader, repository, name) === true
     return gate.decide(reader, 'audit', source).allowed || gate.decide(reader, 'admin', source).allowed
@@ -100,7 +100,7 @@ export class Audience {
   /** undefined: the reader sees some of its files only. */
   seesPackage(reader: Principal, repository: RepositoryRecord, name: string): boolean | undefined {
     const grammar = this.#grammarOf(repository)
-    return this.#parts.gate.mayLookBelow(reader, repository, (grammar.path ? grammar.path(name) : name) ?? '')
+    return this.#parts.gate.maySeeMetadataBelow(reader, repository, (grammar.path ? grammar.path(name) : name) ?? '')
   }
 
   /** The repository, and the members of a virtual one at any depth. */

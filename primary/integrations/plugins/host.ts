@@ -19,10 +19,10 @@ export interface PluginStore {
 export interface HostParts {
   send: PluginTransport
   store: PluginStore
-  release: (version: ReleaseRequest) => Promise<void>
+  release: (version: ApprovalRequest) => Promise<void>
 }
 
-export type ReleaseRequest = z.output<typeof releasedShape>
+export type ApprovalRequest = z.output<typeof approvalShape>
 
 /** Finds the version that a run is about. undefined: there is none. */
 export type VersionFiles = () => Promise<Pick<AdmissionCandidate, 'read' | 'entries' | 'readEntry'> | undefined>
@@ -36,14 +36,14 @@ const name = z
   .max(4096)
   .regex(/^[^\0]*$/)
 const key = name.max(256)
-const releasedShape = z.object({
+const approvalShape = z.object({
   repository: name,
   package: name,
   version: z
     .string()
     .max(512)
     .regex(/^[^\0]*$/),
-  /** The files that the plugin has checked. A version that has others stays held. */
+  /** The files that the plugin has checked. A version that has others stays quarantined. */
   files: z.array(z.object({ sha256: z.string() })).optional(),
 })
 const requestShape = z.strictObject({
@@ -101,8 +101,9 @@ export function hostCalls(plugin: InstalledPlugin, parts: HostParts, files?: Ver
       }
       case 'release': {
         need('release')
-        const version = validate(first, releasedShape, 'version')
-        if (!sees(plugin, version.repository)) throw denied('It tried to release in a repository that it was not given')
+        const version = validate(first, approvalShape, 'version')
+        if (!sees(plugin, version.repository))
+          throw denied('It tried to approve a version in a repository that it was not given')
         return parts.release(version)
       }
       default:

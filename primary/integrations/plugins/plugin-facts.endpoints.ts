@@ -24,13 +24,13 @@ export function pluginFactsEndpoint(parts: ViewParts & { plugins: OpenPlugins })
     handle: async ({ repository, principal, query }) => {
       if (!plugins.runtime.addsFacts) return NONE
       refuseStale(gate, repository)
-      const view = CatalogueView.ofHeld(parts, repository, principal)
+      const view = CatalogueView.ofStored(parts, repository, principal)
       const name = view.format?.grammar?.name?.(query.package) ?? query.package
       const shown = await view.version(name, query.version)
       if (!shown) throw noPackage(repository, `${name}@${query.version}`)
       const { version, files } = shown.record
       // Facts may be made from any file of the version.
-      if (!files.every(({ path }) => view.mayLook(path))) return NONE
+      if (!files.every(({ path }) => view.maySeeMetadata(path))) return NONE
       for (const member of await answeringFor(view.repository, name)) {
         const stored = await member.recorded(name, version)
         if (!stored) continue

@@ -1,14 +1,14 @@
-/** What plugins do with versions that are stored: they read their files, and release those that are held. */
+/** What plugins do with versions that are stored: they read their files, and approve those that are quarantined. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import { type CandidateParts, candidateOf } from '../../packages/admission/candidate.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
-import { findUnderReview, fingerprintOf, release } from '../../packages/admission/decisions.js'
+import { approve, findUnderReview, fingerprintOf } from '../../packages/admission/decisions.js'
 import type { AdmissionCandidate } from '../../packages/admission/validator.js'
 import { shownAs, storedFiles } from '../../packages/admission/versions.js'
-import type { ReleaseRequest } from './host.js'
+import type { ApprovalRequest } from './host.js'
 
 export interface StoredVersionParts extends CandidateParts {
   metadata: Pick<Metadata, 'repository' | 'file'>
@@ -41,8 +41,12 @@ export function versionFinder(parts: StoredVersionParts): FindVersion {
   }
 }
 
-/** Does nothing if the version is not held, since events may be repeated. A plugin never overrules a rejection. */
-export async function releaseHeld(parts: StoredVersionParts, plugin: string, asked: ReleaseRequest): Promise<void> {
+/** Does nothing if the version is not quarantined, since events may be repeated. A plugin never overrules a rejection. */
+export async function approveQuarantined(
+  parts: StoredVersionParts,
+  plugin: string,
+  asked: ApprovalRequest,
+): Promise<void> {
   const context = contextOf(parts, asked.repository)
   if (!context) return
   const checked = asked.files?.map(({ sha256 }) => sha256)
@@ -52,7 +56,7 @@ export async function releaseHeld(parts: StoredVersionParts, plugin: string, ask
       if (version.review.state !== 'held' || (checked && !files.every(({ digest }) => checked.includes(digest))))
         continue
       const decision = { by: `plugin:${plugin}`, reason: `approved by the plugin ${plugin}` }
-      await release(context, version, { ...decision, fingerprint: fingerprintOf(version) })
+      await approve(context, version, { ...decision, fingerprint: fingerprintOf(version) })
     }
   } catch (error) {
     // A conflict is a change of the version, or a part of it that was rejected. Repeating the event would not help.

@@ -15,7 +15,7 @@ import type { InstalledPlugin, PluginCode } from './plugin.js'
 import type { PluginLog } from './plugin-log.js'
 import type { PluginTable } from './plugin-table.js'
 import { storeOf } from './store.js'
-import { releaseHeld, versionFinder } from './stored-version.js'
+import { approveQuarantined, versionFinder } from './stored-version.js'
 
 export interface SurroundingsParts {
   storage: PrimaryStorage
@@ -46,7 +46,7 @@ export function surroundings(parts: SurroundingsParts, table: PluginTable, lines
   const hostOf = (name: string): HostParts => ({
     send,
     store: storeOf(name, pool, sealingKey),
-    release: (version) => releaseHeld(stored, name, version),
+    release: (version) => approveQuarantined(stored, name, version),
   })
   const enable = (plugin: InstalledPlugin) => {
     const { name } = plugin

@@ -1,6 +1,6 @@
 /**
  * Stands before the ledger, for everything that brings versions: publishes, proposals that nodes return, and files of upstreams. Where a
- * repository has no validator and has never held a version, a proposal goes straight through.
+ * repository has no validator and has never quarantined a version, a proposal goes straight through.
  */
 import { archiveReader } from '../../../formats/contents.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'

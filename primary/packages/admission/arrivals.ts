@@ -16,7 +16,7 @@ interface ArrivedFile extends VersionKey {
   file: RecordedFile
 }
 
-/** Throws `forbidden` if the version is held or rejected. */
+/** Throws `forbidden` if the version is quarantined or rejected. */
 export function admitArrival(context: AdmissionContext, proposal: Proposal, arrived: ArrivedFile): Promise<Position> {
   const { repository, format, metadata, ledger, locks } = context
   if (!isOfVersion(context, arrived)) return ledger.commit(proposal)
@@ -24,7 +24,7 @@ export function admitArrival(context: AdmissionContext, proposal: Proposal, arri
     const own = await metadata.version(repository.scope, arrived.package, arrived.version)
     const manifest = await manifestOf(context, arrived)
     const review = withholds(own?.review) ? own.review : await judge(context, manifest, arrived.file, own?.review)
-    // Where files are versions, the record of a released one is replaced by that of the file.
+    // Where files are versions, the record of an approved one is replaced by that of the file.
     if (!review)
       return ledger.commit(own?.review && !format.upstream?.listing ? { ...proposal, redeploy: true } : proposal)
     if (review !== own?.review)
@@ -64,14 +64,14 @@ async function manifestOf(
   return { package: name, version, files: files.includes(file) ? files : [...files, file], meta, publishedAt }
 }
 
-/** undefined: the file may be used. A reviewer's release covers the other files of its version, unless a validator refuses one. */
+/** undefined: the file may be used. A reviewer's approval covers the other files of its version, unless a validator refuses one. */
 async function judge(
   { repository, format, panel, recorded, now }: AdmissionContext,
   manifest: Manifest,
   file: RecordedFile,
-  released: VersionReview | undefined,
+  approved: VersionReview | undefined,
 ): Promise<VersionReview | undefined> {
-  if (released && includesFile(released.arrived, file)) return undefined
+  if (approved && includesFile(approved.arrived, file)) return undefined
   const notes = await recorded
     .held()
     .package(manifest.package)
@@ -87,7 +87,7 @@ async function judge(
   })
   const decided = { since: now(), by: 'upstream', arrived: [file] }
   if (refusals.length > 0) return { state: 'rejected', reasons: refusals, ...decided }
-  if (released?.arrived.every(({ path }) => path !== file.path) && !panel.reconsiders(released.by)) return undefined
+  if (approved?.arrived.every(({ path }) => path !== file.path) && !panel.reconsiders(approved.by)) return undefined
   const isNew = storedFiles(manifest.files).length === 1
   const reasons = repository.rules?.holdsNew && isNew ? [AWAITS_APPROVAL, ...holds] : holds
   return reasons.length === 0 ? undefined : { state: 'held', reasons, ...decided }

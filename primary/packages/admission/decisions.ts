@@ -1,4 +1,4 @@
-/** Releases and rejects held versions. Each decision is one proposal, which nodes follow like any other. */
+/** Approves and rejects quarantined versions. Each decision is one proposal, which nodes follow like any other. */
 
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf, REVIEW_PATH } from '../../../protocol/metadata/review-mark.js'
@@ -25,7 +25,7 @@ export interface ReviewDecision {
   fingerprint?: string | undefined
 }
 
-/** Whether the version is held or rejected. */
+/** Whether the version is quarantined or rejected. */
 export function isUnderReview(version: VersionRecord | undefined): version is ReviewedVersion {
   return version?.review?.state === 'held' || version?.review?.state === 'rejected'
 }
@@ -50,19 +50,19 @@ export async function findUnderReview(context: AdmissionContext, asked: VersionK
   return revisions === undefined ? all.filter(isMeant).slice(-1) : all.filter(({ review }) => review.state === 'held')
 }
 
-/** Also releases a rejected version. The held versions that it consists of are released first. */
-export async function release(context: AdmissionContext, key: VersionKey, decision: ReviewDecision): Promise<void> {
+/** Also approves a rejected version. The quarantined versions that it consists of are approved first. */
+export async function approve(context: AdmissionContext, key: VersionKey, decision: ReviewDecision): Promise<void> {
   const { review } = await current(context, key, decision)
   for (const version of review.needs ?? []) {
     const part = await context.metadata.version(context.repository.scope, key.package, version)
     if (part?.review?.state === 'rejected')
       throw new RegistryError(
         'conflict',
-        `${labelOf(key)} needs ${labelOf(part)}, which was rejected: release that first`,
+        `${labelOf(key)} needs ${labelOf(part)}, which was rejected: approve that first`,
       )
-    if (isUnderReview(part)) await release(context, part, { ...decision, fingerprint: undefined })
+    if (isUnderReview(part)) await approve(context, part, { ...decision, fingerprint: undefined })
   }
-  await decide(context, key, decision, (version) => releaseSteps(context, version, decision))
+  await decide(context, key, decision, (version) => approvalSteps(context, version, decision))
 }
 
 /**
@@ -99,7 +99,7 @@ export function decide(
   })
 }
 
-export async function releaseSteps(
+export async function approvalSteps(
   context: AdmissionContext,
   version: ReviewedVersion,
   decision: ReviewDecision,
@@ -110,7 +110,7 @@ export async function releaseSteps(
     await requireBytes(context, version, await filesWithParts(context, version), 'cannot be approved')
   const review = decided(context, version, 'released', decision)
   const note = noteOf(context.format, version, review)
-  // The release of an upstream's file must be known when the file is requested again.
+  // The approval of an upstream's file must be known when the file is requested again.
   const isRecorded = review.arrived.every((file) => includesFile(version.files, file))
   const own: Step = isRecorded
     ? { kind: 'withdraw', ...key, path: REVIEW_PATH, note, freed: note.files }
@@ -134,7 +134,7 @@ async function current(
   { fingerprint }: ReviewDecision,
 ): Promise<ReviewedVersion> {
   const version = await context.metadata.version(context.repository.scope, key.package, key.version)
-  if (!isUnderReview(version)) throw notHeld(context, key)
+  if (!isUnderReview(version)) throw notQuarantined(context, key)
   if (fingerprint === undefined || fingerprint === fingerprintOf(version)) return version
   throw new RegistryError('conflict', `${labelOf(key)} has got other files meanwhile: review it again`, {
     code: 'changed',
@@ -151,7 +151,7 @@ async function filesWithParts(
   return [version, ...found].flatMap((one) => storedFiles(one?.files ?? []))
 }
 
-/** No node has the files of a held version, so a rescue loses them. Throws `conflict`, and the version stays as it is. */
+/** No node has the files of a quarantined version, so a rescue loses them. Throws `conflict`, and the version stays as it is. */
 async function requireBytes(
   { blobs, format }: AdmissionContext,
   version: ReviewedVersion,
@@ -169,7 +169,7 @@ async function requireBytes(
 }
 
 /** Whether a version that this one consists of is withheld. */
-export async function needsHeld(
+export async function needsQuarantined(
   { metadata, repository }: AdmissionContext,
   { package: name, review }: ReviewedVersion,
 ): Promise<boolean> {
@@ -177,6 +177,6 @@ export async function needsHeld(
   return parts.some((part) => withholds(part?.review))
 }
 
-export function notHeld({ repository }: AdmissionContext, key: VersionKey): RegistryError {
+export function notQuarantined({ repository }: AdmissionContext, key: VersionKey): RegistryError {
   return new RegistryError('missing', `${labelOf(key)} is not quarantined in ${repository.key}`, { code: 'not_held' })
 }

@@ -20,9 +20,9 @@ export async function withFollowers(
   if (versions.length === 0) return admit(proposal)
   const follow = () => Promise.all(followers.map((one) => one.afterCommit?.(repository, versions).catch(onError)))
   const notices: string[] = []
-  const position = await admit({ ...proposal, onHeld: (notice) => notices.push(notice) }).catch(
+  const position = await admit({ ...proposal, onQuarantined: (notice) => notices.push(notice) }).catch(
     async (error: unknown) => {
-      // A file of an upstream that is held fails its request, although its review was committed.
+      // A file of an upstream that is quarantined fails its request, although its review was committed.
       if (isReviewRefusal(error)) await follow()
       throw error
     },
@@ -30,7 +30,7 @@ export async function withFollowers(
   await follow()
   for (const notice of notices) {
     const now = await Promise.all(versions.map((key) => metadata.version(repository.scope, key.package, key.version)))
-    if (now.some((version) => withholds(version?.review))) proposal.onHeld?.(notice)
+    if (now.some((version) => withholds(version?.review))) proposal.onQuarantined?.(notice)
   }
   return position
 }

@@ -1,4 +1,4 @@
-/** The records of one package with its held versions: as they are, or as they will be after a proposal. */
+/** The records of one package with its quarantined versions: as they are, or as they will be after a proposal. */
 import type { ChangeBatch } from '../../../protocol/metadata/batch.js'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import { type RowKey, type Rows, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'

@@ -33,7 +33,7 @@ export function withNewPartsWithheld({ repository, format, now }: AdmissionConte
   })
 }
 
-/** Withholds the parts of a held version that no usable version of its package needs. The caller has locked the parts. */
+/** Withholds the parts of a quarantined version that no usable version of its package needs. The caller has locked the parts. */
 export async function withholdingSteps(
   context: AdmissionContext,
   name: string,

@@ -1,5 +1,5 @@
 /**
- * Admits a proposal that publishes versions or adds files to them. The mark of a held version is part of the very step that brings its
+ * Admits a proposal that publishes versions or adds files to them. The mark of a quarantined version is part of the very step that brings its
  * files, so no machine ever has the files without the reason.
  */
 
@@ -32,7 +32,7 @@ import type { AdmissionContext } from './context.js'
 import { type PackageView, packageView } from './package-view.js'
 import type { PanelVerdict } from './panel.js'
 import { freeingSteps, partsIn, withholdingSteps, withNewPartsWithheld } from './parts.js'
-import { listingSteps, withListingHeld } from './revisions.js'
+import { listingSteps, withListingQuarantined } from './revisions.js'
 import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
 
@@ -90,7 +90,7 @@ class PublishAdmission {
     const steps = [...this.#steps, ...parts]
     const position =
       steps.length === 0 ? context.metadata.head : await context.ledger.commit({ ...this.#proposal, steps })
-    if (withheld) this.#proposal.onHeld?.(withheld.notice)
+    if (withheld) this.#proposal.onQuarantined?.(withheld.notice)
     return position
   }
 
@@ -115,7 +115,7 @@ class PublishAdmission {
     if (after.files.length === 0) return
     const before = await metadata.version(repository.scope, key.package, key.version)
     const isReplaced = this.#steps.some((step) => step.kind === 'publish' && isAbout(step, key))
-    // An SBOM changes nothing that clients install, so it must not take a released version from them.
+    // An SBOM changes nothing that clients install, so it must not take an approved version from them.
     const arrived = storedFiles(after.files).filter(
       (file) => !includesFile(before?.files ?? [], file) && (isReplaced || !isAttachment(file)),
     )
@@ -133,7 +133,7 @@ class PublishAdmission {
     this.#steps = await withoutTagMoves(this.#context, this.#steps, key)
     if (isChanged || isReplaced || tags.length !== earlier?.tags?.length)
       this.#mark(key, review, isNews ? noteOf(format, after, review) : undefined)
-    this.#steps = withListingHeld(format, this.#steps, key, review)
+    this.#steps = withListingQuarantined(format, this.#steps, key, review)
     this.#withheld = {
       name: key.package,
       review,

@@ -20,13 +20,13 @@ import { tagOf } from '../../events/sentence.js'
 import type { Admission } from './admission.js'
 import type { AdmissionContext } from './context.js'
 import {
+  approve,
   findUnderReview,
   fingerprintOf,
-  notHeld,
+  notQuarantined,
   type ReviewDecision,
   type ReviewedVersion,
   reject,
-  release,
 } from './decisions.js'
 import { countUnderReview, listUnderReview } from './review-list.js'
 import { includesFile, noteOf, shownAs } from './versions.js'
@@ -155,7 +155,7 @@ function decisionEndpoint({ admission }: QuarantineParts, verb: keyof typeof DEC
       const decideAbout = async ({ fingerprint: seen, ...asked }: NamedVersion) => {
         try {
           for (const found of await requireUnderReview(context, asked)) {
-            await (verb === 'approve' ? release : reject)(context, found, { by, reason: given, fingerprint: seen })
+            await (verb === 'approve' ? approve : reject)(context, found, { by, reason: given, fingerprint: seen })
             decided.push({ package: found.package, version: found.version, label: labelFor(context.format, found) })
           }
         } catch (error) {
@@ -186,7 +186,7 @@ async function byPackage(all: readonly NamedVersion[], work: (one: NamedVersion)
 
 async function requireUnderReview(context: AdmissionContext, asked: VersionKey): Promise<ReviewedVersion[]> {
   const found = await findUnderReview(context, asked)
-  if (found.length === 0) throw notHeld(context, asked)
+  if (found.length === 0) throw notQuarantined(context, asked)
   return found
 }
 

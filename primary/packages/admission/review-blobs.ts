@@ -1,6 +1,6 @@
 /**
- * The blobs that held versions need for their decision, and that no current record of a file may name: the files that a rejection brings
- * back, and the files of an upstream that wait for their release.
+ * The blobs that quarantined versions need for their decision, and that no current record of a file may name: the files that a rejection brings
+ * back, and the files of an upstream that wait for their approval.
  */
 
 import type pg from 'pg'

@@ -1,4 +1,4 @@
-/** Finds the versions of a repository that are held or rejected, by an index that contains no others. */
+/** Finds the versions of a repository that are quarantined or rejected, by an index that contains no others. */
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Tables } from '../../../protocol/metadata/rows.js'

@@ -1,5 +1,5 @@
 /**
- * Where versions have revisions (`Grammar.release`), the revisions are held, and a record without files lists the version. That record is
+ * Where versions have revisions (`Grammar.release`), the revisions are quarantined, and a record without files lists the version. That record is
  * withheld until one of the revisions may be used.
  */
 import type { Format } from '../../../protocol/format.js'
@@ -10,7 +10,7 @@ import type { AdmissionContext } from './context.js'
 import { isAbout } from './tags.js'
 
 /** Withholds the listing record if the steps publish it together with a withheld revision. */
-export function withListingHeld(
+export function withListingQuarantined(
   { grammar }: Format,
   steps: Step[],
   revision: VersionKey,

@@ -1,17 +1,17 @@
-/** Lets a validator change its mind about a held version. The version is released when nothing else holds it. */
+/** Lets a validator change its mind about a quarantined version. The version is approved when nothing else quarantines it. */
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { ReviewReason } from '../../../protocol/records/packages.js'
 import { NEEDS_QUARANTINED, reasonsOf } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
-import { decide, fingerprintOf, needsHeld, type ReviewedVersion, releaseSteps } from './decisions.js'
+import { approvalSteps, decide, fingerprintOf, needsQuarantined, type ReviewedVersion } from './decisions.js'
 import { oneLine } from './panel.js'
 
 export interface SecondLook {
   validator: string
   holds: boolean
-  /** Why it holds the version, or why it no longer does. */
+  /** Why it quarantines the version, or why it no longer does. */
   reason: string
 }
 
@@ -22,7 +22,7 @@ export async function reconsider(context: AdmissionContext, seen: ReviewedVersio
     const { review } = version
     if (review.state !== 'held') return []
     const reasons = await reasonsAfter(context, version, look)
-    if (reasons.length === 0) return releaseSteps(context, version, decision)
+    if (reasons.length === 0) return approvalSteps(context, version, decision)
     if (reasonsOf({ reasons }) === reasonsOf(review)) return []
     return [
       { kind: 'add', package: version.package, version: version.version, files: [markOf({ ...review, reasons })] },
@@ -41,7 +41,7 @@ async function reasonsAfter(
   const others = version.review.reasons.filter(
     (one) => one.validator !== validator && one.reason !== NEEDS_QUARANTINED.reason,
   )
-  const isWaiting = others.every((one) => one.validator !== undefined) && (await needsHeld(context, version))
+  const isWaiting = others.every((one) => one.validator !== undefined) && (await needsQuarantined(context, version))
   return [
     ...(isWaiting ? [NEEDS_QUARANTINED] : []),
     ...others,

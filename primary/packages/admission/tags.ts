@@ -1,4 +1,4 @@
-/** A tag stays with the version that it names until its new version is released, so that clients keep getting what they got before. */
+/** A tag stays with the version that it names until its new version is approved, so that clients keep getting what they got before. */
 import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { withholds } from '../../../protocol/rules/review.js'
@@ -43,9 +43,9 @@ export async function withoutTagMoves(context: AdmissionContext, steps: Step[], 
   })
 }
 
-/** The moves that waited for a release. A tag that names a newer usable version by now stays there. */
-export async function tagMoves(context: AdmissionContext, released: VersionRecord): Promise<Step[]> {
-  const { package: name, version, first, review } = released
+/** The moves that waited for an approval. A tag that names a newer usable version by now stays there. */
+export async function tagMoves(context: AdmissionContext, approved: VersionRecord): Promise<Step[]> {
+  const { package: name, version, first, review } = approved
   const steps: Step[] = []
   for (const tag of review?.tags ?? []) {
     const named = await namedBy(context, name, tag)

@@ -1,5 +1,5 @@
 /**
- * Lets one task at a time decide about a version, so that a reviewer never releases files that are just arriving, and a validator sees
+ * Lets one task at a time decide about a version, so that a reviewer never approves files that are just arriving, and a validator sees
  * the files that were sent in parallel. Only the active primary writes, so locks in its memory suffice.
  */
 import type { VersionKey } from '../../../protocol/records/packages.js'

@@ -61,7 +61,7 @@ export class PackageHistories {
         key: record.key,
         format: view.format,
         past: new PackagePast(this.#pool, view.format, record.scope, name),
-        canRead: (path: string) => view.mayLook(path) && canRead(record, path),
+        canRead: (path: string) => view.maySeeMetadata(path) && canRead(record, path),
         listed,
         namesAdministrators: question.namesAdministrators,
       }))

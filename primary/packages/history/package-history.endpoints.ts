@@ -31,10 +31,10 @@ export function packageHistoryEndpoint(options: PackageHistoryOptions): ApiEndpo
     }),
     reply: historyList,
     handle: async ({ repository, principal, query }) => {
-      const view = CatalogueView.ofHeld(options, repository, principal)
+      const view = CatalogueView.ofStored(options, repository, principal)
       const name = view.format?.grammar?.name?.(query.package) ?? query.package
       if (view.maySee(name) === false) return { items: [], next: null }
-      const canRead = (record: RepositoryRecord, path: string) => options.gate.mayLook(principal, record, path)
+      const canRead = (record: RepositoryRecord, path: string) => options.gate.maySeeMetadata(principal, record, path)
       const before = query.after === undefined ? undefined : Number(query.after)
       const question = { view, name, canRead, namesAdministrators: principal.user !== undefined }
       return histories.page(question, { before, limit: query.limit })

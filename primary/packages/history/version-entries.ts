@@ -83,7 +83,7 @@ export async function versionEntry(
   }
 }
 
-/** A version that is held for review has its files in the mark of the review. */
+/** A version that is quarantined has its files in the mark of the review. */
 function pathsOf(row: VersionRecord): string[] {
   const { files, review, package: name } = unmarked(row)
   const paths = [...files, ...(review?.arrived ?? [])].map(({ path }) => path)

@@ -31,7 +31,7 @@ import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { PublishTarget, Repository } from '../../../protocol/repository.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
-import { HELD_HEADER } from '../../../protocol/serving/held-notice.js'
+import { QUARANTINE_HEADER } from '../../../protocol/serving/quarantine-notice.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { sourceScope } from '../../../protocol/snapshots/snapshot.js'
 import type { Downloads, StatisticsQuery } from './downloads.js'
@@ -80,8 +80,8 @@ function fileEndpoints({
         // Any reply but success (a refusal, or a resumable upload that expects more data) goes to the client unchanged.
         if (reply.status !== 200 && reply.status !== 201) return reply
         const file = await recorded(metadata, repository, params.path)
-        const held = reply.headers?.[HELD_HEADER]
-        const headers = { 'cache-control': 'no-store', ...(held === undefined ? {} : { [HELD_HEADER]: held }) }
+        const held = reply.headers?.[QUARANTINE_HEADER]
+        const headers = { 'cache-control': 'no-store', ...(held === undefined ? {} : { [QUARANTINE_HEADER]: held }) }
         return json(artifactJson(repository.key, file, siteUrl(request)), reply.status, headers)
       },
     }),
@@ -173,7 +173,7 @@ function countedMembers(
 ): StatisticsQuery['members'] {
   if (repository.type !== 'virtual') return undefined
   const all = registry.members(repository).map(({ record }) => record)
-  const hidden = all.filter((record) => !gate.mayLook(principal, record))
+  const hidden = all.filter((record) => !gate.maySeeMetadata(principal, record))
   if (hidden.length === 0 && gate.mayAudit(principal)) return undefined
   // The indexes of the virtual repository itself are about all members.
   const seen = hidden.length === 0 ? [repository, ...all] : all.filter((record) => !hidden.includes(record))

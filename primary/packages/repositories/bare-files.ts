@@ -13,7 +13,7 @@ import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Repository } from '../../../protocol/repository.js'
-import { HELD_HEADER } from '../../../protocol/serving/held-notice.js'
+import { QUARANTINE_HEADER } from '../../../protocol/serving/quarantine-notice.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 
 export interface BareFilesOptions {
@@ -44,7 +44,7 @@ export interface PublishedName {
 
 export interface PublishedFile {
   published: PublishedName[]
-  /** Why the version is held for review; undefined: it is not. */
+  /** Why the version is quarantined; undefined: it is not. */
   quarantineReason: string | undefined
   /** What the file tells about others that are uploaded with it. */
   companions: { prefix: string; fields: Record<string, string> } | undefined
@@ -84,7 +84,7 @@ export async function publishBareFile(
   for await (const sent of support.requests(file)) {
     const reply = await options.handleFor(principal, asRequest(request, base, sent, stored))
     refuseFailure(reply)
-    quarantineReason = reply.headers?.[HELD_HEADER] ?? quarantineReason
+    quarantineReason = reply.headers?.[QUARANTINE_HEADER] ?? quarantineReason
     if (sent.publishes) published.push(sent.publishes)
   }
   return {

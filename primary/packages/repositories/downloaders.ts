@@ -3,7 +3,7 @@
 import type pg from 'pg'
 import { type Downloader, DownloadTally } from '../../../protocol/observe/tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
-import { DAY_MS } from '../../../protocol/rules/cooldown.js'
+import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
 
 export interface DownloadersParts {
   pool: Pick<pg.Pool, 'query'>

@@ -53,7 +53,7 @@ export function removedEndpoint({ pool, gate, formats, restoreDays, nowMs }: Rem
       const isPackage = (name: string) =>
         !/[#/]$|#uploads$/.test(name) && (format?.parts?.packageOf(name) ?? name) === name
       const show = async (one: RemovedVersion) =>
-        isPackage(one.package) && gate.mayLook(principal, repository, one.path) ? one : undefined
+        isPackage(one.package) && gate.maySeeMetadata(principal, repository, one.path) ? one : undefined
       const { found, last } = await shownPage(query.limit, find, show)
       const pasts = new Map(
         found.map((one) => [one.package, new PackagePast(pool, format, repository.scope, one.package)]),

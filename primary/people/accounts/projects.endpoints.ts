@@ -38,7 +38,7 @@ function baseEndpoints({ projects, metadata, gate, usage }: ProjectsOptions): Ap
   const json = (project: ProjectRecord, principal: Principal, used: number | null) =>
     projectJson(project, repositories(project, principal), used)
   const whole = async (project: ProjectRecord, principal: Principal) => {
-    const counted = repositories(project, principal).filter((record) => gate.mayLook(principal, record))
+    const counted = repositories(project, principal).filter((record) => gate.maySeeMetadata(principal, record))
     return json(project, principal, await usage(...counted.map(({ scope }) => scope)))
   }
   return [

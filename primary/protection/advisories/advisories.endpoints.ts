@@ -87,7 +87,10 @@ async function* visibleVersions(
   const all = named ? members(named).map(({ record }) => record) : metadata.repositories()
   const seen = all.filter((record) => record.type !== 'virtual' && gate.sees(principal, record))
   for await (const one of advisories.affected(seen, of))
-    if (seesPackage(parts, principal, one.repository, one.package) ?? gate.mayLook(principal, one.repository, one.path))
+    if (
+      seesPackage(parts, principal, one.repository, one.package) ??
+      gate.maySeeMetadata(principal, one.repository, one.path)
+    )
       yield one
 }
 

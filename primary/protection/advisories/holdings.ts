@@ -11,7 +11,7 @@ import type { FileRecord, Manifest, VersionKey } from '../../../protocol/records
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import type { LoggedChange } from '../../database/log/entries.js'
-import { type HeldSubject, keyText, type SubjectKey } from './subject-table.js'
+import { keyText, type StoredSubject, type SubjectKey } from './subject-table.js'
 
 export interface HoldingsParts {
   metadata: Pick<Metadata, 'allVersions' | 'version' | 'files' | 'file'>
@@ -20,7 +20,7 @@ export interface HoldingsParts {
 }
 
 export interface HoldingsPage {
-  held: HeldSubject[]
+  held: StoredSubject[]
   gone: SubjectKey[]
 }
 
@@ -38,8 +38,8 @@ export class Holdings {
   }
 
   /** A version with several files may be in several pages. */
-  async *all(): AsyncIterable<HeldSubject[]> {
-    const page = new Map<string, HeldSubject>()
+  async *all(): AsyncIterable<StoredSubject[]> {
+    const page = new Map<string, StoredSubject>()
     for await (const held of this.#record.type === 'local' ? this.#published() : this.#cached()) {
       if (held) page.set(keyText(held), held)
       if (page.size < PAGE) continue
@@ -67,7 +67,7 @@ export class Holdings {
     return page
   }
 
-  async #now({ package: name, version }: VersionKey, change: Change): Promise<HeldSubject | undefined> {
+  async #now({ package: name, version }: VersionKey, change: Change): Promise<StoredSubject | undefined> {
     const { metadata } = this.#parts
     const { scope } = this.#record
     if (change.kind === 'hold') return this.#ofFile(await metadata.file(scope, change.file.path))
@@ -75,12 +75,12 @@ export class Holdings {
     return found && this.#subject(found, found.files[0]?.path ?? '')
   }
 
-  async *#published(): AsyncIterable<HeldSubject | undefined> {
+  async *#published(): AsyncIterable<StoredSubject | undefined> {
     for await (const version of this.#parts.metadata.allVersions(this.#record.scope))
       yield await this.#subject(version, version.files[0]?.path ?? '')
   }
 
-  async *#cached(): AsyncIterable<HeldSubject | undefined> {
+  async *#cached(): AsyncIterable<StoredSubject | undefined> {
     for (let after: string | undefined = ''; after !== undefined; ) {
       const files: FileRecord[] = await this.#parts.metadata.files(this.#record.scope, { after, limit: PAGE })
       for (const file of files) yield await this.#ofFile(file)
@@ -89,7 +89,7 @@ export class Holdings {
   }
 
   /** The packages of distributions name their source packages themselves. */
-  async #ofFile(file: FileRecord | undefined): Promise<HeldSubject | undefined> {
+  async #ofFile(file: FileRecord | undefined): Promise<StoredSubject | undefined> {
     if (!file || !this.#isVersion(file)) return undefined
     const repository = this.#format.advisories?.distribution && this.#parts.recorded(this.#record).held()
     const { meta = '' } = (await repository?.identify?.(file).catch(ignoreRefusal)) ?? {}
@@ -99,7 +99,7 @@ export class Holdings {
   async #subject(
     recorded: Pick<Manifest, 'package' | 'version' | 'meta'>,
     path: string,
-  ): Promise<HeldSubject | undefined> {
+  ): Promise<StoredSubject | undefined> {
     if (!this.#isVersion(recorded)) return undefined
     if (pace.isDue) await pace.rest()
     const { package: name, version, meta } = recorded

@@ -18,7 +18,7 @@ import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, touchedBy } from './holdings.js'
-import { type HeldSubject, keyText, SubjectTable } from './subject-table.js'
+import { keyText, type StoredSubject, SubjectTable } from './subject-table.js'
 
 export interface MatcherParts extends HoldingsParts {
   pool: Pick<pg.Pool, 'query'>
@@ -157,21 +157,21 @@ export class AdvisoryMatcher {
   async #matchAgain(watched: Watched, packages: string[] | undefined): Promise<void> {
     for await (const page of this.table.pages({ scopes: [watched.record.scope], packages })) {
       const matched = await this.#match(watched, page)
-      const differs = (held: HeldSubject, i: number) =>
+      const differs = (held: StoredSubject, i: number) =>
         JSON.stringify(held.findings) !== JSON.stringify(page[i]?.findings)
       await this.table.put(watched.record.format, matched.filter(differs))
     }
   }
 
-  async #add(watched: Watched, page: readonly HeldSubject[]): Promise<void> {
+  async #add(watched: Watched, page: readonly StoredSubject[]): Promise<void> {
     const known = new Map((await this.table.affectedAmong(page)).map((held) => [keyText(held), held.findings]))
     const withKnown = page.map((held) => ({ ...held, findings: known.get(keyText(held)) ?? {} }))
     await this.table.put(watched.record.format, await this.#match(watched, withKnown))
   }
 
   /** Returns the versions with their present findings, after it has announced the new ones. */
-  async #match({ record, advisor }: Watched, page: readonly HeldSubject[]): Promise<HeldSubject[]> {
-    const matched: HeldSubject[] = []
+  async #match({ record, advisor }: Watched, page: readonly StoredSubject[]): Promise<StoredSubject[]> {
+    const matched: StoredSubject[] = []
     const notes = new Map<string, AffectedNote>()
     for (const held of page) {
       if (matched.length % VERSIONS_AT_ONCE === 0) await setImmediate(undefined, { signal: this.#parts.ending })
@@ -201,7 +201,7 @@ export class AdvisoryMatcher {
   }
 }
 
-function isNews({ advisory: { id, severity }, isCertain }: AdvisoryFinding, { findings }: HeldSubject): boolean {
+function isNews({ advisory: { id, severity }, isCertain }: AdvisoryFinding, { findings }: StoredSubject): boolean {
   const before = Object.hasOwn(findings, id) ? findings[id] : undefined
   return isCertain && (before === undefined || before === 'undecided' || !isAtLeast(before, severity))
 }

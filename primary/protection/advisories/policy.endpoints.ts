@@ -19,7 +19,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Step } from '../../../protocol/records/changes.js'
-import { DAY_MS } from '../../../protocol/rules/cooldown.js'
+import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Advisories } from './advisories.js'
 

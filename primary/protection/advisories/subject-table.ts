@@ -9,7 +9,7 @@ export interface SubjectKey extends VersionKey {
   scope: string
 }
 
-export interface HeldSubject extends SubjectKey {
+export interface StoredSubject extends SubjectKey {
   subject: AdvisorySubject & {
     /** The version as people know it. */
     shown: VersionKey
@@ -39,7 +39,7 @@ export class SubjectTable {
     this.#pool = pool
   }
 
-  async *pages({ scopes, packages, isAffected }: SubjectFilter): AsyncIterable<HeldSubject[]> {
+  async *pages({ scopes, packages, isAffected }: SubjectFilter): AsyncIterable<StoredSubject[]> {
     for (let after = ['', '', '']; ; ) {
       const { rows } = await this.#pool.query<Row>(
         `select scope, package, version, subject, findings from advisory_subject
@@ -56,7 +56,7 @@ export class SubjectTable {
   }
 
   /** Returns the given versions that have findings. */
-  async affectedAmong(keys: readonly SubjectKey[]): Promise<HeldSubject[]> {
+  async affectedAmong(keys: readonly SubjectKey[]): Promise<StoredSubject[]> {
     const { rows } = await this.#pool.query<Row>(
       // The limit never cuts anything off. It makes the planner look each key up in the index.
       `select found.* from ${KEYS} as t(s, p, v) cross join lateral (
@@ -75,7 +75,7 @@ export class SubjectTable {
   }
 
   /** No version may be there twice. */
-  async put(format: string, subjects: readonly HeldSubject[]): Promise<void> {
+  async put(format: string, subjects: readonly StoredSubject[]): Promise<void> {
     if (subjects.length === 0) return
     const keyAt = (at: number) =>
       subjects.map(({ subject: { knownAs } }) => (knownAs[at] ? packageKey(format, knownAs[at].package) : null))
@@ -118,6 +118,6 @@ export function columnsOf(keys: readonly SubjectKey[]): string[][] {
   return [keys.map((key) => key.scope), keys.map((key) => key.package), keys.map((key) => key.version)]
 }
 
-function subjectIn({ subject, findings, ...key }: Row): HeldSubject {
+function subjectIn({ subject, findings, ...key }: Row): StoredSubject {
   return { ...key, subject: JSON.parse(subject), findings: JSON.parse(findings ?? '{}') }
 }

@@ -9,7 +9,7 @@ import { readMoment } from '../../../protocol/moment.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { SafeguardsRecord } from '../../../protocol/records/safeguards.js'
-import { exceptionsIn } from '../../../protocol/rules/cooldown.js'
+import { exceptionsIn } from '../../../protocol/rules/minimum-age.js'
 import { NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 

@@ -1,4 +1,4 @@
-/** Lists the versions that may not be used at the moment, such as blocked ones and those of upstreams that are still in their cooldown. */
+/** Lists the versions that may not be used at the moment, such as blocked ones and those of upstreams that are younger than the minimum age. */
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { after, limit } from '../../../protocol/api/page.js'

@@ -29,7 +29,7 @@ export interface AttachedSbom {
   isAttestation: boolean
 }
 
-/** A change to the SBOMs of a version. `view` has the versions that are held for review, too. */
+/** A change to the SBOMs of a version. `view` has the versions that are quarantined, too. */
 export interface SbomChange extends Pick<BareFilesOptions, 'handleFor'> {
   gate: Gate
   view: CatalogueView
@@ -57,7 +57,7 @@ export async function attachedSboms(view: CatalogueView, version: ShownVersion):
             : []
         }),
       )
-  return found.filter(({ file }) => view.mayLook(file.path))
+  return found.filter(({ file }) => view.maySeeMetadata(file.path))
 }
 
 /** The records that have the files of a version: itself, or its revisions with the newest last. */

@@ -64,7 +64,8 @@ export class ImageContents {
     const { view, format, gaps } = this.#parts
     const component = { ...containerOf(format, name, version, platform), description: platform }
     const record = await this.#held.version(name, version).catch(ignoreRefusal)
-    if (record?.files.every(({ path }) => view.mayLook(path))) return { ...component, parts: await this.of(record) }
+    if (record?.files.every(({ path }) => view.maySeeMetadata(path)))
+      return { ...component, parts: await this.of(record) }
     gaps.push(`The image ${version}${platform === undefined ? '' : ` for ${platform}`} is not here`)
     return component
   }
@@ -116,7 +117,7 @@ export class ImageContents {
   async #layer(path: string): Promise<LayerContents> {
     const { view, layers, signal } = this.#parts
     signal.throwIfAborted()
-    const file = view.mayLook(path) ? await this.#held.file(path).catch(ignoreRefusal) : undefined
+    const file = view.maySeeMetadata(path) ? await this.#held.file(path).catch(ignoreRefusal) : undefined
     if (!file) throw new RegistryError('missing', 'It is not here')
     return layers.contentsOf(file.digest, () => this.#held.open(file))
   }

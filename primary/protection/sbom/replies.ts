@@ -70,7 +70,7 @@ export class SbomReplies {
 
   ofRepository(kind: SbomKind, withContents: boolean): Reply {
     const { repository, principal, request } = this.#call
-    const view = CatalogueView.ofHeld(this.#parts, repository, principal)
+    const view = CatalogueView.ofStored(this.#parts, repository, principal)
     const turn = new LargeSbomTurn()
     const sbom = repositorySbom(sbomSourceOf(this.#parts, view, request, turn), withContents)
     return {
@@ -189,7 +189,9 @@ async function imageFor(view: CatalogueView, whole: ShownVersion, platform: stri
   if (images.length === 0) return format?.facts?.(whole.record, undefined).platforms?.some(fits) ? whole : undefined
   const part = images.find((one) => fits(one.platform))
   const record = part && (await repository.version(whole.record.package, part.version))
-  return record?.files.every(({ path }) => view.mayLook(path)) ? shownVersion(format, record, whole.tags) : undefined
+  return record?.files.every(({ path }) => view.maySeeMetadata(path))
+    ? shownVersion(format, record, whole.tags)
+    : undefined
 }
 
 async function requireSbom(view: CatalogueView, version: ShownVersion, id: string): Promise<AttachedSbom> {

@@ -19,7 +19,7 @@ const AT_ONCE = 4
 /** Files by version, by package. */
 type FilePage = Map<string, Map<string, FileRecord[]>>
 
-interface HeldVersion {
+interface StoredVersion {
   version: ShownVersion
   component: SbomComponent
 }
@@ -40,7 +40,7 @@ async function* componentsOf(
   const queue = new ParallelQueue(AT_ONCE)
   for await (const page of pagesOf(source)) {
     const found = await Promise.all(
-      [...page].map(([name, files]) => queue.run(() => heldVersions(source, name, files))),
+      [...page].map(([name, files]) => queue.run(() => storedVersions(source, name, files))),
     )
     for (const { version, component } of found.flat()) {
       const { publishedAt } = version.record
@@ -56,7 +56,7 @@ async function* pagesOf({ view, format, signal }: SbomSource): AsyncIterable<Fil
   const seen = new Set<string>()
   let page: FilePage = new Map()
   const request = { allowedPrefixes: view.allowedPrefixes, signal }
-  for await (const files of readVisible(view.repository, request, (path) => view.mayLook(path))) {
+  for await (const files of readVisible(view.repository, request, (path) => view.maySeeMetadata(path))) {
     let isNewPage = true
     for (const file of files) {
       const isOfVersion = format.isPlain || (file.version !== '' && format.isVersion?.(file) !== false)
@@ -79,15 +79,15 @@ async function* pagesOf({ view, format, signal }: SbomSource): AsyncIterable<Fil
   yield page
 }
 
-async function heldVersions(
+async function storedVersions(
   source: SbomSource,
   name: string,
   files: Map<string, FileRecord[]>,
-): Promise<HeldVersion[]> {
+): Promise<StoredVersion[]> {
   const { view, format } = source
   const found = await view.package(name).catch(ignoreRefusal)
   const listed = new Map(found?.versions.map((one) => [one.record.version, one]))
-  const held: HeldVersion[] = []
+  const held: StoredVersion[] = []
   for (const [key, passed] of files) {
     const known = listed.get(key)
     const version = known ? await inFull(view.repository, known) : await unlistedVersion(source, name, key, passed)

@@ -51,7 +51,9 @@ async function fetchedFiles({ view, format, signal }: SbomSource, { record }: Sh
   const prefix = format.grammar?.path?.(record.package)
   if (prefix === undefined) return []
   const found: FileRecord[] = []
-  for await (const files of readVisible(view.repository.held(), { prefix, signal }, (path) => view.mayLook(path)))
+  for await (const files of readVisible(view.repository.held(), { prefix, signal }, (path) =>
+    view.maySeeMetadata(path),
+  ))
     found.push(...files.filter((file) => file.package === record.package && file.version === record.version))
   return unlistedFiles(format, found)
 }

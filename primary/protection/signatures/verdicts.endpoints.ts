@@ -58,7 +58,7 @@ function versionEndpoint(parts: VerdictEndpointParts): ApiEndpoint {
     reply: verdictShape,
     handle: async ({ repository, principal, query }) => {
       refuseStale(parts.gate, repository)
-      const view = CatalogueView.ofHeld(parts, repository, principal)
+      const view = CatalogueView.ofStored(parts, repository, principal)
       const name = view.format?.grammar?.name?.(query.package) ?? query.package
       const about = { package: name, shown: query.version, files: [] }
       if (!(view.repository.members ?? [view.repository]).some(({ record }) => record.signatures))
@@ -67,7 +67,7 @@ function versionEndpoint(parts: VerdictEndpointParts): ApiEndpoint {
       for (const member of (await view.repository.answering?.(name)) ?? [view.repository]) {
         if (!(await parts.admission.contextOf(member.record).recorded.recorded(name, record.version))) continue
         const verdict = await parts.signatures.current(member.record, record)
-        const files = verdict.files.filter(({ path }) => view.mayLook(path))
+        const files = verdict.files.filter(({ path }) => view.maySeeMetadata(path))
         return verdictJson({
           ...about,
           ...verdict,

@@ -16,7 +16,7 @@ import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
-import type { HeldSubject, SubjectKey } from '../advisories/subject-table.js'
+import type { StoredSubject, SubjectKey } from '../advisories/subject-table.js'
 import { addDependencies, type DependencyRow, forgetScopes, forgetVersions, namesOf } from './dependency-table.js'
 import { readersOf } from './layers.js'
 
@@ -42,7 +42,7 @@ interface IndexedSource {
 }
 
 interface ReadVersion {
-  stored: HeldSubject
+  stored: StoredSubject
   rows: DependencyRow[]
   /** Digests of its layers. */
   layers: string[]
@@ -148,7 +148,7 @@ export class DependencyIndex {
     if (images.length > 0) this.#parts.onLayers()
   }
 
-  async #readAll({ record, format }: IndexedSource, stored: readonly HeldSubject[]): Promise<ReadVersion[]> {
+  async #readAll({ record, format }: IndexedSource, stored: readonly StoredSubject[]): Promise<ReadVersion[]> {
     const read: ReadVersion[] = []
     for (let at = 0; at < stored.length; at += AT_ONCE) {
       this.#parts.ending.throwIfAborted()
@@ -157,7 +157,7 @@ export class DependencyIndex {
     return read
   }
 
-  async #read(record: RepositoryRecord, format: Format, stored: HeldSubject): Promise<ReadVersion> {
+  async #read(record: RepositoryRecord, format: Format, stored: StoredSubject): Promise<ReadVersion> {
     const { subject, findings: _, ...key } = stored
     const owner = { shown: subject.shown, path: subject.path }
     const repository = this.#parts.recorded(record).held()

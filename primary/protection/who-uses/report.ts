@@ -67,7 +67,7 @@ export async function reportUses(
   ])
   const visibility = visibleTo(parts, principal)
   const found = await findUses(parts, question, visibility, limit)
-  const scopesOf = countedScopes(parts, (record) => gate.mayLookBelow(principal, record, '') === true)
+  const scopesOf = countedScopes(parts, (record) => gate.maySeeMetadataBelow(principal, record, '') === true)
   const stats = await downloadStatsOf(pool, found.stored, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
   const [copies, nodes, downloaders, unread, indirect, builds] = await Promise.all([
@@ -145,9 +145,9 @@ export function visibleTo(
   return {
     repositories: [...seen('local'), ...seen('remote')].map((record) => ({
       record,
-      isWhole: gate.mayLookBelow(principal, record, '') === true,
+      isWhole: gate.maySeeMetadataBelow(principal, record, '') === true,
     })),
-    seesFile: (record, path) => gate.mayLook(principal, record, path),
+    seesFile: (record, path) => gate.maySeeMetadata(principal, record, path),
     seesLockFile: (file) => seesLockFile({ metadata, gate }, principal, file),
   }
 }

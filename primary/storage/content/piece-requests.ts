@@ -80,7 +80,7 @@ export class PieceRequests {
     })
     this.#open.set(key, requests.add(request))
     ended.addEventListener('abort', () => request.answered(undefined))
-    void this.#tell(wanted, ended).then((told) => told || request.answered(undefined))
+    void this.#sendRequest(wanted, ended).then((told) => told || request.answered(undefined))
     try {
       const bytes = await answer
       if (!bytes) this.#givenUp.set(stored.digest, true)
@@ -101,7 +101,7 @@ export class PieceRequests {
   }
 
   /** Sends the request to more nodes in each round. False: no node may see the scope. */
-  async #tell(wanted: WantedLeaves, signal: AbortSignal): Promise<boolean> {
+  async #sendRequest(wanted: WantedLeaves, signal: AbortSignal): Promise<boolean> {
     const nodes = [...this.#nodes].sort(() => Math.random() - 0.5)
     let told = 0
     for (const most of ROUNDS) {

@@ -2,7 +2,7 @@
  * Reads of blobs in a bucket through a cache on the local disk. All readers of a blob that is not in the cache share its way there. A blob
  * for which the cache has no room is passed on from the bucket, verified as well.
  */
-import { HeldBytes, rangeWithin } from '../../../protocol/blobs/disk-bytes.js'
+import { BufferedBytes, rangeWithin } from '../../../protocol/blobs/disk-bytes.js'
 import type { HashedBlob } from '../../../protocol/blobs/hashing.js'
 import type { PartialBlob } from '../../../protocol/blobs/partial.js'
 import type { Bytes } from '../../../protocol/blobs/store.js'
@@ -110,7 +110,7 @@ export class CachedReads {
     return this.#parts.files.inMemory(async (memory) => {
       const { bytes, leaves } = await this.#parts.reader.whole(blob, memory)
       await this.keep({ stored, leaves }, bytes)
-      return (await this.#cached(stored, scope)) ?? new HeldBytes(Uint8Array.from(bytes), 'primary')
+      return (await this.#cached(stored, scope)) ?? new BufferedBytes(Uint8Array.from(bytes), 'primary')
     })
   }
 

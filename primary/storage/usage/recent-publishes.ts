@@ -27,7 +27,7 @@ export interface RecentPublish {
 export interface RecentPublishesParts {
   pool: Pick<pg.Pool, 'query'>
   metadata: Pick<Metadata, 'repositories' | 'version'>
-  gate: Pick<Gate, 'sees' | 'mayLook'>
+  gate: Pick<Gate, 'sees' | 'maySeeMetadata'>
   /** The package that people know, for formats that record its contents under several names. */
   packageOf: (scope: string, name: string) => string
   formats?: readonly Format[]
@@ -98,7 +98,7 @@ async function pushesIn(
     const format = formats.find(({ name }) => name === repository?.format)
     const recorded = repository && (row.kind === 'tag' ? taggedBy(row, format) : publishedBy(row, repository))
     if (!recorded || packageOf(row.scope, recorded.package) !== recorded.package) continue
-    if (!gate.mayLook(principal, repository, recorded.path)) continue
+    if (!gate.maySeeMetadata(principal, repository, recorded.path)) continue
     const { package: name, version } = format?.grammar?.release?.(recorded.package) ?? recorded
     if (format?.isVersion?.({ package: name, version }) === false) continue
     const key = JSON.stringify([row.scope, name, version])

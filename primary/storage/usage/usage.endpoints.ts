@@ -23,7 +23,7 @@ const repositoryOrder = z.enum(['key', 'largest', 'freed', 'grown', 'least_used'
 export interface UsageEndpointsParts {
   reports: UsageReports
   metadata: Pick<Metadata, 'repositories'>
-  gate: Pick<Gate, 'mayAudit' | 'mayLook'>
+  gate: Pick<Gate, 'mayAudit' | 'maySeeMetadata'>
   jobs: Pick<Jobs, 'list'>
 }
 
@@ -33,7 +33,7 @@ export function seenBy(
   { metadata, gate }: Pick<UsageEndpointsParts, 'metadata' | 'gate'>,
 ): RepositoryRecord[] | undefined {
   if (gate.mayAudit(principal)) return undefined
-  return metadata.repositories().filter((record) => gate.mayLook(principal, record))
+  return metadata.repositories().filter((record) => gate.maySeeMetadata(principal, record))
 }
 
 export function usageEndpoints({ reports, metadata, gate, jobs }: UsageEndpointsParts): ApiEndpoint[] {

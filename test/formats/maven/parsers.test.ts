@@ -7,7 +7,7 @@ import { artifactAt, checksumOf, metadataFolder, packageAt, splitRest } from '..
 import { parsePom, readProject } from '../../../formats/maven/pom.js'
 import { POM_ENTITIES } from '../../../formats/maven/pom-entities.js'
 import { child, childText, parseXml } from '../../../formats/text/xml.js'
-import { HeldBytes } from '../../../protocol/blobs/disk-bytes.js'
+import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { jar, pom } from './jar.js'
 
@@ -203,7 +203,7 @@ describe('parsePom', () => {
 describe('reading jars', () => {
   const limits = { entries: 100, directory: 10_000, name: 4096, bytes: 1e9, ratio: 1e9, ratioFrom: 1e9 }
   const find = async (archive: Buffer, name = 'x', limit = 1000) => {
-    const bytes = new HeldBytes(archive, 'cache')
+    const bytes = new BufferedBytes(archive, 'cache')
     const entry = (await readDirectory(bytes, limits)).find((each) => each.name === name)
     return entry && (await readEntry(bytes, entry, limit)).toString()
   }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
-import { HeldBytes } from '../../../protocol/blobs/disk-bytes.js'
+import { BufferedBytes } from '../../../protocol/blobs/disk-bytes.js'
 import { Arrival } from '../../../protocol/kinds/arrival.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
@@ -42,7 +42,7 @@ function world(body: Uint8Array, { size = body.length as number | undefined, chu
       await committed
       return file
     },
-    open: async () => new HeldBytes(body, 'primary'),
+    open: async () => new BufferedBytes(body, 'primary'),
   })
   return { arrival, file, ...gate, read }
 }

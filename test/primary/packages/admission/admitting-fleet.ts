@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import {
+  approve,
   isUnderReview,
   type ReviewedVersion,
   reject,
-  release,
 } from '../../../../primary/packages/admission/decisions.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../../../primary/packages/admission/validator.js'
 import { serve } from '../../../../protocol/http/server.js'
@@ -64,7 +64,7 @@ export async function admittingFleet(t: TestContext): Promise<AdmittingFleet> {
           (version ?? held.version) === held.version &&
           isUnderReview(await state.version(context.repository.scope, held.package, held.version))
         )
-          await (verb === 'release' ? release : reject)(context, held, { by: 'rita', reason: 'looked at it' })
+          await (verb === 'release' ? approve : reject)(context, held, { by: 'rita', reason: 'looked at it' })
       await fleet.indexer.settled()
     },
     front: async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
-import { fingerprintOf, release } from '../../../../primary/packages/admission/decisions.js'
+import { approve, fingerprintOf } from '../../../../primary/packages/admission/decisions.js'
 import { REVIEW_PATH } from '../../../../protocol/metadata/review-mark.js'
 import { rowKey } from '../../../../protocol/metadata/rows.js'
 import type { Step } from '../../../../protocol/records/changes.js'
@@ -192,7 +192,7 @@ describe('versions with several files', () => {
     const [seen = assert.fail()] = await underReview('own')
     assert.notEqual(fingerprintOf({ ...seen, meta: '{}' }), fingerprintOf(seen), 'the entry in the index counts, too')
     await upload(ann, second)
-    await assert.rejects(release(context, seen, { by: 'rita', reason: '', fingerprint: fingerprintOf(seen) }), {
+    await assert.rejects(approve(context, seen, { by: 'rita', reason: '', fingerprint: fingerprintOf(seen) }), {
       code: 'changed',
     })
     await decide('reject', 'own')

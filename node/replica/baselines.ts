@@ -1,20 +1,20 @@
 /**
- * Lets a node that is new or far behind start from a snapshot (protocol/log/snapshot.ts) instead of replaying the log. The snapshot
- * consists of blobs that the mesh transfers like any others. The older entries are fetched in the background (mending.ts), so that this
+ * Lets a node that is new or far behind start from a baseline (protocol/log/baseline.ts) instead of replaying the log. The baseline
+ * consists of blobs that the mesh transfers like any others. The older entries are fetched in the background (log-repair.ts), so that this
  * node can pass them on.
  */
 
 import type { Blobs } from '../../protocol/blobs/store.js'
 import { RegistryError } from '../../protocol/errors.js'
 import {
+  type BaselinePart,
+  type BaselineRow,
   decodeParts,
   decodeRows,
   frontierOf,
   MAX_PARTS_BYTES,
   openPart,
-  type SnapshotPart,
-  type SnapshotRow,
-} from '../../protocol/log/snapshot.js'
+} from '../../protocol/log/baseline.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
@@ -24,7 +24,7 @@ import type { SignedJson } from '../../protocol/trust/signed.js'
 import type { LogSource } from './range-fetch.js'
 import type { Replica } from './replica.js'
 
-export interface NodeSnapshotsOptions {
+export interface NodeBaselinesOptions {
   fleet: string
   replica: Pick<Replica, 'head' | 'highest' | 'keys' | 'adopt'>
   /** The primary comes last. */
@@ -32,32 +32,32 @@ export interface NodeSnapshotsOptions {
   blobs: Pick<Blobs, 'open'>
   /** True if this node may hold the repository. */
   holds: (record: RepositoryRecord) => boolean
-  /** Called when the node has continued from a snapshot. */
+  /** Called when the node has continued from a baseline. */
   onAdopted: () => void
   onError: (error: unknown) => void
   /** Minimum number of changes by which the node must be behind. Default 10,000: fewer are replayed in seconds. */
   far?: number
 }
 
-interface FoundSnapshot {
+interface FoundBaseline {
   number: number
   /** By scope. */
-  parts: ReadonlyMap<string, { part: SnapshotPart; signed: SignedJson }>
+  parts: ReadonlyMap<string, { part: BaselinePart; signed: SignedJson }>
 }
 
 const FAR = 10_000
 const DEADLINE_MS = 10_000
 
-export class NodeSnapshots {
-  readonly #options: NodeSnapshotsOptions
-  /** The newest snapshot that this node knows. */
-  #known: FoundSnapshot | undefined
+export class NodeBaselines {
+  readonly #options: NodeBaselinesOptions
+  /** The newest baseline that this node knows. */
+  #known: FoundBaseline | undefined
 
-  constructor(options: NodeSnapshotsOptions) {
+  constructor(options: NodeBaselinesOptions) {
     this.#options = options
   }
 
-  /** Returns a blob of the newest snapshot. */
+  /** Returns a blob of the newest baseline. */
   held(scope: string, digest: Digest): StoredBlob | undefined {
     const blob = this.#known?.parts.get(scope)?.part.blob
     return blob?.digest === digest ? blob : undefined
@@ -68,7 +68,7 @@ export class NodeSnapshots {
     return [...(this.#known?.parts ?? [])].flatMap(([scope, { signed }]) => (sees(scope) ? [signed] : []))
   }
 
-  /** Continues from a snapshot if that is much shorter than replaying the log. If it fails, only the detour is lost. */
+  /** Continues from a baseline if that is much shorter than replaying the log. If it fails, only the detour is lost. */
   async shorten(signal: AbortSignal): Promise<void> {
     const { replica, onAdopted, onError, far = FAR } = this.#options
     const behind = (replica.highest?.number ?? 0) - replica.head.number
@@ -77,7 +77,7 @@ export class NodeSnapshots {
     for (const source of [...this.#options.sources()].reverse())
       try {
         const found = await this.#ask(source, signal)
-        // A snapshot must save at least half of the way.
+        // A baseline must save at least half of the way.
         if (!found || found.number - replica.head.number < behind / 2) continue
         this.#known = found
         const start = found.parts.get(FLEET)?.part
@@ -93,20 +93,20 @@ export class NodeSnapshots {
       }
   }
 
-  async #ask({ snapshot }: LogSource, signal: AbortSignal): Promise<FoundSnapshot | undefined> {
-    if (!snapshot) return undefined
+  async #ask({ baseline }: LogSource, signal: AbortSignal): Promise<FoundBaseline | undefined> {
+    if (!baseline) return undefined
     const { fleet, replica } = this.#options
     const keys = replica.keys.at(new Date(replica.highest?.time ?? 0))
-    const answer = await collect(snapshot(deadline(DEADLINE_MS, signal)), MAX_PARTS_BYTES)
+    const answer = await collect(baseline(deadline(DEADLINE_MS, signal)), MAX_PARTS_BYTES)
     const opened = decodeParts(answer).map((signed) => ({ part: openPart(signed, fleet, keys), signed }))
     const [first] = opened
     if (opened.some(({ part }) => part.number !== first?.part.number || part.epoch !== first.part.epoch))
-      throw new RegistryError('corrupt', 'These parts are not of one snapshot')
+      throw new RegistryError('corrupt', 'These parts are not of one baseline')
     return first && { number: first.part.number, parts: new Map(opened.map((one) => [one.part.scope, one])) }
   }
 
   /** Rows of the fleet come first, because they say which other parts are needed. */
-  async *#rows({ parts }: FoundSnapshot, signal: AbortSignal): AsyncGenerator<SnapshotRow[]> {
+  async *#rows({ parts }: FoundBaseline, signal: AbortSignal): AsyncGenerator<BaselineRow[]> {
     const scopes: string[] = []
     for await (const rows of this.#part(parts, FLEET, signal)) {
       for (const { key, json } of rows) {
@@ -119,9 +119,9 @@ export class NodeSnapshots {
     for (const scope of scopes) yield* this.#part(parts, scope, signal)
   }
 
-  async *#part(parts: FoundSnapshot['parts'], scope: string, signal: AbortSignal): AsyncGenerator<SnapshotRow[]> {
+  async *#part(parts: FoundBaseline['parts'], scope: string, signal: AbortSignal): AsyncGenerator<BaselineRow[]> {
     const part = parts.get(scope)?.part
-    if (!part) throw new RegistryError('missing', `A snapshot lacks the part of ${scope}`)
+    if (!part) throw new RegistryError('missing', `A baseline lacks the part of ${scope}`)
     const bytes = await this.#options.blobs.open(part.blob, scope)
     let count = 0
     for await (const rows of decodeRows(bytes.read(undefined, signal))) {

@@ -1,22 +1,22 @@
 /**
- * Makes snapshots of the records for new nodes, which would take long to replay the log (protocol/log/snapshot.ts). The first one is made
- * when the log is long enough, each further one when it has grown by a quarter, so that a change is written into a few snapshots at most.
+ * Makes baselines of the records for new nodes, which would take long to replay the log (protocol/log/baseline.ts). The first one is made
+ * when the log is long enough, each further one when it has grown by a quarter, so that a change is written into a few baselines at most.
  * Their blobs are in the content store.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
 import type { Blobs } from '../../../protocol/blobs/store.js'
-import { Frontier } from '../../../protocol/log/merkle.js'
 import {
+  type BaselinePart,
+  type BaselineRow,
   decodeParts,
   encodeParts,
   encodeRows,
   openPart,
-  type SnapshotPart,
-  type SnapshotRow,
   signPart,
-} from '../../../protocol/log/snapshot.js'
+} from '../../../protocol/log/baseline.js'
+import { Frontier } from '../../../protocol/log/merkle.js'
 import { rowKey, type Table } from '../../../protocol/metadata/rows.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Position } from '../../../protocol/records/changes.js'
@@ -26,14 +26,14 @@ import type { SignedJson } from '../../../protocol/trust/signed.js'
 import { replaceFile } from './keys.js'
 import type { SigningKeys } from './signing.js'
 
-export interface SnapshotPublisherOptions {
+export interface BaselinePublisherOptions {
   pool: pg.Pool
   blobs: Pick<Blobs, 'write'>
   signing: SigningKeys
   metadata: Pick<Metadata, 'scope'>
-  /** Folder for the file that lists the parts of the newest snapshot. */
+  /** Folder for the file that lists the parts of the newest baseline. */
   dir: string
-  /** Length of the log at which the first snapshot is made. Default 20,000: nodes replay a shorter log within seconds. */
+  /** Length of the log at which the first baseline is made. Default 20,000: nodes replay a shorter log within seconds. */
   least?: number
 }
 
@@ -54,22 +54,22 @@ const TABLES: Record<Table, true> = {
   version: true,
 }
 
-interface SignedSnapshotPart {
-  part: SnapshotPart
+interface SignedBaselinePart {
+  part: BaselinePart
   signed: SignedJson
 }
 
-export class SnapshotPublisher {
-  readonly #options: SnapshotPublisherOptions
-  #made: readonly SignedSnapshotPart[] = []
+export class BaselinePublisher {
+  readonly #options: BaselinePublisherOptions
+  #made: readonly SignedBaselinePart[] = []
   /** Public key that the parts are signed with. */
   #key: Uint8Array | undefined
 
-  constructor(options: SnapshotPublisherOptions) {
+  constructor(options: BaselinePublisherOptions) {
     this.#options = options
   }
 
-  /** Loads the newest snapshot, if there is one that can be read. */
+  /** Loads the newest baseline, if there is one that can be read. */
   async start(): Promise<void> {
     const text = await readFile(this.#path).catch(() => undefined)
     const { publicKeys: known } = this.#options.signing
@@ -82,7 +82,7 @@ export class SnapshotPublisher {
     }
   }
 
-  /** Number of the last change in the newest snapshot; 0: there is none. */
+  /** Number of the last change in the newest baseline; 0: there is none. */
   get number(): number {
     return this.#made[0]?.part.number ?? 0
   }
@@ -96,16 +96,16 @@ export class SnapshotPublisher {
     return this.#made.find(({ part }) => part.scope === scope && part.blob.digest === digest)?.part.blob
   }
 
-  /** Whether the newest snapshot needs the blob. */
+  /** Whether the newest baseline needs the blob. */
   has(digest: Digest): boolean {
     return this.#made.some(({ part }) => part.blob.digest === digest)
   }
 
-  /** Makes a new snapshot if one is due. `head`: the end of the log. */
+  /** Makes a new baseline if one is due. `head`: the end of the log. */
   async refresh(head: Position): Promise<void> {
     const { pool, signing, least = LEAST } = this.#options
     const { epoch, number = 0 } = this.#made[0]?.part ?? {}
-    // A snapshot is replaced early if its epoch has ended, its key was replaced, or one of its repositories was removed.
+    // A baseline is replaced early if its epoch has ended, its key was replaced, or one of its repositories was removed.
     const isGood = epoch === head.epoch && this.#key === signing.publicKeys.newest && this.#isWhole
     if (head.number < Math.max(least, isGood ? number * GROWTH : 0)) return
     const client = await pool.connect()
@@ -132,11 +132,11 @@ export class SnapshotPublisher {
     return join(this.#options.dir, 'snapshot.json')
   }
 
-  async #make(client: Client): Promise<SignedSnapshotPart[]> {
+  async #make(client: Client): Promise<SignedBaselinePart[]> {
     const { signing } = this.#options
     const { epoch, frontier } = await edgeOf(client)
     const about = { fleet: signing.publicKeys.fleet, epoch, number: frontier.size }
-    const made: SignedSnapshotPart[] = []
+    const made: SignedBaselinePart[] = []
     for (const scope of [FLEET, ...(await scopesIn(client))]) {
       const part = { ...about, scope, ...(await this.#store(client, scope)), ...(scope === FLEET ? { frontier } : {}) }
       made.push({ part, signed: signPart(part, signing.newest) })
@@ -144,7 +144,7 @@ export class SnapshotPublisher {
     return made
   }
 
-  async #store(client: Client, scope: string): Promise<Pick<SnapshotPart, 'rows' | 'blob'>> {
+  async #store(client: Client, scope: string): Promise<Pick<BaselinePart, 'rows' | 'blob'>> {
     let rows = 0
     const counted = async function* () {
       for await (const page of rowsOf(client, scope)) {
@@ -179,7 +179,7 @@ async function scopesIn(client: Client): Promise<string[]> {
 }
 
 /** In the order of their keys. */
-async function* rowsOf(client: Client, scope: string): AsyncGenerator<SnapshotRow[]> {
+async function* rowsOf(client: Client, scope: string): AsyncGenerator<BaselineRow[]> {
   for (const table of Object.keys(TABLES).sort() as Table[])
     for (let [name, sub, more] = ['', '', true]; more; ) {
       const { rows } = await client.query<{ name: string; sub: string; value: string }>({

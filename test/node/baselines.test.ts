@@ -1,27 +1,27 @@
-/** New nodes that start from a snapshot, with a real primary database, real blobs, and the nodes' own disks. */
+/** New nodes that start from a baseline, with a real primary database, real blobs, and the nodes' own disks. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, it } from 'node:test'
+import { NodeBaselines, type NodeBaselinesOptions } from '../../node/replica/baselines.js'
 import { catchUp } from '../../node/replica/catch-up.js'
-import { mendLog } from '../../node/replica/mending.js'
+import { repairLog } from '../../node/replica/log-repair.js'
 import { type LogSource, RangeFetch } from '../../node/replica/range-fetch.js'
 import { Replica } from '../../node/replica/replica.js'
-import { NodeSnapshots, type NodeSnapshotsOptions } from '../../node/replica/snapshots.js'
+import { BaselinePublisher as Made } from '../../primary/database/log/baselines.js'
 import { loadKeys, type PrimaryKeys } from '../../primary/database/log/keys.js'
 import { rangeLog } from '../../primary/database/log/postgres-log.js'
 import { Signer } from '../../primary/database/log/signer.js'
 import { SigningKeys } from '../../primary/database/log/signing.js'
-import { SnapshotPublisher as Made } from '../../primary/database/log/snapshots.js'
 import { LogTail } from '../../primary/database/log/tail.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import type { Bytes } from '../../protocol/blobs/store.js'
+import { decodeParts, encodeParts } from '../../protocol/log/baseline.js'
 import { leafOf } from '../../protocol/log/entry.js'
 import { type EntryView, RangeAnswerer } from '../../protocol/log/ranges.js'
-import { decodeParts, encodeParts } from '../../protocol/log/snapshot.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
@@ -54,7 +54,7 @@ describe('a node that is far behind', () => {
 
   before(async () => {
     database = await testDatabase()
-    dir = await mkdtemp(join(tmpdir(), 'cairn-snapshots-'))
+    dir = await mkdtemp(join(tmpdir(), 'cairn-baselines-'))
     blobs = new DiskBlobs(join(dir, 'store'))
     await blobs.start()
     state = await MetadataState.open(new PostgresRows(database.pool), { epoch: 1, number: 0 })
@@ -103,12 +103,12 @@ describe('a node that is far behind', () => {
       range: async function* (ask) {
         yield await ranges.answer(ask, visible)
       },
-      snapshot: async function* () {
+      baseline: async function* () {
         yield encodeParts(change(made.parts(sees)))
       },
     }
   }
-  async function node(source: LogSource, options: Partial<NodeSnapshotsOptions> = {}) {
+  async function node(source: LogSource, options: Partial<NodeBaselinesOptions> = {}) {
     const replica = await Replica.open({
       dir: join(dir, `node-${Math.random()}`),
       fleet: keys.fleet,
@@ -118,7 +118,7 @@ describe('a node that is far behind', () => {
     replicas.push(replica)
     await replica.receive([], signer.latest.note)
     const refused: string[] = []
-    const snapshots = new NodeSnapshots({
+    const baselines = new NodeBaselines({
       fleet: keys.fleet,
       replica,
       sources: () => [source],
@@ -135,7 +135,7 @@ describe('a node that is far behind', () => {
       blame: assert.fail,
       log: assert.fail,
     })
-    return { replica, snapshots, ranges, refused }
+    return { replica, baselines, ranges, refused }
   }
   const shown = async ({ state }: Replica, { scope }: RepositoryRecord) => {
     const packages = await state.packages(scope, { limit: 1000 })
@@ -147,10 +147,10 @@ describe('a node that is far behind', () => {
     return { packages, versions, files: await state.files(scope, { limit: 1000 }), head: state.head }
   }
 
-  it('continues from a snapshot, and then has the same records as a node that followed the whole log', async () => {
+  it('continues from a baseline, and then has the same records as a node that followed the whole log', async () => {
     const source = primary()
     const [quick, slow] = [await node(source), await node(source)]
-    await quick.snapshots.shorten(signal)
+    await quick.baselines.shorten(signal)
     assert.deepEqual([quick.refused, quick.replica.head.number], [[], made.number])
     for (const { replica, ranges } of [quick, slow]) assert.equal(await catchUp(replica, ranges, signal), true)
     for (const record of [open, closed])
@@ -165,9 +165,9 @@ describe('a node that is far behind', () => {
   })
 
   it('fetches the older entries afterwards, and then serves them to others', async () => {
-    const { replica, snapshots, ranges } = await node(primary())
-    await snapshots.shorten(signal)
-    assert.equal(await mendLog({ replica, ranges, bytesPerSecond: 1e9 }, signal), made.number)
+    const { replica, baselines, ranges } = await node(primary())
+    await baselines.shorten(signal)
+    assert.equal(await repairLog({ replica, ranges, bytesPerSecond: 1e9 }, signal), made.number)
     const entries = await replica.entries(0, made.number)
     assert.ok(entries.every((item) => item !== undefined))
     const answers = new RangeAnswerer(replica.ranges)
@@ -176,21 +176,21 @@ describe('a node that is far behind', () => {
       range: async function* (ask) {
         yield await answers.answer(ask, (item) => item)
       },
-      snapshot: async function* () {
-        yield encodeParts(snapshots.parts(() => true))
+      baseline: async function* () {
+        yield encodeParts(baselines.parts(() => true))
       },
     })
     assert.equal(await catchUp(replica, ranges, signal), true)
-    await other.snapshots.shorten(signal)
+    await other.baselines.shorten(signal)
     assert.equal(other.replica.head.number, made.number)
     assert.equal(await catchUp(other.replica, other.ranges, signal), true)
   })
 
-  it('with access to one repository gets only its part of the snapshot', async () => {
+  it('with access to one repository gets only its part of the baseline', async () => {
     const sees = (scope: string) => scope === FLEET || scope === open.scope
     const source = primary(sees)
-    const { replica, snapshots, ranges } = await node(source, { holds: ({ key }) => key === 'open' })
-    await snapshots.shorten(signal)
+    const { replica, baselines, ranges } = await node(source, { holds: ({ key }) => key === 'open' })
+    await baselines.shorten(signal)
     assert.equal(replica.head.number, made.number)
     assert.equal(await catchUp(replica, ranges, signal), true)
     assert.ok(await replica.state.file(open.scope, 'ü-3'))
@@ -212,37 +212,37 @@ describe('a node that is far behind', () => {
     ],
   ]
   for (const [does, change, says] of changes)
-    it(`follows the log if the snapshot ${does}`, async () => {
-      const { replica, snapshots, ranges, refused } = await node(primary(undefined, change))
-      await snapshots.shorten(signal)
+    it(`follows the log if the baseline ${does}`, async () => {
+      const { replica, baselines, ranges, refused } = await node(primary(undefined, change))
+      await baselines.shorten(signal)
       assert.equal(replica.head.number, 0)
       assert.match(refused.join(), says)
       assert.equal(await catchUp(replica, ranges, signal), true)
     })
 
-  it('keeps its records if it is interrupted during a snapshot, and starts it again', async () => {
+  it('keeps its records if it is interrupted during a baseline, and starts it again', async () => {
     let broken = true
     const opened = async (...file: Parameters<DiskBlobs['open']>): Promise<Bytes> => {
       if (broken && file[1] === closed.scope) throw new Error('the connection broke')
       return blobs.open(...file)
     }
-    const { replica, snapshots, refused } = await node(primary(), { blobs: { open: opened } })
-    await snapshots.shorten(signal)
+    const { replica, baselines, refused } = await node(primary(), { blobs: { open: opened } })
+    await baselines.shorten(signal)
     assert.deepEqual([replica.head.number, refused.length], [0, 1])
     assert.equal(await replica.state.file(open.scope, 'ü-3'), undefined)
     broken = false
-    await snapshots.shorten(signal)
+    await baselines.shorten(signal)
     assert.equal(replica.head.number, made.number)
     assert.ok(await replica.state.file(open.scope, 'ü-3'))
   })
 
   it('follows the log if it is not far behind', async () => {
-    const { replica, snapshots } = await node(primary(), { far: 10_000 })
-    await snapshots.shorten(signal)
+    const { replica, baselines } = await node(primary(), { far: 10_000 })
+    await baselines.shorten(signal)
     assert.equal(replica.head.number, 0)
   })
 
-  it('gets the newest snapshot, and a new one is made when the log has grown by a quarter', async () => {
+  it('gets the newest baseline, and a new one is made when the log has grown by a quarter', async () => {
     const before = made.number
     await made.refresh({ epoch: 1, number: Math.floor(before * 1.2) })
     assert.equal(made.number, before)

@@ -11,49 +11,52 @@ import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
 
-export interface MendOptions {
-  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'mend'>
+export interface LogRepairOptions {
+  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair'>
   ranges: Pick<RangeFetch, 'fetch'>
   bytesPerSecond: number
 }
 
 /** Returns the number of restored entries. Throws what `RangeFetch.fetch` throws. */
-export async function mendLog({ replica, ranges, bytesPerSecond }: MendOptions, signal: AbortSignal): Promise<number> {
+export async function repairLog(
+  { replica, ranges, bytesPerSecond }: LogRepairOptions,
+  signal: AbortSignal,
+): Promise<number> {
   const { epoch, number: length } = replica.head
   const log: KnownLog = { epoch, length, root: replica.root }
   const begunMs = performance.now()
-  let [mended, read] = [0, 0]
+  let [repaired, read] = [0, 0]
   for (let start = 0; start < length; ) {
     signal.throwIfAborted()
     const end = rangeEnd(start, log)
     const held = await replica.entries(start, end)
     const fetched = held.includes(undefined) ? await ranges.fetch(log, start, end, signal) : []
-    for (const { range } of fetched) await replica.mend(range, epoch)
+    for (const { range } of fetched) await replica.repair(range, epoch)
     // Large entries are read and fetched a few at a time.
     const checked = held.slice(0, (fetched.at(-1)?.range.end ?? end) - start)
     for (const item of checked)
       if (item) read += bytesOf(item)
-      else mended++
+      else repaired++
     start += checked.length
     const aheadMs = (read / bytesPerSecond) * 1000 - (performance.now() - begunMs)
     await setTimeout(Math.max(0, aheadMs), undefined, { signal })
   }
-  return mended
+  return repaired
 }
 
 const EVERY_MS = 86_400_000
 const FIRST_MS = 30_000
 
 /** Checks the log soon after the start, and then once a day. */
-export class Mender {
-  readonly #options: MendOptions & { onError: (error: unknown) => void }
+export class LogRepairer {
+  readonly #options: LogRepairOptions & { onError: (error: unknown) => void }
   readonly #turn = new SerialQueue()
   readonly #stop = new AbortController()
   readonly #periodic: Periodic
   /** Number of entries restored since the start. */
-  mended = 0
+  repaired = 0
 
-  constructor(options: MendOptions & { onError: (error: unknown) => void }) {
+  constructor(options: LogRepairOptions & { onError: (error: unknown) => void }) {
     this.#options = options
     this.#periodic = new Periodic(() => this.#check(options.bytesPerSecond), EVERY_MS, options.onError)
   }
@@ -76,7 +79,7 @@ export class Mender {
   #check(bytesPerSecond: number): Promise<void> {
     return this.#turn.run(async () => {
       try {
-        this.mended += await mendLog({ ...this.#options, bytesPerSecond }, this.#stop.signal)
+        this.repaired += await repairLog({ ...this.#options, bytesPerSecond }, this.#stop.signal)
       } catch (error) {
         if (!this.#stop.signal.aborted) throw error
       }

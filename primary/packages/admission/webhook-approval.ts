@@ -1,6 +1,6 @@
 /**
- * Lets webhooks that are plugins decide about a held version. It is released when each of them has allowed each of its new files, unless a
- * validator holds it, too. One that blocks it rejects it.
+ * Lets webhooks that are plugins decide about a quarantined version. It is approved when each of them has allowed each of its new files, unless a
+ * validator quarantines it, too. One that blocks it rejects it.
  */
 
 import { markOf } from '../../../protocol/metadata/review-mark.js'
@@ -8,7 +8,7 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { AWAITS_APPROVAL } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
-import { decide, findUnderReview, needsHeld, type ReviewedVersion, reject, releaseSteps } from './decisions.js'
+import { approvalSteps, decide, findUnderReview, needsQuarantined, type ReviewedVersion, reject } from './decisions.js'
 
 export interface WebhookAnswer extends VersionKey {
   webhook: string
@@ -41,14 +41,14 @@ async function allowSteps(context: AdmissionContext, version: ReviewedVersion, a
     review.arrived.every(({ digest }) => allowed.includes(`${webhook} ${digest}`)),
   )
   const isFree =
-    review.reasons.every(({ validator }) => validator === undefined) && !(await needsHeld(context, version))
+    review.reasons.every(({ validator }) => validator === undefined) && !(await needsQuarantined(context, version))
   if (isAllowed && isFree)
-    return releaseSteps(context, version, {
+    return approvalSteps(context, version, {
       by: `webhook:${answer.webhook}`,
       reason: `allowed by ${answer.asked.join(', ')}`,
     })
   if (allowed.length === review.allowed?.length) return []
-  // A validator that ends its own hold, as when a signature arrives, then releases the version.
+  // A validator that ends its own quarantine, as when a signature arrives, then approves the version.
   const others = review.reasons.filter(({ reason }) => reason !== AWAITS_APPROVAL.reason)
   const isLast = isAllowed && others.length > 0 && others.every(({ validator }) => context.panel.reconsiders(validator))
   const mark = markOf({ ...review, allowed, reasons: isLast ? others : review.reasons })

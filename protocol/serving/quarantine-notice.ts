@@ -1,4 +1,4 @@
-/** What the clients of publishers are told about versions that are held for review. */
+/** What the clients of publishers are told about versions that are quarantined. */
 import { RegistryError } from '../errors.js'
 import type { RouteCall } from '../format/route.js'
 import type { Format } from '../format.js'
@@ -9,13 +9,13 @@ import type { RequestTarget } from './resolver.js'
 
 type PublisherCall = Pick<RouteCall, 'request' | 'allowedPrefixes'>
 
-export const HELD_HEADER = 'x-cairn-held'
+export const QUARANTINE_HEADER = 'x-cairn-held'
 
 /** Adds the reason to the reply to a publish, wherever the client's protocol has room for it. */
-export function withHeldNotice(reply: Reply, sentence: string, format: Format): Reply {
+export function withQuarantineNotice(reply: Reply, sentence: string, format: Format): Reply {
   const line = reasonPhrase(sentence) ?? ''
   const warning = `299 - "${line.replace(/["\\]/g, '\\$&')}"`
-  const told = { ...reply, headers: { ...reply.headers, [HELD_HEADER]: line, warning } }
+  const told = { ...reply, headers: { ...reply.headers, [QUARANTINE_HEADER]: line, warning } }
   return format.withNotice?.(told, line) ?? told
 }
 

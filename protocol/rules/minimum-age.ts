@@ -1,4 +1,4 @@
-/** The time that versions of upstreams must wait, since malicious ones are usually found within days. */
+/** The minimum age of versions from upstreams. They must wait, since malicious ones are usually found within days. */
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { matches } from '../runtime/glob.js'
@@ -8,7 +8,7 @@ import { labelOf, UNDECIDED, type VersionJudge } from './reason.js'
 export const DAY_MS = 86_400_000
 
 /** `exceptions`: versions of the package that need not wait. `key`: the repository that has the rule. */
-export function cooldownJudge(key: string, days: number, exceptions: readonly VersionRange[]): VersionJudge {
+export function minimumAgeJudge(key: string, days: number, exceptions: readonly VersionRange[]): VersionJudge {
   return (judged, nowMs) => {
     if (exceptions.some((includes) => includes(judged.version))) return undefined
     if (judged.publishedAt === '') return UNDECIDED

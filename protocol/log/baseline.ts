@@ -1,9 +1,9 @@
 /**
  * The state at one length of the log, for nodes that would take long to process the log from its beginning. For each repository, and for
- * the fleet itself, a snapshot has the rows (metadata/rows.ts) as one blob, and a part that names this blob and is signed with the log's
+ * the fleet itself, a baseline has the rows (metadata/rows.ts) as one blob, and a part that names this blob and is signed with the log's
  * key. A node receives only the parts of repositories that it may see. All parts with the same number belong together. The fleet's part
  * contains the edge of the log's tree at that length, which proves that the following entries continue the same log. That the rows follow from
- * the log is not proved: a snapshot is believed by its signature.
+ * the log is not proved: a baseline is believed by its signature.
  *
  * A blob contains two lines for each row, its key and its JSON value, in the order of the keys, compressed with raw DEFLATE. Keys contain
  * no control characters except NUL.
@@ -20,7 +20,7 @@ import { jsonIn } from '../runtime/json-in.js'
 import { isSigned, type SignedJson, signed } from '../trust/signed.js'
 import { Frontier } from './merkle.js'
 
-export interface SnapshotPart {
+export interface BaselinePart {
   fleet: string
   epoch: number
   /** Number of changes that the rows include. */
@@ -33,7 +33,7 @@ export interface SnapshotPart {
 }
 
 /** A row as stored: the text of its key (rows.ts), and its value as JSON. */
-export interface SnapshotRow {
+export interface BaselineRow {
   key: string
   json: string
 }
@@ -57,16 +57,16 @@ const partShape = z.object({
 })
 const signedShape = z.array(z.object({ text: z.string(), signature: z.string().max(128) }))
 
-export function signPart(part: SnapshotPart, key: KeyObject): SignedJson {
+export function signPart(part: BaselinePart, key: KeyObject): SignedJson {
   return signed(CONTEXT, part, key)
 }
 
 /** `keys`: keys of the log, 32 raw bytes each. Throws `corrupt` unless one of them signed the part for this fleet. */
-export function openPart(signedPart: SignedJson, fleet: string, keys: readonly Uint8Array[]): SnapshotPart {
+export function openPart(signedPart: SignedJson, fleet: string, keys: readonly Uint8Array[]): BaselinePart {
   const part = partShape.safeParse(jsonIn(Buffer.from(signedPart.text)))
   if (part.data?.fleet === fleet && keys.some((key) => isSigned(CONTEXT, signedPart, key)))
-    return part.data as unknown as SnapshotPart
-  throw new RegistryError('corrupt', 'This part of a snapshot is not signed by the primary')
+    return part.data as unknown as BaselinePart
+  throw new RegistryError('corrupt', 'This part of a baseline is not signed by the primary')
 }
 
 export function encodeParts(parts: readonly SignedJson[]): Buffer {
@@ -77,17 +77,17 @@ export function encodeParts(parts: readonly SignedJson[]): Buffer {
 export function decodeParts(bytes: Uint8Array): SignedJson[] {
   const parts = signedShape.safeParse(jsonIn(bytes))
   if (parts.success) return parts.data
-  throw new RegistryError('invalid', 'These are no parts of a snapshot', { code: 'malformed_message' })
+  throw new RegistryError('invalid', 'These are no parts of a baseline', { code: 'malformed_message' })
 }
 
 /** Throws `corrupt`. */
-export function frontierOf({ number, frontier }: SnapshotPart): Frontier {
+export function frontierOf({ number, frontier }: BaselinePart): Frontier {
   const edge = Frontier.fromJSON(frontier)
   if (edge.size === number) return edge
-  throw new RegistryError('corrupt', 'A snapshot tells the edge of another log')
+  throw new RegistryError('corrupt', 'A baseline tells the edge of another log')
 }
 
-export async function* encodeRows(rows: AsyncIterable<readonly SnapshotRow[]>): AsyncGenerator<Uint8Array> {
+export async function* encodeRows(rows: AsyncIterable<readonly BaselineRow[]>): AsyncGenerator<Uint8Array> {
   const lines = async function* () {
     for await (const some of rows) yield Buffer.from(some.map(({ key, json }) => `${key}\n${json}\n`).join(''))
   }
@@ -95,10 +95,10 @@ export async function* encodeRows(rows: AsyncIterable<readonly SnapshotRow[]>): 
 }
 
 /** Yields rows in batches. Throws `corrupt` if the data ends within a row. */
-export async function* decodeRows(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<SnapshotRow[]> {
+export async function* decodeRows(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<BaselineRow[]> {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   let text = ''
-  const taken = (): SnapshotRow[] => {
+  const taken = (): BaselineRow[] => {
     const lines = text.split('\n')
     // The text after the last complete pair of lines waits for the next chunk.
     const whole = Math.floor((lines.length - 1) / 2) * 2
@@ -110,7 +110,7 @@ export async function* decodeRows(bytes: AsyncIterable<Uint8Array>): AsyncGenera
     if (text.length >= LOT) yield taken()
   }
   yield taken()
-  if (text !== '') throw new RegistryError('corrupt', 'A part of a snapshot ends in the middle of a row')
+  if (text !== '') throw new RegistryError('corrupt', 'A part of a baseline ends in the middle of a row')
 }
 
 async function* through(
