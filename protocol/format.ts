@@ -47,7 +47,7 @@ export interface FormatSetting {
 
 export interface Format {
   readonly name: string
-  /** As people call the ecosystem, such as Python. Default: its name. */
+  /** The name that people use for the ecosystem, such as Python. Default: the format's name. */
   readonly title?: string
   /** Up to three letters on a dark colour, by which people find it in lists. */
   readonly sign?: { letters: string; colour: string }

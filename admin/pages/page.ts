@@ -105,7 +105,7 @@ export interface PageContext {
 
 export interface FormatName {
   name: string
-  /** As people call it, such as Python. */
+  /** The name that people use for the ecosystem, such as Python. */
   title: string
 }
 

@@ -167,7 +167,7 @@ export interface Tests {
     onDownloads?: Partial<Downloads>[]
     /** The entries of the version's archive, by path. */
     contents?: Record<string, string>
-    /** By URL. A body that is no text is sent as JSON. */
+    /** The keys are URLs. A body that is not a string is sent as JSON. */
     replies?: Record<string, { status?: number; body?: unknown }>
     /** The beginning of each line that the case must result in, such as `pass`, `refuse: …` or `POST https://…`. */
     expect?: string[]

@@ -44,7 +44,7 @@ function textsIn(artifacts: JsonObject): string[] {
   )
 }
 
-/** By lowercase name. */
+/** Returns the fields, keyed by their names in lower case. */
 function fieldsOf(text: string): Map<string, string> {
   const fields = text.split(/\n(?![ \t])/).map((line): [string, string] => {
     const colon = line.indexOf(':')
@@ -53,7 +53,7 @@ function fieldsOf(text: string): Map<string, string> {
   return new Map(fields)
 }
 
-/** Of alternatives, the first one counts: `a (>= 1) | b, c:any [amd64]`. */
+/** Only the first of several alternatives counts: `a (>= 1) | b, c:any [amd64]`. */
 function relationsIn(value: string | undefined, kind: VersionDependencyKind): VersionDependency[] {
   return (value ?? '').split(',', KEPT_DEPENDENCIES).flatMap((relation) => {
     const [, name, range = ''] = /^\s*([A-Za-z0-9][A-Za-z0-9.+-]*)(?::[\w-]+)?\s*(?:\(([^)]*)\))?/.exec(relation) ?? []

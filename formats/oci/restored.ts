@@ -25,7 +25,7 @@ export class RestoredContent {
   readonly #repository: Pick<Repository, 'open'>
   readonly #target: PublishTarget
   readonly #name: string
-  /** By digest. */
+  /** The keys are digests. */
   readonly #steps = new Map<string, Step>()
 
   constructor(repository: Pick<Repository, 'open'>, target: PublishTarget, name: string) {

@@ -77,7 +77,7 @@ async function accompanies(
   return isStatement || subject !== undefined
 }
 
-/** Those of the manifest itself, then those of the indexes around it. */
+/** Yields the signature documents of the manifest itself, then those of the indexes that contain it. */
 async function* documentsOf(
   { package: name, version }: Manifest,
   source: SignatureSource,

@@ -31,7 +31,7 @@ export interface PageLink {
 
 interface Page {
   links: PageLink[]
-  /** As `writeStatus` returns it. */
+  /** The text that `writeStatus` returns. */
   status: string
 }
 

@@ -44,7 +44,7 @@ class Scan {
   readonly #collected: Buffer[] = []
   #size = 0
   #depth = 0
-  /** By depth, down to FOLLOWED. */
+  /** One entry for each level of nesting, down to FOLLOWED. */
   readonly #isObject: boolean[] = []
   readonly #path: string[] = []
   #atKey = false

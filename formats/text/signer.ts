@@ -1,4 +1,4 @@
-/** Whom a certificate of Sigstore names, and from which source it says that something was built. The certificate itself is not verified. */
+/** Reads the signer and the source repository that a Sigstore certificate names. The certificate itself is not verified. */
 import { X509Certificate } from '@sigstore/core'
 import type { Provenance } from '../../protocol/format/provenance.js'
 

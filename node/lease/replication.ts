@@ -54,7 +54,7 @@ export class LeaseReplication implements CopyingToPeers {
   readonly #stop = new AbortController()
   /** The change that is being accepted, by lease. */
   readonly #offered = new Map<string, LeaseEntry>()
-  /** By peer, then by lease: how far the peer has confirmed to be. */
+  /** The position that each peer has confirmed, keyed by peer and then by lease. */
   readonly #confirmed = new Map<string, Map<string, ConfirmedCopy>>()
   readonly #running = new Map<string, Promise<void>>()
   readonly #copies = new Map<string, number>()

@@ -41,7 +41,7 @@ export interface NodeBaselinesOptions {
 
 interface FoundBaseline {
   number: number
-  /** By scope. */
+  /** The keys are scopes. */
   parts: ReadonlyMap<string, { part: BaselinePart; signed: SignedJson }>
 }
 

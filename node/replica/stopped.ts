@@ -7,7 +7,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import { isKnownChange } from '../../protocol/metadata/reduce.js'
 import { type Change, FLEET } from '../../protocol/records/changes.js'
 
-/** By scope: the first change that was not understood. */
+/** The first change that this node did not understand, for each scope. */
 export type StoppedRepositories = Readonly<Record<string, { number: number; kind: string }>>
 
 type NumberedChange = { change: Change; number: number }

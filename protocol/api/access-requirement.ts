@@ -1,4 +1,4 @@
-/** Who may call an endpoint. serve.ts asks the gate before it reads the request. */
+/** The right that a caller needs for an endpoint. serve.ts asks the gate before it reads the request. */
 import type { Action } from '../records/people.js'
 
 /**

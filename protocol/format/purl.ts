@@ -19,7 +19,7 @@ export interface PackageUrlDetails {
   /** Without what the qualifiers say. Default: as it is recorded. */
   version?: string
   vendor?: string | undefined
-  /** Those without a value are left out. */
+  /** Qualifiers without a value are left out. */
   qualifiers?: Record<string, string | undefined>
 }
 

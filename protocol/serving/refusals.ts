@@ -32,7 +32,7 @@ export function refusalOf(
   const error = doubted(thrown)
   const isOverQuota = error instanceof RegistryError && error.kind === 'over_quota'
   const status = (isOverQuota && format?.quotaStatus) || statusOf(error)
-  // That something is away or full is told to the client and counted; it is no fault to look into.
+  // An outage or a full quota is reported to the client and counted, but it is not a fault that somebody must investigate.
   const expected = error instanceof RegistryError && (error.kind === 'unavailable' || isOverQuota)
   if (status >= 500 && !expected && !request.signal.aborted) onError(error, request)
   if (!(error instanceof RegistryError)) return problem(error, request)

@@ -44,7 +44,7 @@ interface Routes {
 
 export class RootRoutes {
   readonly #options: RootRouteOptions
-  /** By the first segment of their paths. */
+  /** The routes, keyed by the first segment of their paths. */
   readonly #roots: ReadonlyMap<string, Routes>
   readonly #logins: readonly Routes[]
   /** Log-ins that a GET can reach, so that other reads need not be compared with them. */

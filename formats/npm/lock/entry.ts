@@ -18,7 +18,7 @@ export interface NpmLockEntry {
   resolved: string
   /** Subresource Integrity; '' when unknown. */
   integrity: string
-  /** As in package.json: an empty list means all, and '!' excludes a value. */
+  /** The notation is that of package.json: an empty list means all, and '!' excludes a value. */
   os: readonly string[]
   cpu: readonly string[]
 }

@@ -1,4 +1,4 @@
-/** An input or output of a build, with the version that it belongs to. Indexes, and layers of images, are no such files. */
+/** An input or output of a build, with the version that it belongs to. Indexes and layers of images do not count as inputs or outputs. */
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { isIndexSet } from '../../../protocol/format/index-set.js'
@@ -8,7 +8,7 @@ import type { VersionKey } from '../../../protocol/records/packages.js'
 
 export interface BuildFile extends VersionKey {
   scope: string
-  /** The package and the version as people know them. */
+  /** The display names of the package and the version. */
   name: string
   label: string
   /** `packageKey`. */

@@ -24,12 +24,12 @@ export interface BuildStep {
 export interface BuildAddition {
   step: BuildStep | undefined
   inputs: readonly BuildFile[]
-  /** Files that the owner has published, and names now. */
+  /** Files that the owner has published earlier, and that this report names. */
   outputs: readonly BuildFile[]
   leftOut: number
 }
 
-/** What decides who may add to a record. */
+/** The facts that decide who may add to a record. */
 export interface BuildStanding {
   /** The scopes of the tokens that have reported to it. */
   scopes: string[]
@@ -49,7 +49,7 @@ export interface BuildLimits {
   inputs: number
   outputs: number
   steps: number
-  /** The newest records of one owner. An older one stays only if one of its outputs exists. */
+  /** How many of an owner's newest records are kept. An older one stays only if one of its outputs exists. */
   perOwner: number
   days: number
 }
@@ -58,7 +58,7 @@ type Queries = Pick<pg.Pool, 'query'>
 
 const LIMITS: BuildLimits = { inputs: 20_000, outputs: 5000, steps: 500, perOwner: 10_000, days: 90 }
 const DAY_MS = 86_400_000
-/** No step runs longer. */
+/** A step is assumed to end within this time. */
 const STEP_DAYS = 7
 const ARRAYS = '$1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[]'
 /** A copy in another repository counts, since a version may have been promoted. */
@@ -92,8 +92,8 @@ export class BuildTable {
   }
 
   /**
-   * Adds a report, and the publishes of its step. Facts that the record has already stay, unless the report brings the first outputs with
-   * further scopes: a token that cannot publish must not say where a version comes from. Throws `too_large`.
+   * Adds a report, and the publishes of its step. The record keeps the facts that it has, unless the report brings the first outputs and
+   * its token has further scopes: a token that cannot publish must not determine where a version comes from. Throws `too_large`.
    */
   add(head: BuildHead, { step, inputs, outputs, leftOut }: BuildAddition): Promise<AddedToBuild> {
     const work = async (db: Queries): Promise<AddedToBuild> => {

@@ -176,7 +176,7 @@ function versionEndpoint(parts: BuildEndpointParts): ApiEndpoint {
     query: z.strictObject({ package: packageName, version: z.string().max(512).default('') }),
     reply: versionBuildsShape,
     handle: async ({ repository, principal, query }) => {
-      // Every page of a version asks.
+      // Every version page calls this endpoint, so it must be cheap while there are no builds.
       if (await parts.builds.table.isEmpty()) return { built_by: [], used_by: [], has_more: false }
       refuseStale(parts.gate, repository)
       const view = CatalogueView.ofStored(parts, repository, principal)

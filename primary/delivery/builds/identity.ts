@@ -26,7 +26,7 @@ export interface BuildSender {
   token: TokenRecord | undefined
 }
 
-/** `step`: the id of the step, which tells a build without a number from others. */
+/** `step`: the id of the step, which identifies a build that has no number. */
 export function headOf({ user, token }: BuildSender, reported: BuildFacts = {}, step?: string): BuildHead {
   const workload = token?.workload
   const { name, number, url } = reported
@@ -43,12 +43,12 @@ export function headOf({ user, token }: BuildSender, reported: BuildFacts = {}, 
   }
 }
 
-/** The record of the same run that only tokens with the same scopes reach. */
+/** Returns a separate record for the same run, which only tokens with the same scopes can reach. */
 export function separated(head: BuildHead): BuildHead {
   return { ...head, identity: hashOf(head.owner, head.identity, head.scopes.toSorted()) }
 }
 
-/** What the publishes of a running step are kept under. */
+/** The key under which the publishes of a running step are stored. */
 export function stepKeyOf(user: UserRecord, step: string): string {
   return hashOf(user, step)
 }

@@ -13,7 +13,7 @@ export interface OriginParts {
   metadata: Pick<Metadata, 'accessAll' | 'repository' | 'scope' | 'file' | 'recordedBy'>
 }
 
-/** Whoever promotes or imports a file has not published it. Nor has a later account of the publisher's name. */
+/** Promoting or importing a file does not count as publishing it. A later account with the publisher's name does not count either. */
 export async function isPublishedBy(
   parts: OriginParts,
   user: UserRecord,

@@ -49,7 +49,7 @@ async function link(parts: PublishLinkParts, proposal: Proposal, added: (Recorde
   const files = await buildFilesOf(parts, scope, added)
   if (!user || files.length === 0) return
   if (buildStep !== undefined) await table.keepForStep(stepKeyOf(user, buildStep), files)
-  // If the token names no run, the report of the step will.
+  // If the token names no run, the step's report will name it later.
   if (buildStep === undefined || token?.workload?.run !== undefined)
     await table.addPublished(headOf({ user, token }), files)
 }

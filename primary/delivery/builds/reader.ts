@@ -1,8 +1,8 @@
 /**
- * Reads build records as far as one principal may see them. A record is seen by its owner, by the project of a service account, by
- * auditors, and by everybody who sees one of its outputs, if only in a later stage. Seeing an input is not enough, since everybody sees public
- * packages. Each file passes the gate on its own. A token that cannot read every repository has the view of an owner or a project only for
- * records that were reported with its scopes.
+ * Reads the build records that one principal may see. A record is visible to its owner, to the project of a service account, to auditors,
+ * and to everybody who may see one of its outputs, even if only in a later stage. Seeing an input is not enough, since everybody sees
+ * public packages. Each file is checked by the gate separately. A token that cannot read every repository gets the view of an owner or a
+ * project only for records that were reported with its scopes.
  */
 
 import type pg from 'pg'
@@ -154,7 +154,7 @@ export class BuildReader {
     ]
     const parameter = (value: unknown) => `$${values.push(value)}`
     const wantedInputs = inputs && `${parameter(inputs)}::bigint[]`
-    // Plans do not depend on values here, so a filter that is not given must not be in the query.
+    // Query plans do not depend on parameter values here, so an unused filter must be left out of the query.
     const conditions = [
       `(${IS_OWN} or exists (select from build_output where build = build.id and scope = any(${parameter(scopes)}) offset 0))`,
       ids && `id = any(${parameter(ids)})`,

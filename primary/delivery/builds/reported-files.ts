@@ -1,6 +1,6 @@
 /**
- * Finds the files that a report names. An input must be one that the sender may see. An output must be one that the log has from the
- * sender's account, and that the sender's token could publish. The answer is the same for what is hidden and for what does not exist.
+ * Finds the files that a report names. The sender must be allowed to see an input. An output must have been published by the sender's
+ * account, according to the log, and the sender's token must be able to publish it. Hidden files get the same answer as missing ones.
  */
 
 import type pg from 'pg'

@@ -31,7 +31,9 @@ export interface AdvisoryConditionParts {
 
 type Threshold = NonNullable<StageConditions['advisoriesFrom']>
 
-/** An ingredient of an image; or with the kind `unread`, an image that is not read, and in `details` why it cannot be. */
+/**
+ * A package in an image. A row of the kind `unread` stands for an image that has not been read, and `details` then says why it cannot be.
+ */
 type ImageRow = Record<'version' | 'kind' | 'key' | 'wanted' | 'details', string>
 
 /** A package that advisories may name. */
@@ -39,7 +41,7 @@ interface AdvisedPackage {
   format: Format
   name: string
   subject: AdvisorySubject
-  /** For sentences. */
+  /** The package's name in messages. */
   label: string
   repository: RepositoryRecord
 }

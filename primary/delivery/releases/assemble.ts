@@ -1,4 +1,4 @@
-/** Puts the parts of releases together. */
+/** Assembles the parts of the release feature. */
 
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats } from '../../../formats/index.js'

@@ -1,4 +1,4 @@
-/** What the conditions of a stage look at, and what they find. */
+/** The inputs and results of checking a stage's conditions. */
 import type { SourceVersion } from './contents.js'
 import type { StageRepository } from './stage-repository.js'
 
@@ -10,7 +10,7 @@ export interface CheckedVersion extends SourceVersion {
 
 export interface CheckedCondition {
   kind: 'provenance' | 'advisories' | 'validator' | 'approvals'
-  /** `unknown`: it cannot be told, which is never taken for `met`. */
+  /** `unknown`: the check could not be made. This never counts as `met`. */
   state: 'met' | 'unmet' | 'unknown'
   sentence: string
   /** One line for each version or person that the sentence is about. */

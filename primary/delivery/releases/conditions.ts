@@ -24,7 +24,7 @@ export interface ConditionsParts extends AdvisoryConditionParts {
   validations: ParallelQueue
 }
 
-/** Pages show verdicts of this age. A promotion always asks again. */
+/** Pages may show cached verdicts up to this age. A promotion always checks again. */
 const VERDICTS = { max: 1000, ttl: 60_000 }
 
 export class Conditions {

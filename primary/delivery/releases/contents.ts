@@ -42,7 +42,7 @@ export async function releasedVersion(repository: StageRepository, record: Versi
   return { ...own, format: format.name, shown, parts: await Promise.all(parts.map(describe)) }
 }
 
-/** Without attached SBOMs. Like signatures, they may be added later, and go with a release. */
+/** Returns the files without attached SBOMs, which may be added later like signatures, and travel with the release. */
 export function ownFiles(record: VersionRecord): RecordedFile[] {
   return recordedFiles(record).filter((file) => !isAttachment(file))
 }
@@ -94,8 +94,8 @@ function changedFile({ files }: ReleasedRecord, record: VersionRecord): string |
 }
 
 /**
- * Signatures and the like, which may be newer than the release. Nobody has approved them, so they bring no other tags than those that link
- * them to their subjects, and none of them may be a version in its own right.
+ * Finds signatures and similar records, which may be newer than the release. Nobody has approved them, so they bring only the tags that
+ * link them to their subjects, and none of them may be a version in its own right.
  */
 async function descriptionsOf(source: StageRepository, own: readonly VersionKey[]): Promise<TaggedRecord[]> {
   const keys = await source.closure(own, ['describedBy', 'needs'])

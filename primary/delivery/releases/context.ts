@@ -1,4 +1,4 @@
-/** What the operations on releases work with. */
+/** The dependencies that the operations on releases share. */
 import type { Gate } from '../../../protocol/access/gate.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'

@@ -14,7 +14,7 @@ import { repositoryIn, VersionSelection } from './selection.js'
 import { keyText } from './stage-repository.js'
 
 export interface ReleaseDraft {
-  /** Default: one that follows from the contents. */
+  /** Default: a name that is derived from the contents. */
   name?: string | undefined
   /** Default: the stage of the named repositories. */
   stage?: string | undefined

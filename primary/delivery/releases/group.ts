@@ -1,6 +1,6 @@
 /**
- * Commits an entry in the history of a release together with what it describes: the steps in all repositories, and the indexes over them.
- * The log has all of it or nothing, and so has every node.
+ * Commits an entry in the history of a release together with what it describes: the steps in all repositories, and their indexes. The log
+ * and every node apply this group atomically.
  */
 import { changeOf, type GroupLedger, type Proposal } from '../../../protocol/ledger.js'
 import { ChangeBatch } from '../../../protocol/metadata/batch.js'

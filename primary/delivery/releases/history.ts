@@ -17,7 +17,7 @@ import { lru } from '../../../protocol/runtime/lru.js'
 
 /** Its `scopes` are those that the repositories have now, also after a restore. */
 export interface LoggedEntry extends ReleaseEntry {
-  /** The scopes as they were logged, under which the past rows are. Default: `scopes`. */
+  /** The scopes as they were logged, under which the past rows are stored. Default: `scopes`. */
   loggedScopes?: ReleaseEntry['scopes']
   /** Its place in the log. */
   number: number
@@ -43,7 +43,7 @@ const CONTENTS_REMEMBERED = 200
 export class ReleaseHistory {
   readonly #db: Pick<pg.Pool, 'query'>
   readonly #metadata: Pick<Metadata, 'scope' | 'repositories'>
-  /** Contents never change. By the name of the release. */
+  /** The contents of releases, keyed by name. They never change, so they can be cached. */
   readonly #contents = lru<ReleasedVersion[]>(CONTENTS_REMEMBERED)
 
   constructor(db: Pick<pg.Pool, 'query'>, metadata: Pick<Metadata, 'scope' | 'repositories'>) {
@@ -88,7 +88,8 @@ export class ReleaseHistory {
   /** Reads rows of an entry's repositories as they were after the change with this number, and returns a function that looks them up. */
   async rowsAt(entry: LoggedEntry, keys: readonly RowKey[], number: number): Promise<PastRows> {
     const logged = keys.map(({ table, scope, name, sub }) => ({ table, scope: loggedScope(entry, scope), name, sub }))
-    // The conditions on `since` and `until` stand outside, or the planner may choose the indexes of these columns and read far too much.
+    // The conditions on `since` and `until` are outside the subquery. Otherwise the planner may choose the indexes of these columns and
+    // read far too much.
     const { rows } = await this.#db.query<{ at: string; value: string }>(
       `select at, value from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(k, s, n, b, at)
        cross join lateral (

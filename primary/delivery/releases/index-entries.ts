@@ -58,7 +58,7 @@ function withoutProperties(meta: string): string {
   return names.length === 0 ? meta : writeProperties(meta, Object.fromEntries(names.map((name) => [name, null])))
 }
 
-/** Setting a property writes the entry anew, so its spelling must not count. */
+/** Normalises an entry. Setting a property serialises the entry again, so differences in formatting must not count. */
 function comparable(meta: string): string {
   return JSON.stringify(jsonIn(withoutProperties(meta) || '{}') ?? meta)
 }

@@ -15,7 +15,7 @@ class Overtaken extends Error {
   }
 }
 
-/** Passes on the ledger's refusal of these changes. If they were outdated, `replanning` makes another attempt. */
+/** Rethrows the ledger's refusal of these changes. If they were outdated, `replanning` makes another attempt. */
 export async function refused(error: unknown, changes: readonly RepositoryChange[]): Promise<never> {
   if (!(error instanceof RegistryError && error.kind === 'conflict')) throw error
   const changed: ScopedPackage[] = []

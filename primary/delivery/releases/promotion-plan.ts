@@ -124,8 +124,8 @@ class PackagePromotion {
   }
 
   /**
-   * A version without tags has often lost this one to a newer version in the first stage. It gets it again where it is the highest. Returns
-   * whether the promotion moves the tag.
+   * A version without tags has often lost this tag to a newer version in the first stage. It gets the tag back in a stage where it is the
+   * highest version. Returns whether the promotion moves the tag.
    */
   async #tagNewest(tag: string, highest: string | undefined): Promise<boolean> {
     if (this.#steps.some((step) => step.kind === 'tag' && step.tag === tag)) return true

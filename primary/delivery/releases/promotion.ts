@@ -67,7 +67,7 @@ export async function readSources(
 ): Promise<{ versions: CheckedVersion[]; problems: string[] }> {
   const [sources, targets] = [context.openScopes(from), context.open(context.repositoriesFor(release, stage))]
   const problems: string[] = []
-  // A rescue from nodes loses the contents in repositories that none of them held.
+  // A rescue loses the contents that were recorded in repositories which no node replicated.
   if (release.versions.length < release.entries[0].versions)
     problems.push(`A part of the contents of ${release.name} is lost`)
   const entries = await fixedEntries(context.history, release, from)

@@ -1,4 +1,4 @@
-/** REST endpoints for releases: creating, approving, promoting and taking back. primary/delivery/releases/rights.ts says who may. */
+/** REST endpoints that create, approve, promote and roll back releases. rights.ts decides who may do so. */
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { afterNumber, limit } from '../../../protocol/api/page.js'
@@ -144,5 +144,5 @@ export function releaseEndpoints(parts: { releases: OpenReleases }): ApiEndpoint
   ]
 }
 
-/** For the audit trail, until the stage is known. */
+/** The audit trail names this until the stage is known. */
 const NEXT = 'the next stage'

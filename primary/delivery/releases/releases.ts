@@ -33,7 +33,7 @@ export interface ReleasesParts extends ReleaseGroupParts, PromotionParts {
   conditions: Conditions
 }
 
-/** How a release stands with a stage that it has not entered. */
+/** The result of checking a release against a stage that it has not entered. */
 export interface StageCheck {
   stage: StageRecord
   conditions: CheckedCondition[]
@@ -130,7 +130,7 @@ export class Releases {
       const refusal = this.context.rights.whyNoApprover(principal, stage, release)
       if (refusal) throw new RegistryError('forbidden', refusal)
       if (isIn(release, stage)) throw new RegistryError('conflict', `${name} is in ${stage.id} already`)
-      // An approval is about what was tested in the stage before.
+      // An approval vouches for what was tested in the previous stage, so the release must be there.
       sourceOf(release, stage)
       if (!hasApproved(principal, stage, release))
         await this.#group(this.context.entry('approved', release, stage, principal), []).commit()
@@ -239,7 +239,7 @@ function listed(lines: readonly string[], most: number): string {
   return [...lines.slice(0, most), ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
 }
 
-/** A failure of the database is no answer to a dry run. */
+/** Returns the reason for a refusal. Other errors, such as a failure of the database, are thrown even in a dry run. */
 function refusalIn(error: unknown): string {
   if (error instanceof RegistryError && error.kind !== 'unavailable') return error.message
   throw error

@@ -75,7 +75,7 @@ export class ReleaseRights {
     )
   }
 
-  /** Whether the user could approve the release for the stage now. An approval counts only for as long as that is so. */
+  /** Whether the user could approve the release for the stage now. An earlier approval counts only as long as this is true. */
   couldApprove(user: UserRecord, stage: StageRecord, release: Release): boolean {
     const person = { name: user.name, user, token: undefined }
     const sees = this.seesRelease(person, release) && this.seesStage(person, stage)

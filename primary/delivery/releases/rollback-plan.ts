@@ -1,6 +1,6 @@
 /**
- * The steps that take a promotion back in one repository. The log says what the promotion did, and the past rows say what was there before.
- * Whatever somebody has changed since stays as it is, and so does whatever other versions or releases need.
+ * Plans the steps that roll back a promotion in one repository. The log says what the promotion did, and the past rows say what was there
+ * before. The rollback leaves alone anything that has been changed since, and anything that other versions or releases need.
  */
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import { type RowKey, rowKey } from '../../../protocol/metadata/rows.js'
@@ -24,16 +24,16 @@ export interface PastPromotion {
 
 export interface RollbackInput {
   target: StageRepository
-  /** The newest first: the promotion itself, then earlier ones whose rollbacks left something for it. */
+  /** The promotion itself, then earlier ones whose rollbacks had to leave records that it needed, newest first. */
   promotions: readonly PastPromotion[]
   /** Records of other releases that are in the stage. */
   needed: readonly VersionKey[]
 }
 
 export interface RollbackPlan extends RepositoryChange {
-  /** What does not return to its earlier state and why, as sentences. */
+  /** One sentence for each thing that is not restored to its earlier state, with the reason. */
   remarks: string[]
-  /** The files that go, alone or with their versions. */
+  /** The files that are removed, alone or with their versions. */
   removedPaths: string[]
 }
 

@@ -12,11 +12,11 @@ export interface PreparedRollback {
   release: Release
   promotion: LoggedEntry
   plans: RollbackPlan[]
-  /** What does not return to its earlier state and why, as sentences. */
+  /** One sentence for each thing that is not restored to its earlier state, with the reason. */
   remarks: string[]
 }
 
-/** `name`: of the release; default: the one that was promoted to the stage last. */
+/** `name`: the release's name. Default: the release that was promoted to the stage last. */
 export async function prepareRollback(
   context: ReleaseContext,
   stage: StageRecord,
@@ -56,7 +56,10 @@ export async function prepareRollback(
   return { release, promotion, plans, remarks: [...gone, ...plans.flatMap(({ remarks }) => remarks)] }
 }
 
-/** Sentences about the deleted repositories of a promotion. Throws `conflict` while the stage still counts on one, which may be restored. */
+/**
+ * Returns remarks about the deleted repositories of a promotion. Throws `conflict` if one still belongs to the stage, because it may be
+ * restored.
+ */
 function removedRepositories(
   { metadata, stages }: ReleaseContext,
   stage: StageRecord,
@@ -76,8 +79,8 @@ function removedRepositories(
 }
 
 /**
- * The promotion, and the earlier ones that were taken back while it was in the stage, the newest first. Their rollbacks left what it needed,
- * and could not return the tags that it had moved on.
+ * Returns the promotion, and the earlier ones that were rolled back while it was in the stage, newest first. Those rollbacks had to leave
+ * the records that it needed, and could not restore the tags that it had moved.
  */
 function withLeftovers(promotion: LoggedEntry, stays: readonly StageStay[]): LoggedEntry[] {
   const found = [promotion]

@@ -1,6 +1,6 @@
 /**
- * The SBOM of a release: its versions, and the packages in its images. A version is described by a stage that still has the released bytes
- * and shows them to the reader. Without one, the release itself tells name and hashes.
+ * The SBOM of a release: its versions, and the packages in its images. Each version is described from a stage that still has the released
+ * bytes and that the reader may see. If there is no such stage, only the name and hashes that the release has recorded are listed.
  */
 
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'

@@ -16,7 +16,7 @@ export interface TaggedRecord {
 export class StageRepository {
   readonly record: RepositoryRecord
   readonly format: Format
-  /** Without the repository's rules. */
+  /** The repository without its rules. */
   readonly recorded: SingleRepository
   readonly #screened: SingleRepository | undefined
   readonly #relations = new Map<string, Promise<(version: string) => RecordRelations> | undefined>()
@@ -33,7 +33,7 @@ export class StageRepository {
     return this.recorded.version(name, version)
   }
 
-  /** Without those that do not exist. Reads that begin together share one query. */
+  /** Returns the records that exist. Concurrent reads share one query. */
   async existing(keys: readonly VersionKey[]): Promise<VersionRecord[]> {
     return (await Promise.all(keys.map((key) => this.version(key)))).filter((record) => record !== undefined)
   }
@@ -52,7 +52,7 @@ export class StageRepository {
     return Object.entries(await this.tags(name)).flatMap(([tag, named]) => (named === version ? [tag] : []))
   }
 
-  /** Why the repository would not give the version to clients: it is blocked or held, for instance. */
+  /** Why the repository would refuse the version to clients, for example because it is blocked or quarantined. */
   refusalOf(version: VersionRecord): string | undefined {
     return this.#screened?.judge?.(version)?.reason
   }
@@ -62,7 +62,7 @@ export class StageRepository {
     return (await this.#relations.get(name))?.(version) ?? {}
   }
 
-  /** The keys, and all that follow from them by the given kinds of relations. Some may name no record. */
+  /** Returns the keys and their transitive closure under the given kinds of relations. Some of the keys may name no record. */
   async closure(keys: readonly VersionKey[], kinds: readonly (keyof RecordRelations)[]): Promise<VersionKey[]> {
     const found = new Map(keys.map((key) => [keyText(key), key]))
     // Their packages are read side by side, so that they share queries.

@@ -57,7 +57,10 @@ export class Stages {
       .find((stage) => this.repositoriesOf(stage).some((one) => one.key === key))
   }
 
-  /** Without those that were deleted and not restored. A new repository with the same key joins only when it is named again. */
+  /**
+   * Leaves out repositories that were deleted and not restored. A new repository with the same key joins the stage only when it is named
+   * again.
+   */
   repositoriesOf({ repositories, scopes }: StageRecord): RepositoryRecord[] {
     const records = repositories.flatMap((key) => this.#parts.metadata.repository(key) ?? [])
     const local = records.filter((one) => one.type === 'local' && hasHadScope(one, scopes?.[one.key] ?? one.scope))
@@ -77,7 +80,7 @@ export class Stages {
     return this.#turn.run(() => this.#save(this.get(name), changes, by))
   }
 
-  /** Its repositories stay as they are. */
+  /** Removes the stage, but not its repositories. */
   remove(name: string, by: string): Promise<void> {
     return this.#turn.run(async () => {
       const [next] = this.following(this.get(name).id)
@@ -102,7 +105,7 @@ export class Stages {
           own.push(await this.#repositoryLike(model, keyIn(id, model.key, previous.id), id, by))
     if (own.length === 0)
       throw new RegistryError('invalid', 'Name the repositories of the stage, or a stage that it follows')
-    // A change of the conditions leaves the place of a deleted repository free for its restore.
+    // When only the conditions change, a deleted repository stays in the list, so that it rejoins the stage if it is restored.
     const repositories = isRearranged ? own.map(({ key }) => key) : before.repositories
     const scopes = {
       ...(!isRearranged && before.scopes),
@@ -148,7 +151,7 @@ export class Stages {
       denies.map((record) => ({ kind: 'access', subject: 'grant', id: record.id, record })),
       by,
     )
-    // A release cannot enter a repository that holds every new version.
+    // A release cannot enter a repository that quarantines every new version.
     const { holdsNew: _, ...rules } = model.rules ?? NO_RULES
     const same = { format, project, redeploy, immutableTags, quota, maxStalenessSeconds, settings }
     const made = await repositories.create(

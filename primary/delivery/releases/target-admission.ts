@@ -30,7 +30,10 @@ export class TargetAdmission {
     this.#parts = parts
   }
 
-  /** Sentences. `arrived`: the files that the repository does not have yet; without any, only the tags are new. */
+  /**
+   * Returns the validators' objections. `arrived`: the files that the repository does not have yet; if there are none, only the tags are
+   * new.
+   */
   async objections({ record: manifest, tags }: TaggedRecord, arrived: RecordedFile[]): Promise<string[]> {
     const { context, notesOf, by: publisher, validations } = this.#parts
     const { repository, format, panel } = context
@@ -52,7 +55,7 @@ export class TargetAdmission {
     return [`${labelOf(shownAs(format, manifest))} ${verb} in ${repository.key}: ${reasonsOf({ reasons })}`]
   }
 
-  /** The package as it will be after the promotion, so that signatures count which come with it. */
+  /** The package as it will be after the promotion, so that the signatures that arrive with it count. */
   #viewOf(name: string): PackageView {
     const { context, records } = this.#parts
     const present = packageView(context, name)

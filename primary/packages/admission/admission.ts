@@ -1,6 +1,6 @@
 /**
- * Stands before the ledger, for everything that brings versions: publishes, proposals that nodes return, and files of upstreams. Where a
- * repository has no validator and has never quarantined a version, a proposal goes straight through.
+ * Checks new versions before they reach the ledger, whether they come from a publish, from a node that returns a proposal, or from an
+ * upstream. If a repository has no validator and has never quarantined a version, a proposal goes straight through.
  */
 import { archiveReader } from '../../../formats/contents.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'
@@ -33,7 +33,7 @@ export interface AdmissionParts extends Pick<AdmissionContext, 'rows' | 'blobs' 
   onError: (error: unknown) => void
 }
 
-/** What exists only after the repositories, which write through the admission. */
+/** These parts are supplied later, because the repositories need the admission in order to write. */
 export interface AdmittingRepositories {
   repositories: Pick<Repositories, 'update'>
   /** Opens a local or remote repository without its rules. */
@@ -72,7 +72,7 @@ export class Admission implements Ledger, ValidatorHost {
     this.#prepare(this.#parts.metadata.repositories())
   }
 
-  /** Adds validators of Cairn's own, which stay. */
+  /** Adds built-in validators, which `setValidators` does not replace. */
   addValidators(validators: readonly Validator[]): void {
     this.#own.push(...validators)
     this.setValidators(this.#supplied)
@@ -92,7 +92,7 @@ export class Admission implements Ledger, ValidatorHost {
     return record && this.#isAdmitting(record) ? this.#admit(record, proposal) : this.#parts.ledger.commit(proposal)
   }
 
-  /** Tells the validators of a proposal that they were asked about, and that went to the ledger by another way. */
+  /** Notifies the validators of the commit of a proposal that they had checked, but that reached the ledger by another path. */
   async committed(proposal: Proposal): Promise<void> {
     const { metadata, onError } = this.#parts
     const record = metadata.scope(proposal.scope)
@@ -148,11 +148,11 @@ export class Admission implements Ledger, ValidatorHost {
     const { package: name, version, files } = step.manifest
     const [file] = storedFiles(files)
     if (file && !upstream?.listing) return admitArrival(context, proposal, { package: name, version, file })
-    // A document that changes at the upstream lists versions, and is none.
+    // A mutable document of the upstream only lists versions, so it needs no admission.
     return file && upstream?.mutable?.(file.path) ? context.ledger.commit(proposal) : admitPublish(context, proposal)
   }
 
-  /** Nodes learn that versions can have reviews well before the first one has. */
+  /** Announces reviews to the nodes well before the first version gets one. */
   #prepare(records: readonly RepositoryRecord[]): void {
     const judged = records.filter((record) => record.rules?.holdsNew || this.#panel.of(record).length > 0)
     if (judged.length === 0) return

@@ -1,4 +1,4 @@
-/** What the parts of the admission work with when they decide about versions of one repository. */
+/** The dependencies that the admission needs in order to decide about the versions of one repository. */
 
 import type { ContentStore } from '../../../protocol/blobs/store.js'
 import type { Format } from '../../../protocol/format.js'

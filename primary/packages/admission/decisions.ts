@@ -36,7 +36,7 @@ export function fingerprintOf({ files, meta, review }: ReviewedVersion): string 
   return sha256([...[...new Set(all)].sort(), meta].join('\n')).slice(0, 32)
 }
 
-/** The versions that a person means: by their recorded name, by the version that their tools show, or by a tag. */
+/** Finds the versions that a person has named, whether by their recorded name, by the version that tools show, or by a tag. */
 export async function findUnderReview(context: AdmissionContext, asked: VersionKey): Promise<ReviewedVersion[]> {
   const { repository, format, metadata } = context
   const name = repository.type === 'local' ? (format.grammar?.name?.(asked.package) ?? asked.package) : asked.package
@@ -66,8 +66,8 @@ export async function approve(context: AdmissionContext, key: VersionKey, decisi
 }
 
 /**
- * A version that was usable before it got other files returns to what it was. Any other stays, and is refused with the reason. Throws
- * `conflict` if the earlier files are lost.
+ * Rejects a version. If it was usable before its files changed, it returns to that state. Otherwise it stays, and downloads are refused
+ * with the reason. Throws `conflict` if the earlier files are lost.
  */
 export function reject(context: AdmissionContext, key: VersionKey, decision: ReviewDecision): Promise<void> {
   return decide(context, key, decision, async (version) => {
@@ -82,7 +82,7 @@ export function reject(context: AdmissionContext, key: VersionKey, decision: Rev
   })
 }
 
-/** Commits the steps that `stepsFor` makes for the version as it is when nothing else changes it. */
+/** Commits the steps that `stepsFor` computes from the version's current state, while no other task can change it. */
 export function decide(
   context: AdmissionContext,
   key: VersionKey,

@@ -1,4 +1,7 @@
-/** Tells validators what a proposal has changed (`Validator.afterCommit`). The client hears of a hold only if it lasts. */
+/**
+ * Notifies validators of what a proposal has changed (`Validator.afterCommit`). The client is told of a quarantine only if the version is
+ * still quarantined afterwards.
+ */
 import type { Proposal } from '../../../protocol/ledger.js'
 import type { Position, Step } from '../../../protocol/records/changes.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'

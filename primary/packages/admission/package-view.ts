@@ -8,7 +8,7 @@ import type { Manifest, VersionKey } from '../../../protocol/records/packages.js
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 
 export interface PackageView {
-  /** They are read once. */
+  /** The versions are read only once. */
   versions(): Promise<readonly Manifest[]>
   tag(tag: string): Promise<string | undefined>
   file(path: string): Promise<RecordedFile | undefined>

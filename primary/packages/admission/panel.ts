@@ -1,4 +1,4 @@
-/** The validators of the registry. Those that apply to a repository are asked side by side, and their verdicts are put together. */
+/** The validators of the registry. Those that apply to a repository run concurrently, and their verdicts are combined. */
 
 import { LRUCache } from 'lru-cache'
 import type { ReviewReason } from '../../../protocol/records/packages.js'
@@ -72,7 +72,7 @@ export class ValidatorPanel {
     return refusals
   }
 
-  /** Whether the validator of this name ends its holds by itself. */
+  /** Whether the validator of this name ends its own quarantines. */
   reconsiders(name: string | undefined): boolean {
     return this.#validators.some((one) => one.name === name && one.afterCommit !== undefined)
   }
@@ -92,7 +92,7 @@ function fingerprintOf({
   return sha256(JSON.stringify([repository.scope, manifest, tags, publisher]))
 }
 
-/** Sentences of validators reach terminals and status lines. */
+/** Reduces a validator's reason to one line, because it is shown in terminals and HTTP status lines. */
 export function oneLine(reason: string): string {
   const line = reason.replace(/[\p{Cc}\p{Cs}\s]+/gu, ' ').trim()
   return [...line].slice(0, MAX_REASON_CHARACTERS).join('') || 'no reason was given'

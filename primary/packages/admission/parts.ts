@@ -1,6 +1,7 @@
 /**
- * Parts that are uploaded before their version and shared with other versions, such as the layers of images (`Format.parts`). They are
- * withheld as long as only withheld versions need them. In a repository that holds every new version, that begins when they arrive.
+ * Handles parts that are uploaded before their version and shared with other versions, such as the layers of images (`Format.parts`). A
+ * part is withheld as long as only withheld versions need it. In a repository that quarantines every new version, a part is withheld from
+ * its arrival.
  */
 import type { Format } from '../../../protocol/format.js'
 import type { Proposal } from '../../../protocol/ledger.js'

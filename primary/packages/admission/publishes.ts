@@ -1,6 +1,6 @@
 /**
- * Admits a proposal that publishes versions or adds files to them. The mark of a quarantined version is part of the very step that brings its
- * files, so no machine ever has the files without the reason.
+ * Admits a proposal that publishes versions or adds files to them. A version is marked as quarantined in the same step that brings its
+ * files, so no machine ever has the files without the mark.
  */
 
 import { type ErrorDetails, RegistryError } from '../../../protocol/errors.js'
@@ -111,7 +111,7 @@ class PublishAdmission {
     const row = await this.#after.before(rowKey('version', repository.scope, key.package, key.version))
     if (!row || row.removedAt) return
     const after = unmarked(row)
-    // Records without files only list what others hold.
+    // A record without files only lists other versions, so there is nothing to judge.
     if (after.files.length === 0) return
     const before = await metadata.version(repository.scope, key.package, key.version)
     const isReplaced = this.#steps.some((step) => step.kind === 'publish' && isAbout(step, key))
@@ -146,7 +146,7 @@ class PublishAdmission {
     const { repository, format, panel, now } = this.#context
     const { by, returned } = this.#proposal
     const earlier = isReplaced ? undefined : before?.review
-    // Nobody would be told of a refusal: the client of a node has had its answer, and an upstream asks for none.
+    // A refusal would reach nobody: a node has already answered its client, and an upstream expects no answer.
     const mayRefuse = !returned && repository.type === 'local'
     if (earlier?.state === 'rejected' && !mayRefuse) return earlier
     if (earlier?.state === 'rejected')
@@ -192,7 +192,7 @@ class PublishAdmission {
     if (reasons.length > 0) throw await this.#refuse(undefined, version, reasons)
   }
 
-  /** The files that an unfinished version has so far go with the refusal. */
+  /** Refuses the publish, and removes the files that an unfinished version has received so far. */
   async #refuse(
     before: VersionRecord | undefined,
     after: VersionRecord,

@@ -1,4 +1,7 @@
-/** Quarantined versions: the list with the reasons, their files, and the decisions. Administrators of a repository decide. */
+/**
+ * REST endpoints that list quarantined versions with their reasons, serve their files, and let a repository's administrators approve or
+ * reject them.
+ */
 
 import type pg from 'pg'
 import { z } from 'zod'

@@ -36,8 +36,8 @@ export function filesOfReview({ files, review }: VersionRecord): RecordedFile[] 
 }
 
 /**
- * `scopes`: of the repositories that count. Default: all that ever existed. `removedSince`: versions count, too, that were removed after
- * this time (ISO 8601). No index finds those, so it reads every version.
+ * `scopes`: the repositories to search. Default: all that ever existed. `removedSince` (ISO 8601): also includes versions that were removed
+ * after this time. No index covers those, so the query then reads every version.
  */
 async function* blobsOfReviews(
   database: Queryable,

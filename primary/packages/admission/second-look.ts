@@ -1,4 +1,6 @@
-/** Lets a validator change its mind about a quarantined version. The version is approved when nothing else quarantines it. */
+/**
+ * Lets a validator revise its verdict about a quarantined version. The version is approved when no other reason for the quarantine remains.
+ */
 import { RegistryError } from '../../../protocol/errors.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Step } from '../../../protocol/records/changes.js'
@@ -11,7 +13,7 @@ import { oneLine } from './panel.js'
 export interface SecondLook {
   validator: string
   holds: boolean
-  /** Why it quarantines the version, or why it no longer does. */
+  /** The reason for keeping the version in quarantine, or for letting it out. */
   reason: string
 }
 

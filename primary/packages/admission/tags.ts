@@ -1,4 +1,4 @@
-/** A tag stays with the version that it names until its new version is approved, so that clients keep getting what they got before. */
+/** A tag keeps pointing to the old version until the new version is approved, so that clients keep getting what they got before. */
 import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import { withholds } from '../../../protocol/rules/review.js'
@@ -43,7 +43,7 @@ export async function withoutTagMoves(context: AdmissionContext, steps: Step[], 
   })
 }
 
-/** The moves that waited for an approval. A tag that names a newer usable version by now stays there. */
+/** Returns the tag moves that were postponed until the approval. A tag that by now names a newer usable version is not moved. */
 export async function tagMoves(context: AdmissionContext, approved: VersionRecord): Promise<Step[]> {
   const { package: name, version, first, review } = approved
   const steps: Step[] = []

@@ -11,9 +11,12 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { PackageView } from './package-view.js'
 
 export interface Validator {
-  /** Shown before its sentences. */
+  /** The prefix of the validator's messages. */
   readonly name: string
-  /** True if no version may get in without its answer. Its repositories then give no leases, since nodes run no validators. */
+  /**
+   * True if no version may be admitted without this validator's answer. Its repositories then grant no leases, since nodes run no
+   * validators.
+   */
   readonly mustAgree: boolean
   /** Asked for local and remote repositories. The answer for a record stays the same until `setValidators` is called again. */
   appliesTo(repository: RepositoryRecord): boolean
@@ -21,7 +24,7 @@ export interface Validator {
   validate(candidate: AdmissionCandidate, signal: AbortSignal): Promise<ValidatorVerdict>
   /** Why a version that is admitted already may not get the candidate's tags. Default: it may. */
   refusesTags?(candidate: AdmissionCandidate): Promise<string | undefined>
-  /** Runs before the client gets its reply, and may end holds (second-look.ts). If it throws, the commit stands. */
+  /** Runs before the client gets its reply, and may end quarantines (second-look.ts). If it throws, the commit stands. */
   afterCommit?(repository: RepositoryRecord, versions: readonly CommittedVersion[]): Promise<void>
 }
 
@@ -38,7 +41,7 @@ export type ValidatorVerdict = { verdict: 'pass' } | { verdict: 'refuse' | 'hold
 export interface AdmissionCandidate {
   repository: RepositoryRecord
   format: string
-  /** The name and version as people know them. The version is '' in formats without versions, and a digest for images. */
+  /** The display name and version. The version is '' in formats without versions, and a digest for images. */
   package: string
   version: string
   /** Tags that are set together with the version. */
@@ -65,7 +68,7 @@ export interface AdmissionCandidate {
   read(path: string, most: number, signal: AbortSignal): Promise<EntryBeginning | undefined>
   /** undefined: there is no such file, or it is no archive. Throws `invalid` for a broken archive. */
   entries(path: string, signal: AbortSignal): Promise<ArchiveListing | undefined>
-  /** Like `read`, for an entry of an archive. Throws `too_large` if the entry is too far behind in the archive. */
+  /** Like `read`, for an entry of an archive. Throws `too_large` if the entry lies too far from the start of the archive. */
   readEntry(path: string, entry: string, most: number, signal: AbortSignal): Promise<EntryBeginning | undefined>
 }
 
@@ -80,7 +83,7 @@ export interface CandidateFile {
 
 export const MAX_READ_BYTES = 4 * 1024 * 1024
 
-/** What the supplier of validators uses. It is `admission` of the primary's open repositories. */
+/** The interface for code that supplies validators. The primary's open repositories offer it as `admission`. */
 export interface ValidatorHost {
   /** Replaces all validators except Cairn's own. Call it before the primary listens, and whenever one is added, removed or configured. */
   setValidators(validators: readonly Validator[]): void

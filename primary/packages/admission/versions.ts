@@ -1,4 +1,4 @@
-/** Which records are versions that validators and reviewers decide about, and what people call them. */
+/** Decides which records count as versions for validators and reviewers, and gives their display names. */
 import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Format } from '../../../protocol/format.js'
 import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'

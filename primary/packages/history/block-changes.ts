@@ -1,6 +1,6 @@
 /**
- * When blocks were added to a repository's rules, and when they were lifted. Each saving of the settings repeats all blocks, so the
- * differences are worked out once and remembered.
+ * Finds when blocks were added to a repository's rules, and when they were lifted. Each change of the settings repeats all blocks, so the
+ * differences are computed once and cached.
  */
 import type pg from 'pg'
 import { FLEET } from '../../../protocol/records/changes.js'

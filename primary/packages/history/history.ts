@@ -1,6 +1,7 @@
 /**
- * What happened to a package, the newest first: the changes to its versions, and the blocks that concern them. It is read from the rows and
- * the log, so a publish writes nothing for it. A block is told by the versions that it hits, never by its pattern, which may name others.
+ * The history of a package, newest first: the changes to its versions, and the blocks that concern them. It is read from the rows and the
+ * log, so a publish writes nothing for it. An entry for a block names the versions that it matches, never its pattern, which could reveal
+ * other packages.
  */
 import type pg from 'pg'
 import { inFull, type ShownVersion } from '../../../protocol/catalogue/reader.js'
@@ -26,7 +27,10 @@ export interface HistoryQuestion {
   namesAdministrators: boolean
 }
 
-/** Something that may become an entry. `place` is twice its log number, and one more for new blocks, since a change may lift others, too. */
+/**
+ * A change that may become an entry. `place` is twice its log number, plus one for added blocks, because the same change may also lift
+ * blocks.
+ */
 interface HistoryCandidate {
   place: number
   entry: () => Promise<HistoryEntry | undefined>
@@ -54,7 +58,7 @@ export class PackageHistories {
     const listed = new Set(versions.map(({ record }) => record.version))
     const records = recordsBehind(view.repository)
     const blocks = await Promise.all(records.map((record) => this.#blockCandidates(question, record, versions)))
-    // Remote repositories only record copies of what others did.
+    // Remote repositories are left out, because their log only records what was cached.
     const pasts = records
       .filter(({ type }) => type === 'local')
       .map((record) => ({
@@ -109,7 +113,7 @@ export class PackageHistories {
   }
 }
 
-/** The changes of one request may lie on both sides of a page's end, so this many more are read there. */
+/** The changes of one request may straddle the end of a page, so this many further changes are read. */
 const AROUND = 20
 
 async function changeCandidates(read: VisiblePast, end: number, most: number): Promise<HistoryCandidate[]> {

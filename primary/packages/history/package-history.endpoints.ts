@@ -1,4 +1,4 @@
-/** REST endpoint for what happened to a package. Everybody who may see a version may know its history. */
+/** The REST endpoint for the history of a package. Everybody who may see a version may read its history. */
 import type pg from 'pg'
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'

@@ -48,7 +48,7 @@ export class PackagePast {
     return (await this.#row<{ version: string }>('tag', tag, number))?.version
   }
 
-  /** What people called a version. For an image, this is the clearest tag that it ever had, or else its digest. */
+  /** Returns the display name of a version. For an image, this is the clearest tag that it ever had, or else its digest. */
   async labelOf({ version, meta }: Pick<Manifest, 'version' | 'meta'>): Promise<string> {
     const own = this.#format?.grammar?.version?.(meta) ?? version
     if (!isDigest(own)) return own

@@ -1,7 +1,7 @@
 /**
- * Makes sure that a snapshot of a virtual repository gets whole common indexes, since it would lack something for good otherwise. Indexes
- * that contain those of upstreams are built only when somebody reads them, and leave out a member whose upstream has never answered. So they
- * are built now, such upstreams are asked once more, and the snapshot is refused if one of them still cannot be read.
+ * Makes sure that a snapshot of a virtual repository gets complete common indexes, because a gap could never be filled later. An index that
+ * merges those of upstreams is built only when somebody reads it, and leaves out a member whose upstream has never answered. This file
+ * therefore builds the indexes first, asks such upstreams once more, and refuses the snapshot if one of them still cannot be read.
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { IndexSetSupport } from '../../../protocol/format/index-set.js'

@@ -1,7 +1,7 @@
 /**
- * What a change of repositories means for snapshots, as further steps of the same proposal. A snapshot follows its source in who may read
- * it and in later blocks. When the source is deleted, the snapshot keeps both, and gets copies of the grants that named the source. When the
- * source is restored, the snapshot follows it again.
+ * Adds steps to a change of repositories that keep their snapshots consistent. A snapshot inherits its source's read rights and later
+ * blocks. When the source is deleted, the snapshot keeps both, and gets copies of the grants that named the source. When the source is
+ * restored, the snapshot inherits from it again.
  */
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
@@ -109,7 +109,10 @@ function adopted(record: SnapshotRecord): SnapshotRecord {
   return { ...record, snapshot: { ...record.snapshot, source: { key, scope } } }
 }
 
-/** Grants that allow something in a snapshot have no effect while it has a source, and must not come to life when that is deleted again. */
+/**
+ * Grants that allow something in a snapshot have no effect while it has a source. They are removed, so that they do not take effect if the
+ * source is deleted again.
+ */
 function withoutOwnGrants({ key }: SnapshotRecord, metadata: Configuration): Step[] {
   return metadata
     .accessAll('grant')

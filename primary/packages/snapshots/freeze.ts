@@ -42,7 +42,7 @@ async function* entriesOf(client: Client, source: RepositoryRecord): AsyncGenera
 
 function frozenValue(table: Table, value: string, { type }: RepositoryRecord): string {
   if (table === 'file') {
-    // The number is where the file's proof begins, which names the source.
+    // The log number is dropped, because it leads to the file's proof, which names the source repository.
     const { number: _, ...file } = JSON.parse(value) as Tables['file']
     return JSON.stringify(type === 'local' ? { package: file.package, version: file.version } : file)
   }

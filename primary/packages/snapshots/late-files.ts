@@ -25,7 +25,10 @@ export class LateFiles {
     this.offered = new OfferedFiles(parts)
   }
 
-  /** What to ask the upstream for. undefined: nothing, because the snapshot does not offer the file, or has just got it from its source. */
+  /**
+   * Returns the request for the upstream. undefined: none is needed, because the snapshot does not offer the file, or has just got it from
+   * its source.
+   */
   async request(
     record: RepositoryRecord,
     upstream: UpstreamProtocol,
@@ -47,7 +50,7 @@ export class LateFiles {
   }
 }
 
-/** False if nothing was promised: the source may have another upstream by now. */
+/** Returns false if the listing had no hashes, because the source may have another upstream by now. */
 function isPromised({ digest, hashes }: FileRecord, { promised = {} }: OwningVersion): boolean {
   const actual: Record<string, string | undefined> = { ...hashes, sha256: digest }
   const compared = Object.entries(promised).filter(([name]) => actual[name] !== undefined)

@@ -1,7 +1,6 @@
 /**
- * Decides whether the snapshot of a remote repository offers a file that it does not hold yet. It does if a recorded listing, index or
- * manifest names the file. Where listings name no files, as in Maven, it must be a file of a version that was known, and one that never
- * changes.
+ * Decides whether the snapshot of a remote repository offers a file that it has not stored yet. It does if a recorded listing, index or
+ * manifest names the file. Where listings name no files, as in Maven, the file must be immutable and belong to a version that was known.
  */
 import { LRUCache } from 'lru-cache'
 import type { Blobs } from '../../../protocol/blobs/store.js'
@@ -23,7 +22,7 @@ export interface OfferedFilesParts {
   listings: Pick<ListingCache, 'read'>
 }
 
-/** The owners of files by path, as JSON: parts of a list's text would keep all of it in memory. */
+/** Maps each path to its owner as JSON. Substrings of the list would keep the list's whole text in memory. */
 type ListedFiles = Map<string, string>
 
 const FILES_REMEMBERED = 300_000

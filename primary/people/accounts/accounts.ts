@@ -48,7 +48,7 @@ export interface PrimaryAccountsOptions {
   /** Encrypts the secrets that must be readable again, such as those of second factors. */
   key: Uint8Array
   secondFactor?: SecondFactorDemand
-  /** By default, tokens do not expire unless their creator chooses a lifetime. */
+  /** Default: tokens do not expire unless their creator chooses a lifetime. */
   tokens?: TokenLifetime
   breached?: BreachedPasswords
   /** Called when a client that sends a password with every request is let in or refused. `outcome` is `ok` or an error code. */

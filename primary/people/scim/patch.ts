@@ -52,7 +52,7 @@ function written(kind: PatchOperation['kind'], path: unknown, value: unknown, re
   return { kind, target, value }
 }
 
-/** As in complete resources, unknown and read-only attributes are ignored. */
+/** Unknown and read-only attributes are ignored, as they are in complete resources. */
 function* unfolded(kind: PatchOperation['kind'], values: ScimValues, resource: ResourceType): Iterable<PatchOperation> {
   const { extension } = resource
   for (const name of namesIn(values)) {

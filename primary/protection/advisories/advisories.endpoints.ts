@@ -1,4 +1,7 @@
-/** The advisories that affect versions stored here, and these versions. Everything is counted from the versions that the principal may see. */
+/**
+ * REST endpoints for the advisories that affect stored versions, and for those versions. All counts include only the versions that the
+ * principal may see.
+ */
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { noRepository } from '../../../protocol/access/refusal.js'

@@ -1,4 +1,4 @@
-/** What the primary knows about advisories, for REST and for everything that builds on them. Callers pass what they show through the gate. */
+/** Looks up advisories and affected versions for REST and for other features. It checks no rights: callers must ask the gate. */
 import type { AdvisoryFinding } from '../../../protocol/advisories/advisor.js'
 import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
 import {
@@ -28,7 +28,7 @@ export interface AdvisoriesParts {
   updates: SourceUpdates
 }
 
-/** A version that is stored here, as people know it, with the advisories that affect it or may. */
+/** A stored version under its display name, with the advisories that affect it or may affect it. */
 export interface AffectedVersion extends VersionKey {
   repository: RepositoryRecord
   /** One of its files. */
@@ -56,7 +56,7 @@ export class Advisories {
     return this.known.lists.withId(id)
   }
 
-  /** For any version, stored here or not, and regardless of policy. */
+  /** Evaluates the advisory for a version, which need not be stored here. The blocking policy is ignored. */
   verdict(advisory: Advisory, format: string, version: AdvisedVersion): AdvisoryVerdict {
     const found = this.#parts.formats.find(({ name }) => name === format)
     return found ? verdictOn(advisory, found, subjectOf(found, version)) : 'clear'
@@ -96,7 +96,10 @@ export class Advisories {
     return this.#parts.matcher.onAffected(listener)
   }
 
-  /** The affected versions in local and remote repositories. `advisories`: only those that one of these affects, with these findings. */
+  /**
+   * Yields the affected versions in local and remote repositories. `advisories` restricts both the versions and their findings to these
+   * advisories.
+   */
   async *affected(
     repositories: readonly RepositoryRecord[],
     advisories?: readonly Advisory[],

@@ -23,7 +23,7 @@ const MIB = 1024 * 1024
 const MAX_DELIVERY_BYTES = 4096 * MIB
 /** Files up to this size are read in place, in one pass over their archive. */
 const SMALL_FILE_BYTES = 64 * 1024
-/** Limit for what is kept of all documents, in characters. */
+/** The limit for the rows of all documents together, in characters. */
 const MAX_ROWS = 768 * MIB
 const ZIP: ZipLimits = {
   directory: 256 * MIB,
@@ -43,7 +43,7 @@ export class AdvisoryDelivery {
   /** Advisories that name only packages of other ecosystems. */
   foreign = 0
   unreadable = 0
-  /** Why the first unreadable documents are so. */
+  /** The errors of the first unreadable documents. */
   readonly problems: string[] = []
   readonly #formats: string[]
   #characters = 0
@@ -52,7 +52,7 @@ export class AdvisoryDelivery {
     this.#formats = formats.filter(({ advisories }) => advisories).map(({ name }) => name)
   }
 
-  /** `folder`: where the bytes wait. Throws `invalid` if there is no advisory for any of the formats, and `too_large`. */
+  /** `folder`: holds the temporary file. Throws `invalid` if there is no advisory for any of the formats, and `too_large`. */
   static async read(
     body: AsyncIterable<Uint8Array>,
     { folder, formats, signal }: { folder: string; formats: readonly AdvisedFormat[]; signal: AbortSignal },

@@ -1,4 +1,6 @@
-/** Finds the versions that a repository holds: all that were published to a local one, and those of which a remote one has recorded a file. */
+/**
+ * Finds the versions that a repository stores: all that were published to a local one, and those of which a remote one has recorded a file.
+ */
 
 import { subjectOf } from '../../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
@@ -114,7 +116,7 @@ export class Holdings {
   }
 }
 
-/** The repositories that these changes have touched. `byScope`: those that a follower has read. */
+/** Returns the repositories that these changes have touched. `byScope`: the repositories that the follower has already read. */
 export function touchedBy<T>(changes: readonly LoggedChange[], byScope: ReadonlyMap<string, T>): T[] {
   return [...new Set(changes.map(({ change }) => change.scope))].flatMap((scope) => byScope.get(scope) ?? [])
 }

@@ -1,7 +1,8 @@
 /**
- * Keeps track of which versions here are affected. A repository is read whole once; after that the matcher follows its log, and after an
- * import it looks at the packages that the import names. Versions that become affected are written to the log before they are noted here,
- * so a crash may repeat an event and never loses one. Blocks do not wait for any of this (protocol/advisories/advisor.ts).
+ * Keeps track of which stored versions are affected by advisories. The matcher scans each repository once and then follows the log. After
+ * an import it checks only the packages that the import names. Newly affected versions are written to the log before they are written to
+ * the matcher's table, so a crash may repeat an event but never loses one. Blocking does not wait for the matcher
+ * (protocol/advisories/advisor.ts).
  */
 import { setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
@@ -33,16 +34,16 @@ export interface MatcherParts extends HoldingsParts {
 /** Called with versions of one repository that have become affected, or more severely so. */
 export type AffectedListener = (repository: RepositoryRecord, affected: readonly AffectedNote[]) => void
 
-/** What an import has changed since the findings had the basis `since`. */
+/** The changes that an import has made to the lists since the findings were computed for the basis `since`. */
 export interface ListNews {
   since: string
   packages: ReadonlySet<string>
 }
 
 interface MatchNotes {
-  /** The repositories that were read whole. */
+  /** The repositories that have been scanned completely. */
   scopes: string[]
-  /** Identifies the lists and the settings that the findings follow from. */
+  /** Identifies the lists and settings from which the findings were computed. */
   basis: string
 }
 
@@ -89,13 +90,15 @@ export class AdvisoryMatcher {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Identifies everything that findings follow from, besides the versions. */
+  /** Identifies all inputs of the findings other than the versions themselves. */
   get basis(): string {
     const { ownNames, releases } = this.#parts.metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
     return sha256(JSON.stringify([this.#parts.known.lists.digests(), ownNames, releases]))
   }
 
-  /** Resolves when the findings are those of the present versions and advisories. `change` runs first, while nothing else is matched. */
+  /**
+   * Resolves when the findings are up to date with the versions and advisories. `change` runs first, while no other matching is running.
+   */
   catchUp(change?: () => Promise<ListNews | undefined>): Promise<void> {
     return this.follower.inTurn(async (run) => {
       this.#news = await change?.()

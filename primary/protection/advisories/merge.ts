@@ -1,4 +1,4 @@
-/** Puts delivered advisories into the table of their source, and tells what has changed. Buckets without news are copied as they are. */
+/** Merges delivered advisories into the table of their source, and reports what has changed. Unchanged buckets are copied as they are. */
 import { setImmediate } from 'node:timers/promises'
 import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
 import type { AdvisoryCounts } from '../../../protocol/advisories/records.js'
@@ -18,7 +18,7 @@ export interface MergedList {
   added: number
   changed: number
   removed: number
-  /** The packages whose advisories are other ones now (`packageKey`). */
+  /** The packages whose advisories have changed (`packageKey`). */
   packages: Set<string>
 }
 
@@ -55,7 +55,7 @@ export async function mergeRows(
   return { ...merged, bytes: joinBuckets(buckets) }
 }
 
-/** One row for each id. Of two that were modified at the same time, the later row counts. */
+/** Keeps the newest row for each id. If two rows have the same modification time, the later row wins. */
 function newest(rows: readonly string[]): Map<string, string> {
   const byId = new Map<string, string>()
   for (const row of rows) {
@@ -68,7 +68,7 @@ function newest(rows: readonly string[]): Map<string, string> {
 
 function count(counts: AdvisoryCounts, { severity, withdrawn, affected }: Advisory, sign: 1 | -1): void {
   const formats = new Set(affected.map(({ format }) => format))
-  // A source that has withdrawn all its advisories about a format still speaks for that format.
+  // A source that has withdrawn all its advisories about a format still counts as covering that format.
   for (const tally of formats.size === 1 ? [counts.named, counts.exclusive] : [counts.named])
     for (const format of formats) {
       tally[format] = (tally[format] ?? 0) + sign

@@ -1,4 +1,4 @@
-/** Puts the advisories of a primary together. Their lists come first, since repositories are opened with them. */
+/** Assembles the advisory feature of a primary. The lists are opened first, because opening a repository needs them. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { formats } from '../../../formats/index.js'
@@ -57,7 +57,7 @@ export async function openAdvisories({ data }: PrimarySettings, parts: OpenAdvis
   const { pool, state: metadata, ledger, blobs, logReader } = storage
   const { lists } = known
   const folder = join(data, 'advisories')
-  // Only an import that was interrupted leaves something there.
+  // The folder contains files only if an import was interrupted.
   await rm(folder, { recursive: true, force: true })
   const recorded = registry.recorded.bind(registry)
   const matcher = new AdvisoryMatcher({

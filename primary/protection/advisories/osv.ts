@@ -86,13 +86,13 @@ function eventsIn(events: unknown): RangeEvent[] | undefined {
   return known
 }
 
-/** Distributions name the CVE as `upstream`. An advisory that bundles several of them is the same as none of them. */
+/** Distributions name the CVE in `upstream`. An advisory that bundles several CVEs is not an alias of any of them. */
 function aliasesOf({ aliases, upstream }: JsonObject): string[] {
   const cves = textsIn(upstream).filter((id) => id.startsWith('CVE-'))
   return [...new Set([...textsIn(aliases), ...(cves.length === 1 ? cves : [])])].filter((alias) => ID.test(alias))
 }
 
-/** The places where databases put vectors and words, in a document or in one of its packages. */
+/** Collects CVSS vectors and severity labels from the fields where databases put them, in a document or in one of its packages. */
 function ratingsIn({ severity, database_specific, ecosystem_specific }: JsonObject): string[] {
   const words = objectsIn([database_specific, ecosystem_specific]).flatMap((more) => [more.severity, more.urgency])
   return textsIn([...objectsIn(severity).map(({ score }) => score), ...words])

@@ -1,4 +1,7 @@
-/** From which severity advisories block, and the exceptions from that. Both are records in the log, so that nodes apply them offline. */
+/**
+ * REST endpoints for the severity from which advisories block, and for exceptions. Both are records in the log, so that nodes apply them
+ * offline.
+ */
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import {
@@ -176,7 +179,7 @@ function exceptionOf(
   }
 }
 
-/** Throws `invalid` unless the repository holds versions itself. */
+/** Throws `invalid` unless the repository stores versions itself. */
 function holdingScope(metadata: Pick<Metadata, 'repository'>, key: string): string {
   const record = metadata.repository(key)
   if (record?.key === key && record.type !== 'virtual') return record.scope

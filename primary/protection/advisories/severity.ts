@@ -1,6 +1,6 @@
 /**
- * The severity of an advisory. The word of its database counts first, since clients and people know the advisory by it. Otherwise the base
- * score of its CVSS vector does, in the newest version of CVSS that it has.
+ * Determines the severity of an advisory. The database's own label takes precedence, since clients and people know the advisory by it.
+ * Without a label, the severity follows from the base score of the advisory's newest CVSS vector.
  */
 import cvss from 'ae-cvss-calculator'
 import { type Advisory, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
@@ -19,7 +19,7 @@ const WORDS = new Map<string, Severity>([
 /** Most advisories share a few hundred vectors. NaN: no valid vector. */
 const scores = lru<number>(5000)
 
-/** `ratings`: words and vectors, in any order. Others are ignored. */
+/** `ratings`: severity labels and CVSS vectors, in any order. Other strings are ignored. */
 export function severityOf(ratings: readonly string[]): Pick<Advisory, 'severity' | 'cvss'> {
   const words = ratings.flatMap((rating) => WORDS.get(rating.toLowerCase()) ?? [])
   const word = words.find((one) => words.every((other) => isAtLeast(one, other)))
@@ -31,7 +31,7 @@ export function severityOf(ratings: readonly string[]): Pick<Advisory, 'severity
 }
 
 function rated({ vector, score }: { vector: string; score: number }): Severity {
-  // Version 2 has no critical scores.
+  // CVSS 2 has no rating "critical".
   if (score >= 9 && versionOf(vector) > 2) return 'critical'
   return score >= 7 ? 'high' : score >= 4 ? 'moderate' : 'low'
 }

@@ -23,13 +23,13 @@ export interface AdvisorySourcesParts {
   lists: AdvisoryLists
   matcher: AdvisoryMatcher
   formats: readonly Format[]
-  /** Where deliveries wait while they are read. */
+  /** The folder for the temporary files of imports. */
   folder: string
   now: () => string
 }
 
 export interface ImportReport extends Pick<MergedList, 'added' | 'changed' | 'removed'> {
-  /** Advisories in the delivery, for the formats here and for other ecosystems. */
+  /** The number of advisories in the delivery, including those for other ecosystems. */
   read: number
   foreign: number
   unreadable: number
@@ -38,7 +38,7 @@ export interface ImportReport extends Pick<MergedList, 'added' | 'changed' | 're
   /** Versions here that have become affected, and how many of them are blocked. */
   affected: number
   blocked: number
-  /** The first blocked packages of local repositories, since these may be one's own. */
+  /** The first blocked packages of local repositories. They are listed because they may be the organisation's own. */
   blockedLocal: { repository: string; package: string }[]
   /** The time that it took to find the affected versions. */
   matchMs: number
@@ -70,7 +70,7 @@ export class AdvisorySources {
     return this.#change(() => this.#commit(name, { ...this.#orNew(name), url }, by))
   }
 
-  /** Its advisories no longer count. Throws `missing`. */
+  /** Removes a source together with its advisories. Throws `missing`. */
   remove(name: string, by: string): Promise<void> {
     return this.#change(async () => {
       this.get(name)
@@ -89,7 +89,7 @@ export class AdvisorySources {
     })
   }
 
-  /** `current` gives the source's record, or throws if it no longer takes the delivery. */
+  /** `current` returns the source's record, or throws if the source no longer accepts this delivery. */
   async import(
     body: AsyncIterable<Uint8Array>,
     by: string,

@@ -1,4 +1,7 @@
-/** The versions that are held here as advisories name them, with what affects them. Everything in it follows from the log and the lists. */
+/**
+ * The table of stored versions, under the names that advisories use, with the advisories that affect each. It can be rebuilt from the log
+ * and the lists.
+ */
 import type pg from 'pg'
 import { packageKey, type Severity } from '../../../protocol/advisories/advisory.js'
 import type { AdvisorySubject } from '../../../protocol/advisories/affects.js'
@@ -11,9 +14,9 @@ export interface SubjectKey extends VersionKey {
 
 export interface StoredSubject extends SubjectKey {
   subject: AdvisorySubject & {
-    /** The version as people know it. */
+    /** The version's display name. */
     shown: VersionKey
-    /** One of its files, for the gate. */
+    /** The path of one of its files, which the gate needs for access checks. */
     path: string
   }
   /** The severity of each advisory that affects the version, or may, by its id. */
@@ -74,7 +77,7 @@ export class SubjectTable {
     return Number(rows[0]?.count ?? 0)
   }
 
-  /** No version may be there twice. */
+  /** `subjects` must not contain a version twice. */
   async put(format: string, subjects: readonly StoredSubject[]): Promise<void> {
     if (subjects.length === 0) return
     const keyAt = (at: number) =>
@@ -104,7 +107,7 @@ export class SubjectTable {
     await this.#pool.query('delete from advisory_subject where scope <> all($1)', [scopes])
   }
 
-  /** Tells the planner of many new rows at once, which it would otherwise read whole for a while. */
+  /** Updates the planner's statistics after a bulk insert. Without that, Postgres would scan the whole table for a while. */
   async analyze(): Promise<void> {
     await this.#pool.query('analyze advisory_subject')
   }

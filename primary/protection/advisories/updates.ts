@@ -1,6 +1,6 @@
 /**
- * The job that updates sources from their URLs. It asks like for an upstream's document: through the address guard and the proxy, and only
- * for what has changed. A source that fails keeps its advisories, and does not keep the others from being updated.
+ * The job that updates sources from their URLs. Its requests are conditional, and pass the address guard and the proxy like requests to
+ * upstreams. A source that fails keeps its advisories, and does not keep the others from being updated.
  */
 import type pg from 'pg'
 import { z } from 'zod'
@@ -45,7 +45,7 @@ export class SourceUpdates {
     this.#parts = parts
   }
 
-  /** It gets its schedule with the first source that has a URL, or at the start if it has lost that. */
+  /** The job is scheduled when the first source with a URL is added, or at startup if its schedule was lost. */
   get job(): JobKind {
     const hasUrls = this.#parts.sources.all().some(({ url }) => url !== undefined)
     return jobKind({
@@ -57,7 +57,7 @@ export class SourceUpdates {
     })
   }
 
-  /** Starts the job ahead of its schedule if, at its start, the primary lacks the list of a source with a URL. A paused schedule stays paused. */
+  /** Runs the job at once if the primary starts without the list of a source that has a URL. A paused schedule stays paused. */
   async replaceLostLists(jobs: Pick<Jobs, 'add' | 'schedules'>): Promise<void> {
     if (this.#hasAskedForLost) return
     const { lists, sources } = this.#parts

@@ -59,7 +59,7 @@ export function safeguardEndpoints({ metadata, ledger }: SafeguardParts): ApiEnd
   ]
 }
 
-/** The exceptions hold for all formats, whose orders of versions differ. */
+/** The exceptions apply to all formats, although each format orders versions differently. */
 function checkedExceptions(exceptions: string[]): string[] {
   const compared = exceptions.find((one) => /[<>]/.test(one))
   if (compared !== undefined)

@@ -13,7 +13,7 @@ import type { RepositoryMember } from '../../../protocol/repository.js'
 
 /** Packages that are read at a time. */
 const PAGE = 200
-/** The search goes on with the next page after this time. */
+/** After this time the search returns a partial page, and the client continues with the next one. */
 const SEARCH_MS = 1_500
 
 export interface WithheldParts {
@@ -50,7 +50,7 @@ async function search(
   const grammar = formats.find(({ name }) => name === record.format)?.grammar
   const endMs = performance.now() + SEARCH_MS
   const items: Withheld[] = []
-  // An upstream is not asked for this.
+  // Only recorded packages are listed; no upstream is asked.
   const all = catalogue.recorded(record)
   for (let from = query.after; ; ) {
     const packages = await all.packages({
@@ -67,7 +67,7 @@ async function search(
     if (packages.length < PAGE) return { items, next: null }
   }
 
-  /** No version is younger than the listing that an upstream gave. */
+  /** A version cannot be newer than the upstream's listing that contains it. */
   async function isConcerned(name: string): Promise<boolean> {
     if (!repository?.concerns?.(name)) return false
     const listing = await metadata.listing(record.scope, name)

@@ -22,9 +22,9 @@ import { readSbom, SBOM_BYTES } from './uploaded.reader.js'
 export interface AttachedSbom {
   kind: SbomKind
   file: RecordedFile
-  /** The version that it is about. */
+  /** The version that the SBOM describes. */
   subject: string
-  /** The manifest that holds it; undefined: it is a file of the version. */
+  /** The referrer manifest that contains the SBOM; undefined: the SBOM is a file of the version. */
   referrer?: string
   isAttestation: boolean
 }
@@ -74,7 +74,7 @@ async function holdersOf(
   )
 }
 
-/** Keeps the body of the request. The same document again changes nothing. */
+/** Stores the request body as an SBOM. Attaching the same document again changes nothing. */
 export async function attachSbom(change: SbomChange): Promise<{ id: string; kind: SbomKind }> {
   const { gate, view, version, principal, request } = change
   const { record: repository } = view.repository
@@ -85,7 +85,7 @@ export async function attachSbom(change: SbomChange): Promise<{ id: string; kind
     throw new RegistryError('conflict', 'The version has no file that an SBOM could be kept with')
   requireAccess(gate, principal, 'write', repository, artifact.path)
   const { signal } = request
-  // A document that turns out to be no SBOM gets no name, and the garbage collector removes it.
+  // A document that turns out not to be an SBOM is never recorded, so the garbage collector removes it.
   const stored = await target.receive(request.body, { limit: SBOM_BYTES, signal })
   const bytes = await view.repository.open({ ...stored, path: artifact.path })
   const kind = await readSbom(bytes.read(undefined, signal), undefined, clientOf(request, principal))

@@ -12,14 +12,14 @@ const SCOPES = {
   build: 'excluded',
 }
 
-/** `version`: that of Cairn. */
+/** `version`: the version of Cairn. */
 export function cyclonedxOf(sbom: Sbom, version: string): AsyncIterable<Uint8Array> {
   return identified(new CycloneDxWriter().texts(sbom, version), 'serialNumber')
 }
 
 class CycloneDxWriter {
   #count = 0
-  /** The numbers of the packages that a component contains or needs, by its own. */
+  /** Maps the number of each component to the numbers of the packages that it contains or needs. */
   readonly #dependencies = new Map<number, number[]>()
 
   async *texts({ subject, components, remarks }: Sbom, version: string): AsyncIterable<string> {

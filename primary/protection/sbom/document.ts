@@ -1,4 +1,4 @@
-/** What the writers of both standards share. They write as they read, so a document ends with what depends on all of its components. */
+/** Code that the CycloneDX and SPDX writers share. Both stream their output, so fields that depend on all components come last. */
 import { createHash } from 'node:crypto'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { PromisedHashes } from '../../../protocol/records/files.js'
@@ -32,7 +32,7 @@ export async function* listField(name: string, items: AsyncIterable<object> | It
   yield ']'
 }
 
-/** To the second, as SPDX demands. An upstream may not have told the time. */
+/** Formats a time in whole seconds, as SPDX demands. The time may be unknown if the upstream did not report it. */
 export function timestampOf(at: string): string {
   return new Date(Date.parse(at) || 0).toISOString().replace(/\.\d+Z$/, 'Z')
 }

@@ -1,4 +1,7 @@
-/** What an image contains: its operating system and the packages in its layers, or the images of an index. Nothing is fetched for it. */
+/**
+ * Lists the contents of an image: its operating system and the packages in its layers, or the images of an index. Nothing is fetched from
+ * upstreams.
+ */
 
 import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -36,7 +39,7 @@ const LARGE = 1_500_000
 export class ImageContents {
   readonly #parts: ImageContentsParts
   readonly #held: Repository
-  /** The images of an index share it. */
+  /** All images of an index share one budget. */
   readonly #budget = imageBudget()
   #images = 0
   #characters = 0
@@ -101,7 +104,7 @@ export class ImageContents {
     ]
   }
 
-  /** The layer that makes the SBOM large is loaded twice, so that a request holds little memory while it waits. */
+  /** The layer that makes the SBOM large is dropped and loaded again, so that a request uses little memory while it waits for its turn. */
   async #layerInTurn(path: string): Promise<LayerContents> {
     if (this.#characters > LARGE) return this.#layer(path)
     const small = await this.#layer(path).then((layer) => {

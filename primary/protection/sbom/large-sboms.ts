@@ -5,7 +5,7 @@ import { type ReservedTurn, SerialQueue } from '../../../protocol/runtime/turn.j
 const TURN_MS = 60_000
 const largeSboms = new SerialQueue()
 
-/** The place of one request in that line. It takes none unless `wait` is called. */
+/** One request's place in the queue of large SBOMs. The request joins the queue only when `wait` is called. */
 export class LargeSbomTurn {
   #turn: ReservedTurn | undefined
   #timer: NodeJS.Timeout | undefined
@@ -24,7 +24,7 @@ export class LargeSbomTurn {
     })
   }
 
-  /** Ends the turn with the body. */
+  /** Ends the turn when the body has been sent. */
   async *whileSending(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     try {
       yield* body

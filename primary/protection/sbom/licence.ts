@@ -14,7 +14,7 @@ function byLowercase(ids: readonly string[]): ReadonlyMap<string, string> {
   return new Map(ids.map((id) => [id.toLowerCase(), id]))
 }
 
-/** The expression in its canonical spelling; undefined: the text is none. */
+/** Returns the expression in its canonical spelling; undefined: the text is not an SPDX expression. */
 export function spdxExpression(text: string): string | undefined {
   if (text.length > LONGEST) return undefined
   const written: string[] = []
@@ -49,7 +49,7 @@ function currentId(id: string): string {
   return gnu === undefined ? id : `${gnu}-${later ? 'or-later' : 'only'}`
 }
 
-/** One expression that demands all of them. */
+/** Joins the expressions with AND. */
 export function allOf(expressions: readonly string[]): string {
   const isAlone = expressions.length === 1
   return expressions.map((one) => (isAlone || !one.includes(' OR ') ? one : `(${one})`)).join(' AND ')

@@ -47,7 +47,7 @@ export interface SbomCall {
 
 export interface VersionQuery {
   package: string
-  /** Or a tag. Default: the newest version. */
+  /** A version or a tag. Default: the newest version. */
   version?: string | undefined
   /** Chooses one image of an index. */
   platform?: string | undefined
@@ -168,7 +168,7 @@ export function sbomSourceOf(
   return { view, format, layers: whoUses.layers, ecosystems: ecosystemsOf(formats), turn, signal }
 }
 
-/** For an SBOM whose components are all read, so that its gaps are known. */
+/** Replies with an SBOM whose components have all been read, so that its gaps are known in advance. */
 export async function wholeSbomReply(
   { version }: SbomParts,
   sbomIn: (turn: LargeSbomTurn) => Promise<Sbom>,

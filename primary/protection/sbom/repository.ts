@@ -1,6 +1,6 @@
 /**
- * The SBOM of a repository: each version of which it holds a file that the reader may see and use. It follows the files a page at a time,
- * because only they tell what a remote repository holds. No upstream is asked. Declared dependencies are left out, since the repository
+ * The SBOM of a repository. It lists each version that has a stored file which the reader may see and use. It pages through the files,
+ * because only they show what a remote repository stores. No upstream is asked. Declared dependencies are left out, since the repository
  * need not have them.
  */
 import { readVisible } from '../../../protocol/api/artifacts.js'
@@ -24,7 +24,7 @@ interface StoredVersion {
   component: SbomComponent
 }
 
-/** `source.view` is limited to what is held. `withContents`: images have their packages as parts. */
+/** `source.view` is limited to stored versions. `withContents`: the packages in images are listed as their parts. */
 export function repositorySbom(source: SbomSource, withContents: boolean): Sbom {
   const { key, description, createdAt } = source.view.repository.record
   const remarks = { at: createdAt, gaps: [] }

@@ -5,24 +5,26 @@
 import type { VersionDependency } from '../../../protocol/format/facts.js'
 import type { PromisedHashes } from '../../../protocol/records/files.js'
 
-/** Texts are those of publishers, and may contain anything. */
+/** The strings come from publishers, and may contain anything. */
 export interface SbomComponent {
   kind: 'library' | 'container' | 'operating-system' | 'file' | 'collection'
   name: string
   version?: string | undefined
   purl?: string | undefined
   description?: string | undefined
-  /** All of them apply. */
+  /** All of these licences apply at once. */
   licences?: readonly string[] | undefined
   /** `Name <address>`, or either alone. */
   supplier?: string | undefined
   homepage?: string | undefined
-  /** The file that `hashes` are of. */
+  /** The file to which `hashes` belong. */
   path?: string | undefined
   hashes?: PromisedHashes | undefined
   /** The files of an image that name it. */
   places?: string[]
-  /** The subject only asks for it, so it has no version. Absent: it is contained. */
+  /**
+   * Set for a dependency that the subject only declares, and which therefore has no version. Absent: the subject contains the component.
+   */
   requirement?: Omit<VersionDependency, 'name'>
   parts?: readonly SbomComponent[]
 }
@@ -31,7 +33,7 @@ export interface Sbom {
   subject: SbomComponent
   /** Can be read once. */
   components: AsyncIterable<SbomComponent> | Iterable<SbomComponent>
-  /** Final when all components are read. */
+  /** The remarks are complete only after all components have been read. */
   remarks: SbomRemarks
 }
 

@@ -14,7 +14,7 @@ const PURPOSES = {
   file: 'FILE',
   collection: 'OTHER',
 }
-/** What a dependency is to the subject. */
+/** The SPDX relationship between the subject and each kind of dependency. */
 const ROLES = {
   runtime: 'DEPENDENCY_OF',
   peer: 'PROVIDED_DEPENDENCY_OF',
@@ -23,13 +23,13 @@ const ROLES = {
   build: 'BUILD_DEPENDENCY_OF',
 }
 
-/** `version`: that of Cairn. */
+/** `version`: the version of Cairn. */
 export function spdxOf(sbom: Sbom, version: string): AsyncIterable<Uint8Array> {
   return identified(new SpdxWriter().texts(sbom, version), 'documentNamespace')
 }
 
 class SpdxWriter {
-  /** The number of the element that contains or needs each one. */
+  /** For each element, the number of the element that contains or needs it. */
   readonly #parents: number[] = []
   /** The keys are the numbers of the elements that are needed. */
   readonly #roles = new Map<number, string>()

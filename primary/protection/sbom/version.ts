@@ -1,4 +1,4 @@
-/** The SBOM of one version: what its entry and its files say, its declared dependencies, and the contents of an image. */
+/** The SBOM of one version: the facts from its index entry and its files, its declared dependencies, and the contents of an image. */
 import { readVisible } from '../../../protocol/api/artifacts.js'
 import { filesOf } from '../../../protocol/api/packages.js'
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
@@ -89,7 +89,9 @@ export function componentOf(
   return { kind: 'library', ...identityOf(format, named), ...about, path, hashes, parts: parts.length > 1 ? parts : [] }
 }
 
-/** Even a requirement that looks like a version may let in others. RPM also requires files and capabilities, which are no packages. */
+/**
+ * Even a requirement that looks like a single version may match others. RPM also requires files and capabilities, which are not packages.
+ */
 function dependencyOf(format: Format, { name, range, kind }: VersionDependency): SbomComponent {
   const isCapability = /^\/|[\s()]/.test(name)
   const identity = identityOf(format, { package: name, version: '', ...(isCapability && { isUnidentified: true }) })

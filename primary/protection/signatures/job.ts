@@ -1,4 +1,7 @@
-/** Verifies all stored versions of a repository again. It ends holds, and withholds nothing that may be used already. */
+/**
+ * The job that verifies all stored versions of a repository again. It can end a quarantine, but never withholds a version that is already
+ * usable.
+ */
 import type pg from 'pg'
 import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -53,7 +56,7 @@ async function verifyAll(repository: RepositoryRecord, parts: VerifyJobParts, jo
   let done = 0
   for await (const { package: name, version, files } of versionsOf(context, parts.pool)) {
     job.signal.throwIfAborted()
-    // The change of the policy has asked for another job.
+    // The policy has changed, and that change has queued another job.
     if (JSON.stringify(metadata.repository(repository.key)?.signatures) !== JSON.stringify(repository.signatures))
       return counts
     if (review?.name !== name) review = new PackageReview(verdicts, context, name)
@@ -71,7 +74,9 @@ async function verifyAll(repository: RepositoryRecord, parts: VerifyJobParts, jo
   return counts
 }
 
-/** Without a policy, only the held versions matter. The held files of an upstream have no records, so they are listed apart. */
+/**
+ * Without a policy, only the quarantined versions matter. Quarantined files of an upstream have no records, so they are listed separately.
+ */
 async function* versionsOf(context: AdmissionContext, pool: VerifyJobParts['pool']): AsyncGenerator<Manifest> {
   const { scope, signatures, type } = context.repository
   if (signatures) yield* storedManifests(context)

@@ -9,7 +9,7 @@ import { decodeCbor } from './cbor.js'
 import { unverified } from './verdict.js'
 
 export interface NotationEnvelope {
-  /** The bytes that the signature is over. They contain the payload and all fields below, except the certificates. */
+  /** The signed bytes. They contain the payload and all fields below, except the certificates. */
   signed: Buffer
   signature: Buffer
   payload: Buffer
@@ -20,7 +20,7 @@ export interface NotationEnvelope {
   /** The headers that a verifier must understand. */
   critical: (string | number)[]
   expiresMs: number | undefined
-  /** DER, the signer's first. */
+  /** The certificates in DER, beginning with the signer's. */
   certificates: Buffer[]
 }
 

@@ -13,7 +13,7 @@ import { unverified, type VerifiedSignature } from './verdict.js'
 
 const PAYLOAD_TYPE = 'application/vnd.cncf.notary.payload.v1+json'
 const CODE_SIGNING = '1.3.6.1.5.5.7.3.3'
-/** The key decides about the algorithm: by its bits for RSA, and else by its curve. */
+/** The key determines the algorithm: an RSA key by its size, any other key by its curve. */
 const ALGORITHMS: Record<string, string> = {
   2048: 'PS256',
   3072: 'PS384',
@@ -25,7 +25,7 @@ const ALGORITHMS: Record<string, string> = {
 
 interface ChainLink {
   certificate: X509Certificate
-  /** The most authorities that may stand between it and the signer. */
+  /** The maximum number of intermediate authorities between this certificate and the signer. */
   mostBelow: number
   maySign: boolean
 }
@@ -72,7 +72,7 @@ function linkOf(der: Buffer): ChainLink {
     if (certificate.subject && certificate.issuer && certificate.publicKey)
       return { certificate, mostBelow, maySign: extKeyUsage?.digitalSignature === true }
   } catch {
-    // It gets the same sentence as a certificate without names.
+    // Such a certificate is refused below, with the same message as one without names.
   }
   throw unverified('A certificate of the signature cannot be read')
 }

@@ -1,4 +1,4 @@
-/** Puts signature policies together. While no repository has one, nothing is read and no verifier is loaded. */
+/** Assembles the signature policies. While no repository has one, nothing is read and no verifier is loaded. */
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Admission } from '../../packages/admission/admission.js'

@@ -1,4 +1,7 @@
-/** Verifies stored versions of one package by the repository's policy, stores the verdicts, and ends or explains their holds. */
+/**
+ * Verifies the stored versions of one package by the repository's policy, and stores the verdicts. It ends the quarantine of a version that
+ * passes, and updates the reason for one that does not.
+ */
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { AdmissionContext } from '../../packages/admission/context.js'
 import { isUnderReview } from '../../packages/admission/decisions.js'
@@ -8,10 +11,10 @@ import type { SourceRequest } from './source.js'
 import type { SignatureVerdict, VerdictState } from './verdict.js'
 import { type SignatureVerdicts, type StoredPackage, storedPackage, summaryOf } from './verdicts.js'
 
-/** Shown before the reasons of holds and refusals. */
+/** The prefix of the reasons for quarantines and refusals. */
 export const VALIDATOR = 'signatures'
 
-/** `again`: an upstream is asked for everything anew, but only if the signatures that are kept do not suffice. */
+/** `again`: everything is fetched from the upstream again, but only if the stored signatures do not suffice. */
 type UpstreamAsking = Exclude<SourceRequest['asks'], 'always'> | 'again'
 
 export class PackageReview {
@@ -30,7 +33,7 @@ export class PackageReview {
     this.#package = storedPackage(context, name)
   }
 
-  /** Begins with the versions that this one signs or consists of, so that the parts of a version are released before it. */
+  /** Verifies first the versions that this one signs or consists of, so that the parts of a version are approved before the version. */
   async withVouched({ version, tags, paths }: Omit<CommittedVersion, 'package'>, asks: UpstreamAsking): Promise<void> {
     if (this.#seen.has(version)) return
     this.#seen.add(version)

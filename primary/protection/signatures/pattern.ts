@@ -19,7 +19,7 @@ export function hasOpenName(pattern: string): boolean {
   return /[^/]\*|\*[^/@.]/.test(address)
 }
 
-/** The address of a source repository without the ornaments that attestations and people give it. */
+/** Normalises the address of a source repository, which attestations and people write with various prefixes and suffixes. */
 export function plainSource(address: string): string {
   return address
     .replace(/^git\+/, '')

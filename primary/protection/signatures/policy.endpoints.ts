@@ -1,4 +1,4 @@
-/** The signature policy of a repository. A change has the stored versions verified again. */
+/** REST endpoints for the signature policy of a repository. After a change, the stored versions are verified again. */
 import type { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API } from '../../../protocol/api/reads.js'

@@ -19,7 +19,7 @@ import { NO_TRUST_ROOT, unverified, type VerifiedSignature } from './verdict.js'
 
 const NO_SERVICES = { certificateAuthorities: [], timestampAuthorities: [], tlogs: [], ctlogs: [] }
 
-/** Sentences for the library's codes, by their beginnings. */
+/** Messages for the library's error codes, keyed by the prefix of the code. */
 const FAULTS = Object.entries({
   CERTIFICATE: 'The certificate is not from an authority of the trust root, or was not valid when it signed',
   TLOG: 'The entry of the transparency log is missing, was changed, or is not from a log of the trust root',
@@ -63,7 +63,7 @@ export function verifySigstore(
     ),
     loggedAt: timeOf(entity),
   }
-  // Where the certificate names no source, the statement does. Only a builder that the policy names is believed that.
+  // If the certificate names no source, the statement's claim is used, but only from a builder that the policy names.
   const isBelieved = ({ builder }: KeylessSigner) => certified.repository !== undefined || builder !== undefined
   if (keyless.some((one) => fitsPattern(one.issuer, found.issuer) && isBelieved(one) && fitsBuild(one, found)))
     return found

@@ -64,7 +64,7 @@ export function signatureSource({ blobs, tables, origin }: SourceParts, request:
   }
 }
 
-/** The caller parses the document in one piece, so it gets it only when the main thread has time left. */
+/** The caller parses the document synchronously, so it is handed over only when the main thread has time to spare. */
 async function inTurn<T>(document: T): Promise<T> {
   if (pace.isDue) await pace.rest()
   return document

@@ -14,7 +14,7 @@ const IN_TOTO = 'application/vnd.in-toto+json'
 const PROVENANCE = /^https:\/\/(?:slsa\.dev\/provenance\/v|[^/]+\/attestations\/publish\/v1$)/
 const SIGNATURE = 'https://sigstore.dev/cosign/sign/v1'
 
-/** undefined: the statement vouches for nothing, as an SBOM or the report of a scanner. Throws `invalid`. */
+/** undefined: the statement does not vouch for its subject, as with an SBOM or a scanner's report. Throws `invalid`. */
 export function readStatement(payloadType: string, payload: Buffer): SignedStatement | undefined {
   if (payloadType !== IN_TOTO) throw unverified('The attestation is no in-toto statement')
   const statement = parseJson(payload, 'The statement', SIGNATURE_VALUES)

@@ -1,4 +1,4 @@
-/** Compares what a verified signature is about with the file and the name that it is wanted for. */
+/** Checks that the subject of a verified signature is the file and the name that are being verified. */
 import { quoted } from '../../../formats/text/quoted.js'
 import type { SignedSubject } from '../../../protocol/format/signatures.js'
 import { unverified } from './verdict.js'

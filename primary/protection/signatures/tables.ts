@@ -4,7 +4,7 @@ import type { VersionKey } from '../../../protocol/records/packages.js'
 import type { SignatureVerdict, VerdictState } from './verdict.js'
 
 export interface StoredVerdict extends SignatureVerdict, VersionKey {
-  /** The version as people know it. */
+  /** The version's display name. */
   shown: string
   /** Changes with the policy, the trust root and the version's files. */
   basis: string

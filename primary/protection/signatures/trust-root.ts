@@ -6,7 +6,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 
 export interface TrustRoot {
   material: TrustMaterial
-  /** The addresses of its services. They are names only: none is ever asked. */
+  /** The addresses of the instance's services. They serve only as names, and are never contacted. */
   services: { authorities: string[]; logs: string[]; certificateLogs: string[]; timestampAuthorities: string[] }
 }
 

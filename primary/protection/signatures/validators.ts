@@ -1,6 +1,7 @@
 /**
- * Signature policies as validators of the admission. A version without a good signature is refused if its signature had to come with it,
- * and held if one may still come. After each commit, the verdicts that it may have changed are stored, and their holds end.
+ * Signature policies as validators of the admission. A version without a valid signature is refused if the signature had to come with it,
+ * and quarantined if one may still arrive. After each commit, the verdicts that may have changed are stored, and versions that now pass
+ * leave the quarantine.
  */
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -41,7 +42,7 @@ export function signatureValidators(
       const { comesLater = false } = (await contextOf(candidate.repository).format.signatures?.()) ?? {}
       return decision(candidate, await check(candidate, candidate.tags), comesLater)
     },
-    // A version that got in without a signature because it only accompanies another one must not become one that people pull.
+    // A version that was admitted unsigned because it only accompanies another one must not get a tag by which people would pull it.
     refusesTags: async (candidate) => {
       if (candidate.isFromUpstream || !(await contextOf(candidate.repository).format.signatures?.())?.vouchesFor)
         return undefined
@@ -61,7 +62,7 @@ export function signatureValidators(
   return [enforcing, reporting]
 }
 
-/** Files that got in before the policy decide nothing. */
+/** Files that were admitted before the policy existed do not influence the decision. */
 function decision(candidate: AdmissionCandidate, { files }: SignatureVerdict, comesLater: boolean): ValidatorVerdict {
   const { undecided } = candidate.records
   const own = files.filter(({ sha256 }) => hasDigest(undecided, sha256))
@@ -69,7 +70,7 @@ function decision(candidate: AdmissionCandidate, { files }: SignatureVerdict, co
   if (state === 'verified' || state === 'unchecked') return PASS
   // An upstream may get the signature later, and the policy may change.
   if (candidate.isFromUpstream) return { verdict: 'hold', reason }
-  // A bad signature that was stored would keep a good one from its path.
+  // A stored invalid signature would occupy the path that a valid one needs.
   const bringsBad = own.some(({ failedIn = [] }) =>
     candidate.files.some(({ isNew, sha256 }) => isNew && failedIn.includes(sha256)),
   )

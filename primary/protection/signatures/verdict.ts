@@ -1,4 +1,4 @@
-/** What verification finds out about a version. */
+/** The result of verifying the signatures of a version. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Signature } from '../../../protocol/format/signatures.js'
 

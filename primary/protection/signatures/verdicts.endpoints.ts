@@ -1,4 +1,4 @@
-/** What signature policies say about versions: about one, about all of a repository, and what another policy would say. */
+/** REST endpoints for signature verdicts: those of one version, those of a whole repository, and a preview for another policy. */
 import type pg from 'pg'
 import { z } from 'zod'
 import { refuseStale } from '../../../protocol/access/refusal.js'
@@ -80,7 +80,7 @@ function versionEndpoint(parts: VerdictEndpointParts): ApiEndpoint {
   })
 }
 
-/** A held version is found, too: its verdict says why it is held. */
+/** Also finds a quarantined version, since its verdict explains the quarantine. */
 async function requireVersion(view: CatalogueView, name: string, asked: string): Promise<ShownVersion> {
   const { versions = [], refused = [] } = (await view.knownPackage(name)) ?? {}
   const isMeant = ({ record, label, tags }: ShownVersion) => [record.version, label, ...tags].includes(asked)

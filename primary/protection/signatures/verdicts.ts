@@ -1,4 +1,4 @@
-/** What a signature policy says about a version. Every part of the primary that wants to know asks here. */
+/** Computes and stores the verdict of a signature policy about a version. All other parts of the primary get their verdicts here. */
 import type { SignatureSupport } from '../../../protocol/format/signatures.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
@@ -168,7 +168,7 @@ export function storedPackage(context: AdmissionContext, name: string): StoredPa
   }
 }
 
-/** The worst verdict about a file is that about its version. */
+/** A version's verdict is the worst verdict of its files. */
 export function summaryOf(files: FileVerdict[]): SignatureVerdict {
   const worst =
     files.find(({ state }) => state === 'failed') ?? files.find(({ state }) => state === 'missing') ?? files[0]

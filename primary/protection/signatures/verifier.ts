@@ -17,7 +17,7 @@ import { verifySigstore } from './sigstore.js'
 import { parseTrustRoot, type TrustRoot } from './trust-root.js'
 import { type FileVerdict, unverified, type VerifiedSignature } from './verdict.js'
 
-/** For one file: documents that are read, and signatures in each. */
+/** Limits for one file: the number of documents that are read, and of signatures in each. */
 const MOST_DOCUMENTS = 100
 const MOST_SIGNATURES = 20
 const MOST_REASONS = 3
@@ -39,7 +39,7 @@ export class PolicyVerifier {
     this.#nowMs = nowMs
   }
 
-  /** `name`: of the package. `label`: what people call the file. Throws if bytes or an upstream are unavailable. */
+  /** `name`: the package's name. `label`: the file's name in messages. Throws if bytes or an upstream are unavailable. */
   async verify({ file, documents }: SignedFile, name: string, label: string): Promise<FileVerdict> {
     const about = { path: file.path, sha256: file.digest }
     const reasons = new Set<string>()
@@ -51,7 +51,7 @@ export class PolicyVerifier {
         const key = document.file && `${name}\0${file.path}\0${file.digest}\0${document.file.digest}`
         const found = (key && this.#recent.get(key)) || (await this.#firstGood(document, name))
         if (!Array.isArray(found)) {
-          // Only notation's signatures stop being good as time passes.
+          // Results are cached, except those of notation, whose signatures expire with their certificates.
           if (key && found.scheme !== 'notation') this.#recent.set(key, found)
           return {
             ...about,
@@ -107,7 +107,7 @@ export class PolicyVerifier {
   }
 }
 
-/** Throws any error that says nothing about the signature. */
+/** Returns why the signature is invalid. Any other kind of error is thrown again. */
 function reasonIn(error: unknown): string {
   if (error instanceof RegistryError && (error.kind === 'invalid' || error.kind === 'too_large')) return error.message
   throw error

@@ -9,7 +9,7 @@ import { parseRange } from '../../../protocol/rules/range.js'
 /** A package, and which of its versions the question is about. */
 export interface AffectedPackage {
   format: Format
-  /** In its canonical spelling. */
+  /** The package's name in its canonical spelling. */
   name: string
   /** `packageKey`. */
   key: string
@@ -37,9 +37,9 @@ const ADVISORY_ID = /^(?:CVE|GHSA|MAL|PYSEC|RUSTSEC|GO|OSV|DSA|DLA|USN|RHSA)-\w{
 const BARE_DIGEST = /^@?(?:sha(?:256|384|512):[0-9a-f]{6,}|[0-9a-f]{64})$/i
 
 /**
- * `text`: the id of an advisory, `name`, `name@versions`, `name==version`, `name versions`, `image:tag` or `image:tag@digest`.
- * Throws `invalid`, and `missing` for an
- * advisory that is not known, since an empty answer would be an all-clear; `unavailable` if it may be in a list that cannot be read.
+ * `text`: the id of an advisory, `name`, `name@versions`, `name==version`, `name versions`, `image:tag` or `image:tag@digest`. Throws
+ * `invalid`. Throws `missing` for an unknown advisory, since an empty answer would look like an all-clear, and `unavailable` if the
+ * advisory may be in a list that cannot be read.
  */
 export function parseQuestion(
   text: string,

@@ -1,6 +1,6 @@
 /**
- * Blocks what somebody asked about in every repository of its format, with ordinary rules. They stand on each repository's page, and nodes
- * of every release enforce them.
+ * Blocks the subject of a who-uses question in every repository of its format. The blocks are ordinary rules, so they appear on each
+ * repository's page, and nodes of every version of Cairn enforce them.
  */
 
 import type { z } from 'zod'

@@ -1,6 +1,6 @@
 /**
- * Follows the log with what each version that is stored here consists of: itself, and the dependencies that it declares. Images are queued
- * for images.ts. A repository is read whole once; the tables can be made anew at any time.
+ * Follows the log, and records for each stored version the package that it is and the dependencies that it declares. Images are queued for
+ * images.ts. Each repository is scanned completely once; the tables can be rebuilt at any time.
  */
 
 import type pg from 'pg'
@@ -74,7 +74,7 @@ export class DependencyIndex {
     })
   }
 
-  /** Takes in all changes up to now. Sends no query if there are none. */
+  /** Processes all changes up to now. Sends no query if there are none. */
   catchUp(): Promise<void> {
     return this.follower.catchUp()
   }

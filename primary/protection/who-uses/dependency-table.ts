@@ -18,9 +18,9 @@ export type DependencyRelation = 'is' | 'needs' | 'contains'
 
 /** The version that a row is about. */
 export interface DependentVersion {
-  /** The version as people know it. */
+  /** The version's display name. */
   shown: VersionKey
-  /** One of its files, for the gate. */
+  /** The path of one of its files, which the gate needs for access checks. */
   path: string
 }
 
@@ -46,7 +46,7 @@ export interface DependencyRow extends SubjectKey {
 
 type Queries = Pick<pg.Pool, 'query'>
 
-/** Longer texts are no names, and do not fit into an index. */
+/** A longer string cannot be a real name, and would not fit into an index. */
 const LONGEST = 400
 
 /** The rows for one version of a package: under its own name, and under those by which advisories know it. */

@@ -18,7 +18,7 @@ export interface VersionDownloadStats {
 }
 
 export interface VersionDownloader {
-  /** '' without a log-in. */
+  /** The user's name; '' for anonymous downloads. */
   user: string
   address: string
   /** Index of the version among those that were asked about. */
@@ -36,7 +36,7 @@ const FILES = `unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordin
     where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p and value::json ->> 'version' = v offset 0
   ) as file`
 const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path`
-/** One question to the nodes names so many blobs. */
+/** The maximum number of blobs in one query to the nodes. */
 const MOST_DIGESTS = 100
 const NODES_MS = 2_000
 

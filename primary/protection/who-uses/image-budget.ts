@@ -1,4 +1,4 @@
-/** What the reading of one image may cost, with all its layers and all images of its index. sbom.md names these limits. */
+/** Limits the cost of reading one image, with all its layers and all images of its index. sbom.md lists these limits. */
 import type { InstalledPackage } from '../../../protocol/format/installed.js'
 import { Budget } from '../../../protocol/reading/budget.js'
 
@@ -9,10 +9,10 @@ const IMAGE = {
   /** Files of layers, entries of jars, and records of databases, whether they name a package or not. */
   entries: 10_000_000,
   bytes: 256 * GIB,
-  /** What readers unpack from single files, such as jars in jars. */
+  /** Bytes that readers unpack from single files, such as jars within jars. */
   'nested bytes': 8 * GIB,
   packages: 50_000,
-  /** What stays in memory. */
+  /** The text that stays in memory. */
   'characters of names and paths': 16_000_000,
 }
 /** The contents of a layer are stored and parsed in one piece. */

@@ -42,7 +42,7 @@ export async function inventoryOf(
   }
   const addAll = async () => {
     budget.spend('layers', digests.length)
-    // A layer replaces all that it has, so only its topmost mention counts.
+    // A layer that occurs twice overwrites all of its own files, so only its topmost occurrence counts.
     for (const digest of new Set(digests.toReversed())) {
       refuseSpent(budget)
       const layer = await contentsOf(digest)
@@ -56,7 +56,7 @@ export async function inventoryOf(
 class LayerStack {
   readonly #budget: ImageBudget
   readonly #found: Omit<ImageInventory, 'packages'> = { gaps: [] }
-  /** What the layers so far delete or replace. */
+  /** The paths that the layers above have deleted or replaced. */
   readonly #gone = new Set<string>()
   /** The files that can be seen, from the top. */
   readonly #visible: LayerFile[] = []
@@ -120,7 +120,7 @@ class LayerStack {
   #isGone(path: string): boolean {
     const gone = this.#gone
     for (let end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
-      // Looking a path up takes as long as the path is.
+      // The cost of looking up a path grows with its length.
       this.#budget.spend('entries', Math.ceil(end / 64))
       if (gone.has(path.slice(0, end)) || gone.has(path.slice(0, end + 1))) return true
     }

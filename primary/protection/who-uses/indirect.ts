@@ -1,6 +1,6 @@
 /**
- * Follows the dependents of a version upwards: what needs a dependent, what needs that, and so on. Each version is listed once, with a
- * shortest path. A path leads only through versions that are stored here and that the person who asks may see.
+ * Finds the transitive dependents of a version. Each version is listed once, with a shortest path. A path leads only through versions that
+ * are stored here and that the caller may see.
  */
 import type pg from 'pg'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
@@ -11,7 +11,7 @@ import type { FoundUse } from './uses.js'
 import { readVisibleRows, type UseVisibility } from './visibility.js'
 
 export interface IndirectUse extends FoundUse {
-  /** The dependent that this version needs, then the one that that needs, down to a direct one. */
+  /** The chain of dependencies from this version down to a direct dependent. */
   through: FoundUse[]
 }
 
@@ -55,7 +55,7 @@ export async function findIndirect(
   return { found: withoutRepeats(found), hasMore }
 }
 
-/** Nobody installs what a dependency needs only for its own development. */
+/** A development dependency is not installed together with its dependent. */
 function isPassedOn({ details }: FoundUse): boolean {
   return details.place !== 'development'
 }
@@ -64,7 +64,7 @@ function placeOf({ scope, package: name, version }: Pick<FoundUse, 'scope' | 'pa
   return `${scope}\0${name}\0${version}`
 }
 
-/** Keeps the path to each version that says most: one that is passed on, then one that is certain, then the first. */
+/** Keeps the most telling path to each version: first one that is installed transitively, then one that is certain, then the first one. */
 function withoutRepeats(uses: readonly IndirectUse[]): IndirectUse[] {
   const weight = (use: IndirectUse) => 2 * Number(isPassedOn(use)) + Number(use.isCertain)
   const best = new Map<string, IndirectUse>()
@@ -88,7 +88,7 @@ function byKey(uses: readonly IndirectUse[]): Map<string, IndirectUse[]> {
   return all
 }
 
-/** Finds a version that a requirement lets in, or else one that it may let in. */
+/** Finds a version that certainly matches the requirement, or else one that may match it. */
 function neededAmong(below: ReadonlyMap<string, readonly IndirectUse[]>) {
   const answers = new Map<string, { use: IndirectUse; isCertain: boolean } | undefined>()
   const find = (key: string, requirement: string) => {

@@ -20,7 +20,7 @@ export interface LayerFile {
   packages: InstalledPackage[]
   /** The licences from notice files (`InstalledFile.isNotice`). */
   notices?: InstalledPackage[]
-  /** The part that could not be read (`ReportGap`). */
+  /** Describes the part that could not be read (`ReportGap`). */
   gap?: string
   /** A limit is the reason for the gap. */
   isOverLimit?: true
@@ -28,7 +28,7 @@ export interface LayerFile {
 
 export type ReadItems = (report: ReportGap, beforeUnpacking: BeforeUnpacking) => InstalledItems
 
-/** Longer texts are no names. */
+/** A longer string cannot be a real name. */
 const LONGEST = 400
 const LARGE_BYTES = 16 * 1024 * 1024
 const largeFiles = new SerialQueue()

@@ -1,4 +1,4 @@
-/** Keeps what was found in layers, so that each is read once, whichever image has it and whoever asks first. */
+/** Caches the contents of layers, so that each layer is read once, however many images and requests need it. */
 import type pg from 'pg'
 import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'

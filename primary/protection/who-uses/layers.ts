@@ -1,6 +1,6 @@
 /**
- * Finds the packages that are installed in one layer of an image, within a budget, and lets requests be served in between. Whatever could
- * not be read is a gap, which is said and never passed over. image-inventory.ts puts layers together.
+ * Finds the packages that are installed in one layer of an image, within a budget, and lets requests be served in between. Anything that
+ * could not be read is reported as a gap, never skipped silently. image-inventory.ts combines the layers.
  */
 import { isZero } from '../../../formats/archive/tar-header.js'
 import type { EntryVisitor } from '../../../formats/contents/visitor.js'
@@ -16,18 +16,18 @@ import { costsOfLayer, type LayerCosts, layerBudget, TEXT, textCostOf } from './
 import { type LayerFile, LayerFileReader, type ReadItems } from './layer-files.js'
 import { type ImageSystem, OS_RELEASE, osvRelease, systemIn } from './system.js'
 
-/** Stored as JSON. Older releases read `deleted`, `files` and `release`. */
+/** Stored as JSON. Older versions of Cairn read `deleted`, `files` and `release`. */
 export interface LayerContents {
   /** Paths of lower layers that this one deletes or replaces. One that ends with a slash stands for what is in that folder. */
   deleted: string[]
   files: LayerFile[]
   /** The distribution, if the layer has its file `os-release`. */
   system?: ImageSystem
-  /** The same as OSV names it. */
+  /** The distribution's name in OSV. */
   release?: string | undefined
   /** Why the layer was not read to its end. */
   problem?: string
-  /** What reading it has cost. */
+  /** The cost of reading the layer. */
   costs?: LayerCosts
 }
 
@@ -36,10 +36,10 @@ const REVISION = 3
 /** The first bytes of ELF and Mach-O in hexadecimal, and those of PE. */
 const PROGRAM = /^(?:7f454c46|c[ef]faedfe|4d5a)/
 const MAGIC_BYTES = 4
-/** Where a script or a link may take the place of a program. */
+/** Matches the paths at which a script or a link may replace a program. */
 const COMMAND = /(?:^|\/)s?bin\/[^/]+$/
 
-/** Names what reads layers here. Results of other readers are outdated. */
+/** Identifies the current set of layer readers. Results that another set has produced are outdated. */
 export function readersOf(formats: readonly Format[]): string {
   return [REVISION, ...formats.filter(({ installed }) => installed).map(({ name }) => name)].join(' ')
 }
@@ -69,7 +69,7 @@ async function isEmptyArchive(bytes: Bytes, signal: AbortSignal): Promise<boolea
   return true
 }
 
-/** The file that is passing. */
+/** The file that is currently being streamed. */
 interface PassingFile {
   left: number
   /** Its first bytes, until there are enough to tell whether it is a program. */
@@ -83,7 +83,7 @@ class LayerReader implements EntryVisitor {
   readonly #programs: { format: string; kind: InstalledProgram }[] = []
   readonly #budget = layerBudget()
   readonly #reader: LayerFileReader
-  /** Files that have passed, and are not read yet. */
+  /** Files that have been streamed, and wait to be parsed. */
   readonly #waiting: { path: string; format: string; isNotice: boolean; read: ReadItems }[] = []
   #catchingUp: Promise<void> = Promise.resolve()
   #passing: PassingFile | undefined
@@ -126,7 +126,7 @@ class LayerReader implements EntryVisitor {
   content({ path }: ArchiveEntry, content: Buffer): void {
     this.#collected = 0
     const system = OS_RELEASE.test(path) ? systemIn(content.toString()) : undefined
-    // The file in etc/ counts if there are two.
+    // If the layer has two such files, the one in etc/ wins.
     if (system && (path.startsWith('etc/') || !this.contents.system))
       Object.assign(this.contents, { system, release: osvRelease(system) })
     const found = this.#kindAt(path)
@@ -166,7 +166,7 @@ class LayerReader implements EntryVisitor {
       this.#waiting.push({ path, format, isNotice: false, read: (...tools) => scanner.end(...tools) })
   }
 
-  /** Reads the files that have passed. After a failure, it reads nothing more. */
+  /** Parses the waiting files. After a failure, it parses nothing more. */
   catchUp(): Promise<void> {
     this.#catchingUp = this.#catchingUp.then(async () => {
       for (const { path, format, isNotice, read } of this.#waiting.splice(0)) {

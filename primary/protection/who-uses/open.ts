@@ -1,4 +1,4 @@
-/** Starts what keeps the answer to "who uses this?" ready: the dependencies of versions and images, and the warnings about blocked versions. */
+/** Starts the background work for who-uses: indexing the dependencies of versions and images, and warning about blocked versions. */
 
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats } from '../../../formats/index.js'

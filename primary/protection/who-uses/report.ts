@@ -135,7 +135,7 @@ export async function reportUses(
   }
 }
 
-/** Local repositories come first, since they have what the company itself has made. */
+/** Local repositories come first, since they contain the organisation's own packages. */
 export function visibleTo(
   { metadata, gate }: Pick<UseReportParts, 'metadata' | 'gate'>,
   principal: Principal,

@@ -1,4 +1,7 @@
-/** What the person who asks may see, and a reader of dependencies that returns nothing else. Its work grows with the limit, not with the table. */
+/**
+ * Describes what the caller may see, and reads only the dependency rows that are visible to it. The work grows with the limit, not with the
+ * table.
+ */
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { type DependencyRow, type Occurrence, readDependencies } from './dependency-table.js'

@@ -108,7 +108,7 @@ function questionOf(
   return withTaggedImages(whoUses, question, visibleTo(whoUses, principal))
 }
 
-/** The same name stands for other packages in other ecosystems. */
+/** The same name can mean different packages in different ecosystems. */
 function inOneFormat(question: UseQuestion): UseQuestion {
   if (question.advisories.length > 0 || question.packages.length === 1) return question
   throw new RegistryError('invalid', 'Name the format of the package', { code: 'usage' })
