@@ -140,7 +140,7 @@ export const areas: readonly Area[] = [
   },
 ]
 
-/** Reached by the visitor's name, not from the navigation. */
+/** These pages are opened by clicking the visitor's name, not from the navigation. */
 export const account: Area = { title: 'Your account', pages: [...tokenPages, ...rightPages, ...notificationPages] }
 
 export const pages: readonly AdminPage[] = [...areas, account].flatMap((area) => area.pages)

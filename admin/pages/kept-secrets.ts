@@ -11,7 +11,7 @@ import type { FormSubmission, PageContext } from './page.js'
 const KEPT_MS = 10 * 60_000
 const MOST_SECRETS = 100
 const LONGEST = 4000
-/** The form says with this field that it was shown with the promise of a kept secret. */
+/** The form sends this field if it was shown with the promise that its secret is kept. */
 const RELIES = 'secret_kept'
 
 /** `form`: tells the forms with secrets apart, for instance by the provider that they are about. */

@@ -25,7 +25,7 @@ export interface AdminPage {
   live?(context: LiveContext): Promise<LivePart>
   /** Handlers by form name. */
   readonly handlers?: Readonly<Record<string, (change: FormSubmission) => Promise<FormResult>>>
-  /** Sentences above the buttons of forms, by form name. They follow while somebody types. */
+  /** Sentences above the buttons of forms, by form name. They are updated while somebody types. */
   readonly effects?: FormEffects
   /** Forms whose effect outlasts the session, such as creating a token. They require a log-in within the last ten minutes. */
   readonly needsFreshLogin?: readonly string[]
@@ -59,7 +59,7 @@ export interface PageView {
   content: Content
   /** Breadcrumbs, from the top. Default: the registered pages whose paths are above this one. */
   trail?: readonly { text: string; path: string }[]
-  /** What a list can get more of: a button beside the heading leads to the form, or to another page. */
+  /** The button beside the heading that adds an item to a list. It leads to the form, or to another page. */
   create?: { text: string } & ({ form: Html } | { path: string })
   /** Default: 200. */
   status?: number
@@ -91,9 +91,9 @@ export interface PageContext {
   publishes: (repository: string) => boolean
   /** Whether the visitor may remove something from the repository with this key. */
   removes: (repository: string) => boolean
-  /** The name of a format, with its sign. */
+  /** The name of a format, with its icon. */
   formatOf: (name: string) => Html
-  /** The sign of a format alone. */
+  /** The icon of a format alone. */
   signOf: (name: string) => Html
   /** All package formats. */
   formats: readonly FormatName[]
@@ -109,7 +109,9 @@ export interface FormatName {
   title: string
 }
 
-/** What live parts are made from. It is the same for all readers with the same rights, so that they can share the result. */
+/**
+ * The context from which live parts are rendered. It is the same for all readers with the same rights, so that they can share the result.
+ */
 export type LiveContext = Pick<
   PageContext,
   'params' | 'query' | 'path' | 'rest' | 'nowMs' | 'administers' | 'formatOf' | 'signOf'

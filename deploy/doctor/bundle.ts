@@ -66,13 +66,16 @@ async function stateOf(client: Client): Promise<Record<string, unknown>> {
   return Object.fromEntries(await Promise.all(answers))
 }
 
-/** Only `cairn up` keeps logs in files. The first line is left out where it may be cut, since half a secret would not be recognised. */
+/**
+ * Only `cairn up` keeps logs in files. The first line is dropped if it may be truncated, since the censor would not recognise half a
+ * secret.
+ */
 async function endOfLog(data: string): Promise<string[]> {
   const path = join(dirname(data), 'logs', `${basename(data)}.log`)
   const start = Math.max(0, (await stat(path)).size - LOG_BYTES)
   const lines = (await text(createReadStream(path, { start, end: start + LOG_BYTES })))
     .split('\n')
     .slice(start > 0 ? 1 : 0, -1)
-  // Other lines are for the person who started it, and may tell the first password.
+  // Lines that are not JSON are meant for the person who started Cairn, and may contain the first password.
   return lines.filter((line) => line.startsWith('{'))
 }

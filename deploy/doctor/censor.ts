@@ -22,7 +22,7 @@ export function censor(secrets: readonly string[]): (text: string) => string {
       })
 }
 
-/** A secret as it is, as a line of the log has it, and the password in it if it is a URL. */
+/** Returns the forms in which a secret can appear: as it is, escaped as in the log, and the password alone if the secret is a URL. */
 function formsOf(secret: string): string[] {
   const password = URL.canParse(secret) ? new URL(secret).password : ''
   const decoded = new URLSearchParams(`_=${password.replaceAll('+', '%2B')}`).get('_') ?? ''

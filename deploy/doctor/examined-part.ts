@@ -12,7 +12,10 @@ export type LocalPart = { resolved: ResolvedSettings } & (
   | { part: 'node'; settings: NodeSettings }
 )
 
-/** `typed`: settings on the command line. undefined: a URL is given, or nothing hints at a part here. Throws `invalid` for wrong settings. */
+/**
+ * `typed`: settings on the command line. undefined: a URL is given, or nothing suggests that a primary or node runs on this machine. Throws
+ * `invalid` for wrong settings.
+ */
 export async function localPart(
   named: PartName | undefined,
   typed: Record<string, string>,

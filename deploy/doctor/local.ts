@@ -1,4 +1,4 @@
-/** Examines the primary or node of this machine: by REST if it runs, and otherwise by trying what its start tries. */
+/** Examines the primary or node of this machine: by REST if it is running, and otherwise by repeating the checks of its startup. */
 
 import { createHash, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
@@ -50,7 +50,10 @@ export async function examineLocal(local: LocalPart, terminal: Terminal): Promis
   return { findings, code: EXIT.unavailable }
 }
 
-/** A primary keeps a token for those who can read its data. Its certificate need not be made for the loopback, so its key is pinned. */
+/**
+ * A primary stores a token that anybody with access to its data can use. Its certificate need not be valid for the loopback address, so its
+ * key is pinned.
+ */
 async function clientOf({ data, host, port, tls }: PartSettings, terminal: Terminal): Promise<Client> {
   const address = host === '0.0.0.0' || host === '::' ? '127.0.0.1' : host
   const url = `${tls ? 'https' : 'http'}://${isIPv6(address) ? `[${address}]` : address}:${port}`

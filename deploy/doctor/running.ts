@@ -1,4 +1,6 @@
-/** Examines a primary or node by REST, and adds what only its client can see. Without rights, its public addresses still tell something. */
+/**
+ * Examines a primary or node by REST, and adds what only a client can observe. Without credentials, it still checks the public endpoints.
+ */
 import { doctorShape } from '../../protocol/api/shapes/doctor.js'
 import {
   type DoctorChecks,
@@ -27,7 +29,7 @@ export interface Examination {
 
 const PATH = '/api/v1/doctor'
 
-/** `machine`: the checks that need no answer, if the part is on this machine. */
+/** `machine`: the checks that work without a reply, if the primary or node is on this machine. */
 export async function examineRunning(client: Client, machine?: DoctorChecks): Promise<Examination> {
   let health: Record<string, unknown>
   try {

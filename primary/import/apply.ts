@@ -138,7 +138,7 @@ export function offeredBy({
   }
 }
 
-/** Throws if a former name or a host is none, or leads to another repository here. */
+/** Throws if a former name or a host is invalid, or leads to another repository here. */
 export function checkNames(
   { metadata, formats }: Pick<ImportParts, 'metadata' | 'formats'>,
   draft: RepositoryDraft,
@@ -149,7 +149,7 @@ export function checkNames(
   withOtherNames({ ...blank, key, format, type }, draft, metadata.repositories(), formatOf)
 }
 
-/** Without members, which may not exist yet. */
+/** The draft has no members, because they may not exist yet. */
 function draftOf(planned: PlannedRepository): RepositoryDraft {
   const { key, type, format, description, redeploy, settings, upstream_url: upstream } = planned
   return {
@@ -170,7 +170,7 @@ function draftOf(planned: PlannedRepository): RepositoryDraft {
   }
 }
 
-/** The settings that say who reaches a repository and what may be written count only where the plan has changed them. */
+/** Settings that control access and writes are applied only if the plan has changed them. */
 function withoutRepeatedLimits(draft: RepositoryDraft, earlier: PlannedRepository | undefined): RepositoryDraft {
   const changes = { ...draft }
   const before = earlier && draftOf(earlier)

@@ -42,7 +42,7 @@ export async function withSource<T>(
   }
 }
 
-/** Throws `invalid` for a source that cannot be opened, as far as that shows without asking it. */
+/** Throws `invalid` for a source that cannot be opened, as far as that can be seen without contacting it. */
 export async function checkSource(parts: Pick<ImportParts, 'settings'>, source: PlanInput['source']): Promise<void> {
   kindsFor(source.kind)
   if (!urlOf(source.address)) await allowedFolder(parts, source.address)
@@ -60,7 +60,7 @@ export function urlOf(address: string): URL | undefined {
   return url
 }
 
-/** The sentence is the same for a path that does not exist, so that it tells nothing about the machine. */
+/** A path that does not exist gets the same message as a forbidden one, so that the error reveals nothing about the machine. */
 async function allowedFolder({ settings }: Pick<ImportParts, 'settings'>, address: string): Promise<string> {
   const allowed = settings.importFolder ?? join(settings.data, 'import')
   const [root, path] = await Promise.all([realpath(allowed), realpath(resolve(allowed, address))]).catch(() => [])
@@ -76,7 +76,7 @@ function kindsFor(name: string | undefined): readonly SourceKind[] {
   throw invalid(`There is no kind of source "${name}"; there are ${sourceKinds.map((kind) => kind.name).join(', ')}`)
 }
 
-/** A server may refuse the probe of one kind and still be of another. */
+/** Tries every kind of source, since a server may refuse the probe of one kind and still match another. */
 async function detect(
   place: SourcePlace,
   { address, kind: named }: PlanInput['source'],

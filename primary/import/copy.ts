@@ -23,12 +23,12 @@ export interface CopyParts {
   /** The plan's limit. */
   requests: number
   progress: RoundProgress
-  /** The listing had only what is new, so it does not show that a version has lost a tag. */
+  /** The listing contained only new files, so it cannot show that a version has lost a tag. */
   isQuick: boolean
   onUnexpected: (error: unknown) => void
 }
 
-/** Files that are on their way at once. */
+/** The maximum number of files in flight. */
 const WINDOW = 256
 const SETTLE_MS = 1000
 /** After this many files in a row the source or the primary counts as down, and the round is postponed. */
@@ -46,7 +46,7 @@ export class Copy {
 
   constructor(parts: CopyParts) {
     this.#parts = parts
-    // A file has given its request back while it is synced to the disk.
+    // More files than requests are in flight, because a file no longer occupies a request while it is synced to the disk.
     this.#fetching = new ParallelQueue(parts.requests * 3)
   }
 

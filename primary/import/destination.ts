@@ -1,4 +1,7 @@
-/** A repository here as an import writes to it: by the requests of clients, on behalf of an administrator, through an `ImportLedger`. */
+/**
+ * The repository that an import writes to. It publishes with the same requests as clients, on behalf of an administrator, through an
+ * `ImportLedger`.
+ */
 import { setMaxListeners } from 'node:events'
 import type { ClientRequest } from '../../protocol/format/bare-file.js'
 import type { ImportSupport } from '../../protocol/format/imported-file.js'
@@ -67,7 +70,7 @@ export class Destination {
     this.format = format
     this.support = support
     this.signal = signal
-    // Every file on its way listens.
+    // Every file in flight adds a listener to the signal.
     setMaxListeners(0, signal)
     this.repository = registry.recorded(record)
     this.anyImported = new ImportedRecords(pool, record.scope)

@@ -9,7 +9,7 @@ import type { SourceItem } from './source.js'
 
 /** In bytes. An operator can set a lower limit (`CAIRN_MAX_UPLOAD_BYTES`). */
 const FILE_LIMIT = 1024 ** 4
-/** A smaller file is fetched faster than it is looked for. */
+/** A smaller file is downloaded faster than an existing copy could be looked up. */
 const LOOK_FROM_BYTES = 256 * 1024
 
 /** Throws `corrupt` if the bytes are not those that were listed. */

@@ -30,7 +30,7 @@ export interface MarkedFile {
 export class ImportLedger implements Ledger {
   /** Reasons for which a client's publish would have been refused. */
   readonly waived = new Set<string>()
-  /** Other things that the report should say. */
+  /** Further notes for the report. */
   readonly notes = new Set<string>()
   /** The paths that the file's bytes were recorded under. */
   readonly paths: string[] = []
@@ -60,7 +60,7 @@ export class ImportLedger implements Ledger {
     await this.#parts.ledger.recount?.()
   }
 
-  /** The step, or what may be done of it. Throws `conflict`. */
+  /** Returns the step, or the part of it that is allowed. Throws `conflict`. */
   async #allowed(step: Step): Promise<Step[]> {
     const { metadata, scope } = this.#parts
     switch (step.kind) {

@@ -6,7 +6,7 @@ import type { ImportParts } from './parts.js'
 
 export interface ImportRecord {
   name: string
-  /** YAML: the applied plan, and a newer one that waits for a yes. */
+  /** YAML: the applied plan, and a newer one that waits for confirmation. */
   plan: string | undefined
   draft: string | undefined
   survey: ImportSurvey | undefined
@@ -95,7 +95,7 @@ export class ImportTable {
     return this.#update(name, 'rounds = $2', JSON.stringify([ended, ...earlier].slice(0, ROUNDS_KEPT)))
   }
 
-  /** With its journals. */
+  /** Removes the import together with its journals. */
   async remove(name: string): Promise<void> {
     await this.#parts.pool.query(
       `with journals as (delete from import_repository where import = $1 returning id),

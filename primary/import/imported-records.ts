@@ -1,4 +1,7 @@
-/** Tells imported records from those that people made here. The log says it, so the answer is right even where the journal lags behind. */
+/**
+ * Distinguishes imported records from those that people made here. The answer comes from the log, so it is right even if the journal lags
+ * behind.
+ */
 import type { ImportParts } from './parts.js'
 
 export class ImportedRecords {
@@ -39,7 +42,10 @@ export class ImportedRecords {
   }
 }
 
-/** Stands in each change of the import. Texts of users cannot contain it, since JSON escapes their quotes. Without a name: of any import. */
+/**
+ * Returns the bytes that occur in each change of the import. Users' text cannot contain them, since JSON escapes its quotes. Without a
+ * name, they match any import.
+ */
 export function markInLog(importName?: string): Buffer {
   return Buffer.from(`"imported":{"name":${importName === undefined ? '' : JSON.stringify(importName)}`)
 }

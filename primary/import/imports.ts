@@ -28,7 +28,7 @@ import { survey } from './survey.js'
 import { ImportVisibility } from './visibility.js'
 
 export interface PlanApproval {
-  /** YAML. Default: the plan that waits for a yes, or the one that was applied. */
+  /** YAML. Default: the plan that waits for confirmation, or the one that was applied. */
   plan?: string | undefined
   credential?: UpstreamCredential | undefined
   secrets?: UpstreamSecrets | undefined
@@ -213,7 +213,7 @@ export class Imports {
   async #tracked<T>(name: string, job: RunningJob, work: (progress: RoundProgress) => Promise<T>): Promise<T> {
     const progress: RoundProgress = new RoundProgress(this.#parts.nowMs, () => {
       const { done, total } = progress.status
-      // A new position tells the jobs that this run has got further, however often it is interrupted.
+      // A new position shows the job runner that this run has made progress, however often it is interrupted.
       job.progress(
         { done: done.files, total: total?.files, unit: 'files' },
         total ? { left: total.files - done.files } : undefined,
@@ -232,14 +232,14 @@ export class Imports {
     await this.#table.setJob(name, (await this.#parts.jobs.add(ROUND_JOB, input, by, dueAt)).id)
   }
 
-  /** Throws `conflict` for a job that a newer one has replaced, or that somebody started among the jobs. */
+  /** Throws `conflict` for a job that a newer one has replaced, or that was started directly instead of through the import. */
   async #ownedBy({ id }: RunningJob, name: string): Promise<ImportRecord> {
     const record = await this.#turn.run(() => this.#existing(name))
     if (record.job === id) return record
     throw new RegistryError('conflict', `Job ${id} is not the present one of the import ${name}; use cairn import`)
   }
 
-  /** A round that would follow by itself gives way. */
+  /** Throws if a job is running. A round that is merely scheduled gives way. */
   async #requireIdle(record: ImportRecord | undefined): Promise<void> {
     const job = record && (await this.#jobOf(record))
     if (job?.state === 'running')

@@ -110,7 +110,9 @@ export class Journal {
     return counts ?? { unlisted: 0, all: 0 }
   }
 
-  /** After a complete listing. Files that never came are forgotten. `keeping`: why the others stay here. */
+  /**
+   * Marks the files that a complete listing no longer has. Those that were never copied are forgotten. `keeping`: why the others stay here.
+   */
   async markUnlisted(round: number, keeping: string | undefined): Promise<void> {
     await this.#query('delete from import_item where repository = $1 and seen < $2 and recorded is null', round)
     await this.#query(
@@ -159,7 +161,7 @@ export class Journal {
     )
   }
 
-  /** In the order of copying, or for files that are gone in the reverse one. Without parts. */
+  /** Yields items in the order of copying, or in reverse order for files that are gone. Parts are left out. */
   async *inState(state: 'pending' | 'gone'): AsyncGenerator<JournalItem, void, undefined> {
     const [beyond, order] = state === 'pending' ? ['>', 'asc'] : ['<', 'desc']
     for (let turn = state === 'pending' ? '' : '\u{10ffff}'; ; ) {
@@ -232,7 +234,7 @@ export class Journal {
     )
   }
 
-  /** The planner's figures are those of an empty table until the server gets to it. */
+  /** Updates the planner's statistics, which describe an empty table until autovacuum reaches it. */
   async analyse(): Promise<void> {
     await this.#db.query('analyze import_item')
   }

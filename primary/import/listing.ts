@@ -19,7 +19,10 @@ export interface ListingParts {
 }
 
 const BATCH = 500
-/** A source that seems to have lost more than half of its files, and more than these, has more likely lost the right to see them. */
+/**
+ * If a source seems to have lost more than half of its files, and more than this many, the import's account has probably lost the right to
+ * see them.
+ */
 const FEW_DELETIONS = 20
 
 /** A listing that fails is noted as the repository's problem, and deletes nothing. */

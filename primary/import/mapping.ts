@@ -16,7 +16,10 @@ export interface MappedRepository {
 
 type MappingParts = Pick<ImportParts, 'metadata' | 'formats'>
 
-/** `earlier`: the entries of the applied plan, which stay as they were edited, except that they follow what has become private. */
+/**
+ * `earlier`: the entries of the applied plan. They stay as they were edited, except that a repository whose source has become private
+ * becomes private, too.
+ */
 export function mapRepositories(
   parts: MappingParts,
   repositories: readonly SourceRepository[],
@@ -45,7 +48,7 @@ export function mapRepositories(
         planned: { from: name, key: plainKey(name), type, format, skip: true },
         notes: [refusal, ...notes],
       }
-    // A name that is a key already belongs to the repository that has it.
+    // A name that is already a valid key is reserved for the repository that has that name.
     const key = keyFor(parts, source, (one) => taken.has(one) || (one !== name && names.has(one)), notes)
     taken.add(key)
     const planned = { ...plannedFor(source, key), ...otherNames(parts, source, key, notes) }
@@ -148,7 +151,7 @@ function otherNames(
   return { former_names: usable('formerNames', formerNames), hosts: usable('hosts', settings.hosts ?? []) }
 }
 
-/** What an administrator would not expect. */
+/** Lists the consequences that an administrator would not expect. */
 function consequences({ metadata, formats }: MappingParts, source: SourceRepository, key: string): string[] {
   const { type, format, settings } = source
   const present = metadata.repository(key)

@@ -1,4 +1,7 @@
-/** Turns what a source lists into a row of the journal: checks its values, and asks the format when its turn comes. */
+/**
+ * Turns an item of a source's listing into a row of the journal: validates its values, and asks the format for its place in the order of
+ * copying.
+ */
 import type { ImportPlace, ImportSupport } from '../../protocol/format/imported-file.js'
 import type { PromisedHashes } from '../../protocol/records/files.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
@@ -20,7 +23,7 @@ export const DIGITS = { sha256: 64, sha512: 128, sha1: 40, md5: 32 } as const
 /** Keeps keys within what a database index can hold. */
 const KEY_CHARACTERS = 200
 
-/** undefined: the format passes over the file. */
+/** undefined: the format skips the file. */
 export function placeItem(listed: SourceItem, support: ImportSupport): PlacedItem | undefined {
   const item = checked(listed)
   const place = placeOf(item, support)

@@ -45,7 +45,7 @@ function counted({ files, bytes }: { files: number; bytes: number }): string {
   return `${files} ${files === 1 ? 'file' : 'files'}, ${amount(bytes)}`
 }
 
-/** Texts of the source must not end a comment. */
+/** Text from the source must not be able to break out of the YAML comment. */
 function comment(lines: readonly string[]): string {
   return lines.map((line) => ` ${line.replace(/[\p{C}\p{Zl}\p{Zp}]+/gu, ' ')}`).join('\n')
 }

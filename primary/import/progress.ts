@@ -13,7 +13,7 @@ export interface WorkAmount {
 const SAMPLE_MS = 1000
 /** The weight that a sample keeps at the next one: it counts for about ten minutes. */
 const DECAY = 0.998
-/** Until both costs can be told apart, a file counts as this many bytes. */
+/** Until the two costs can be estimated separately, a file counts as this many bytes. */
 const FILE_AS_BYTES = 256 * 1024
 
 export class RoundProgress {
@@ -23,7 +23,7 @@ export class RoundProgress {
   readonly #onSample: () => void
   /** undefined: the source is still being listed. */
   #left: (WorkAmount & { unsized: number }) | undefined
-  /** Bytes that have arrived of files that have not ended. */
+  /** The bytes received so far of files that are still in flight. */
   readonly #arrived = new Map<SourceItem, number>()
   /** Bytes that were really transferred, without those of files that were here already. */
   #moved = 0

@@ -45,7 +45,7 @@ export async function publishItem(
   return { file: await recordedFile(destination, item, stored, ledger.paths), notes: [...ledger.notes] }
 }
 
-/** Throws `invalid` for a path that is none in any format. */
+/** Throws `invalid` for a path that is invalid in every format. */
 export function checkItemPath({ path }: SourceItem): void {
   if (!isPlainPath(path) || /[\p{Cc}\p{Cs}]/u.test(path))
     throw new RegistryError('invalid', 'The path has an empty or relative segment, or a control character')

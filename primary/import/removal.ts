@@ -5,7 +5,10 @@ import type { Destination } from './destination.js'
 import type { Journal, JournalItem } from './journal.js'
 import { followState } from './version-state.js'
 
-/** Returns the number of files that were removed. A file may be needed by one that goes after it, so passes repeat while they help. */
+/**
+ * Returns the number of files that were removed. A file may be needed by another one that is removed later, so passes repeat until one
+ * removes nothing.
+ */
 export async function removeGone(destination: Destination, journal: Journal): Promise<number> {
   let removed = 0
   for (let before = -1; removed > before; ) {

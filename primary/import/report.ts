@@ -1,4 +1,7 @@
-/** Two lists of an import: the files that did not simply come, and for the way back the files that were published here since it began. */
+/**
+ * Two lists for an import: the files that failed or have remarks, and the files that were published here since it began, which are needed
+ * for moving back.
+ */
 import { z } from 'zod'
 import { cursorAt, placeOf } from '../../protocol/api/page.js'
 import type { importReport, publishedSince } from '../../protocol/api/shapes/imports.js'

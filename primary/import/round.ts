@@ -83,7 +83,7 @@ export async function runRound(
     await advanceSeries(parts.pool, journal, repository)
     job.log(`${repository.name} was copied to ${destination.record.key}`)
   }
-  // Clients find what has come once the round has ended.
+  // Waits for the indexes, so that clients find the imported files once the round has ended.
   await Promise.race([parts.indexer.settled(), delay(INDEXES_MS, undefined, { ref: false })])
   const failed = (await sumOf(transfers, FAILED)).files
   const files = Math.max(0, progress.done.files - (failed - failedBefore))
@@ -123,7 +123,7 @@ async function followPeople(
   return withdrawn
 }
 
-/** Indexes may never come to rest in a registry that is in use. */
+/** The wait for indexes is limited, because in a busy registry they may never settle. */
 const INDEXES_MS = 30_000
 const FAILED: readonly ItemState[] = ['failed', 'refused']
 

@@ -68,7 +68,7 @@ export class SourceHttp {
   readonly #client: UpstreamClient
   readonly #tokens: UpstreamTokens
   readonly #turns: Slots
-  /** The time at which the bytes that were read so far are paid for. */
+  /** The time until which the bytes read so far have used up the rate limit. */
   #paidMs = 0
   readonly #stop = (): void => void this.#client.close()
 
@@ -80,7 +80,7 @@ export class SourceHttp {
     this.#client = new UpstreamClient({ ...outside, budget })
     this.#tokens = new UpstreamTokens(this.#client, outside.guard, Date.now)
     this.#turns = new Slots(limits.requests, Number.POSITIVE_INFINITY)
-    // Each request that waits for its turn listens.
+    // Each waiting request adds a listener to the signal.
     setMaxListeners(0, signal)
     signal.addEventListener('abort', this.#stop, { once: true })
   }

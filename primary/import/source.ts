@@ -21,7 +21,9 @@ export interface SourceKind {
 export type SourcePlace = SourceAddress | SourceFolder
 
 interface PlaceSettings {
-  /** What the administrator says that the source cannot tell, such as `format` or `suites` (`--option NAME=VALUE`). No secrets. */
+  /**
+   * Facts that the source cannot report and the administrator supplies, such as `format` or `suites` (`--option NAME=VALUE`). No secrets.
+   */
   readonly options: Readonly<Record<string, string>>
   /** The administrator has named the kind, so weak evidence suffices. */
   readonly isNamed: boolean
@@ -73,11 +75,11 @@ export interface SourceRepository {
   /** Cairn's name of the format, such as `oci` or `maven`. The source's own word if Cairn has no such format. */
   format: string
   settings?: SourceSettings | undefined
-  /** Only if the source tells them cheaply. Otherwise the plan lists the items to count them. */
+  /** Set only if the source reports them cheaply. Otherwise the plan lists the items to count them. */
   counts?: { files: number; bytes: number } | undefined
-  /** Why the whole repository cannot come along. */
+  /** Why the repository cannot be imported at all. */
   refusal?: string | undefined
-  /** What does not come along although the repository does, a sentence each, such as a cleanup policy. */
+  /** One sentence for each setting of the repository that is not imported, such as a cleanup policy. */
   losses?: string[] | undefined
   /** For an export that is one of a series: its number and time, and those of the one that must have come before it. */
   series?: { name: string; number: number; at: string; follows: { number: number; at: string } | undefined } | undefined
@@ -151,8 +153,11 @@ export interface SourceItem {
   deprecated?: string | undefined
   /** The version is yanked or unlisted, with the reason or ''. */
   yanked?: string | undefined
-  /** The item is no file, but a line of Cairn's own export, and this is its place among them. `read` is asked for its files. */
+  /**
+   * Set if the item is a line of Cairn's own export instead of a file. `turn` is its position among the lines. `read` is asked for its
+   * files.
+   */
   exported?: { record: ExportedRecord; turn: number } | undefined
-  /** Why this file cannot come along. It is not read, and the report lists it. */
+  /** Why this file cannot be imported. It is not read, and the report lists it. */
   refusal?: string | undefined
 }

@@ -31,7 +31,7 @@ export async function summaryOf(
   }
 }
 
-/** A round that follows by itself, and has not begun. */
+/** Whether the job is an automatically scheduled round that has not begun. */
 function isScheduled({ state, startedAt, dueAt, createdAt }: JobRecord): boolean {
   return state === 'waiting' && startedAt === undefined && dueAt > createdAt
 }

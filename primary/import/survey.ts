@@ -31,7 +31,7 @@ interface CountedRepository {
 
 const REFUSALS_NAMED = 5
 const SAMPLE_BYTES = 16 * 1024 * 1024
-/** What a primary on a small machine keeps up with. */
+/** The rate that a primary on a small machine can sustain. */
 const FILES_PER_SECOND = 200
 const BYTES_PER_SECOND = 200 * 1024 * 1024
 
@@ -118,7 +118,7 @@ function isLarger(item: SourceItem, than: SourceItem | undefined): boolean {
   return !than || (item.size ?? 0) > (than.size ?? 0)
 }
 
-/** The wait for a first byte is shared by the requests that run at once. The rate of one stream is taken for all of them. */
+/** Concurrent requests share the wait for the first byte. The measured rate of one stream is taken as the total rate. */
 async function copyingSeconds(
   { nowMs }: ImportParts,
   { source, limits }: SurveyParts,

@@ -127,7 +127,7 @@ export class ImportVisibility {
     return closed
   }
 
-  /** For a plan that was made elsewhere, the plan's own word stands for what the source said. */
+  /** For a plan that was made elsewhere, its own setting is taken as the source's earlier state. */
   #hasTurnedPrivate(planned: PlannedRepository, { settings }: SourceRepository): boolean {
     return settings?.public === false && (this.#atSource.get(planned.from) ?? planned.public === true)
   }

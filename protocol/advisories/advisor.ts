@@ -1,7 +1,7 @@
 /**
- * What advisories mean for the versions in one local or remote repository, under the registry's policy and exceptions. As a source of reasons
- * it refuses malware, and versions with an advisory of the severity that an administrator chose. What is set for a repository holds in
- * its snapshots, too.
+ * Applies advisories to the versions in one local or remote repository, under the registry's policy and exceptions. As a source of reasons,
+ * it refuses malware, and versions with an advisory of at least the severity that an administrator chose. Settings for a repository also
+ * apply to its snapshots.
  */
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -76,7 +76,7 @@ export class Advisor implements ReasonSource {
     return worst && isAtLeast(worst.severity, this.#state.policy.blockFrom) ? this.#judge : undefined
   }
 
-  /** Whether an administrator has said that packages of this name are one's own. */
+  /** Whether an administrator has declared packages of this name to be the organisation's own. */
   isOwnName(name: string): boolean {
     return this.#state.policy.ownNames.some((glob) => this.#names(glob, name))
   }
@@ -109,7 +109,7 @@ export class Advisor implements ReasonSource {
     })
   }
 
-  /** The versions that end the advisory's ranges in which the version is. */
+  /** Returns the versions that fix the advisory's ranges which contain this version. */
   fixes(advisory: Advisory, subject: AdvisorySubject): string[] {
     return fixesFor(advisory, this.format, this.#placed(subject))
   }
@@ -135,7 +135,7 @@ export class Advisor implements ReasonSource {
     }
   }
 
-  /** Whoever publishes malware under the name of a company's private package earns that name an advisory about all its versions. */
+  /** If somebody publishes malware under the name of a company's private package, that name gets an advisory about all its versions. */
   #mayBeNamesake(advisory: Advisory, subject: AdvisorySubject): boolean {
     if (this.#record.type !== 'local' || advisory.severity !== 'malware') return false
     return entriesFor(advisory, this.format, subject).some(({ entry }) => isEveryVersion(entry))
@@ -150,7 +150,7 @@ export class Advisor implements ReasonSource {
     return matches(canonicalName(this.format, glob), canonicalName(this.format, name))
   }
 
-  /** The releases that an administrator has named count more than those that the version names. */
+  /** The distribution releases that an administrator has named take precedence over those that the version names. */
   #placed(subject: AdvisorySubject): AdvisorySubject {
     const { releases } = this.#state.policy
     const { key, snapshot } = this.#record

@@ -1,4 +1,4 @@
-/** An advisory as machines keep it: what is left of an OSV document when it has been read for the formats of this registry. */
+/** An advisory as it is stored: the parts of an OSV document that concern the formats of this registry. */
 
 /** From the lowest to the highest. `unknown`: the advisory names none. */
 export const SEVERITIES = ['unknown', 'low', 'moderate', 'high', 'critical', 'malware'] as const
@@ -9,12 +9,12 @@ export interface Advisory {
   id: string
   /** Other ids of the same problem, such as its CVE. */
   aliases: string[]
-  /** One line. It is the text of the advisory's author. */
+  /** One line, written by the advisory's author. */
   summary: string
   severity: Severity
   /** The CVSS vector that the severity follows from, and its base score. */
   cvss?: { vector: string; score: number }
-  /** Where people read more, by http or https. */
+  /** An http or https URL with more information. */
   url?: string
   /** ISO 8601. */
   modified: string

@@ -1,4 +1,7 @@
-/** Whether an advisory affects a version, in the order of the version's ecosystem. What cannot be told is `undecided`, never guessed. */
+/**
+ * Decides whether an advisory affects a version, using the version order of its ecosystem. If that cannot be determined, the result is
+ * `undecided`, never a guess.
+ */
 
 import type { AdvisorySupport } from '../format/advisories.js'
 import type { Grammar } from '../format/grammar.js'
@@ -8,7 +11,7 @@ import type { Advisory, AffectedPackage, VersionSpan } from './advisory.js'
 
 export type AdvisoryVerdict = 'affected' | 'undecided' | 'clear'
 
-/** undefined: one of them is no version. */
+/** undefined: one of the two is not a valid version. */
 export type VersionOrder = (a: string, b: string) => number | undefined
 
 /** The parts of a format that advisories need. */
@@ -88,7 +91,7 @@ export function verdictOfSpan(span: VersionSpan, version: string, order: Version
   return sinceStart >= 0 && (sinceEnd < 0 || (sinceEnd === 0 && span.last !== undefined)) ? 'affected' : 'clear'
 }
 
-/** The versions that end the spans in which the subject is. */
+/** Returns the versions that fix the spans which contain the subject. */
 export function fixesFor(advisory: Advisory, format: AdvisedFormat, subject: AdvisorySubject): string[] {
   const order = orderOf(format)
   const fixes = entriesFor(advisory, format, subject).flatMap(({ entry, version }) =>

@@ -1,4 +1,7 @@
-/** What the audit routes of a format ask about the packages behind a repository. Any name can be asked about, held here or not. */
+/**
+ * Answers the audit routes of a format about the packages behind a repository. Any name can be asked about, whether it is stored here or
+ * not.
+ */
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Advisor, AdvisoryFinding } from './advisor.js'
@@ -37,7 +40,7 @@ export class RepositoryAudit {
     return advisor && new RepositoryAudit(advisor, parts)
   }
 
-  /** Changes whenever an answer may have, except that one's own packages come and go. */
+  /** Changes whenever an answer may have changed, except when the organisation's own packages are added or removed. */
   get stamp(): string {
     return this.#advisor.digest
   }
@@ -83,7 +86,7 @@ export class RepositoryAudit {
     return affected.filter((entry) => entry.format === format.name && entry.name === canonicalName(format, name))
   }
 
-  /** A package with one of one's own names is one's own only where a local repository has it. */
+  /** A package with one of the organisation's own names counts as its own only if a local repository has it. */
   async #advisorOf(name: string): Promise<Advisor> {
     const { known, metadata, members } = this.#parts
     const advisor = this.#advisor

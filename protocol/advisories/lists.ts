@@ -15,12 +15,12 @@ export interface AdvisoryListsParts {
   metadata: Pick<MetadataState, 'access' | 'accessAll' | 'onChange' | 'onReplaced'>
   /** Reads the verified bytes of a list. */
   read: (source: string, list: ImportedList) => Promise<Buffer>
-  /** Called when a list could not be read for the first time. It is tried again and again. */
+  /** Called the first time that a list cannot be read. Reading is retried indefinitely. */
   onError: (error: unknown, source: string) => void
   ending: AbortSignal
 }
 
-/** How much is known about a format: `archive` is taken for all that its ecosystem knows. */
+/** How completely a format is covered. An `archive` is assumed to contain all advisories of its ecosystem. */
 export type AdvisoryCoverage = 'none' | 'documents' | 'archive'
 
 const RETRY_MS = 2000
@@ -39,7 +39,7 @@ export class AdvisoryLists {
   readonly #held = new Map<string, { list: ImportedList; table: AdvisoryTable }>()
   readonly #found = new LRUCache<string, Advisory[]>({ maxSize: REMEMBERED, sizeCalculation: (all) => 1 + all.length })
   readonly #names = new Map<string, Promise<ReadonlySet<string>>>()
-  /** The list of each source that failed to be read last. */
+  /** For each source, the list that most recently failed to be read. */
   readonly #failed = new Map<string, Digest>()
   readonly #turn = new SerialQueue()
   #retry: NodeJS.Timeout | undefined
@@ -125,7 +125,7 @@ export class AdvisoryLists {
     return this.#find(packageKey(format, name), names)
   }
 
-  /** The names of all packages of a format that advisories name, or did. */
+  /** The names of all packages of a format that advisories name, or once named. */
   names(format: string): Promise<ReadonlySet<string>> {
     const names = this.#names.get(format) ?? this.#unpackNames(format)
     this.#names.set(format, names)

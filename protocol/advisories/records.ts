@@ -42,8 +42,8 @@ export interface AdvisoryCounts {
   /** Advisories that name a package of each format. */
   named: Record<string, number>
   /**
-   * Advisories that name packages of each format and of no other. The archive of one ecosystem also has those that it shares with others,
-   * and these say nothing about the rest of the other ecosystems.
+   * The number of advisories that name packages of only one format, for each format. The archive of one ecosystem also contains advisories
+   * that it shares with others, and these do not show that the other ecosystems are covered.
    */
   exclusive: Record<string, number>
 }
@@ -54,7 +54,9 @@ export interface AdvisoryPolicyRecord {
   id: 'policy'
   /** Advisories of this severity or a higher one block the versions that they affect. */
   blockFrom: (typeof BLOCKING_SEVERITIES)[number]
-  /** Globs for the names of one's own packages. In local repositories, malware advisories about all versions of them do not count. */
+  /**
+   * Globs for the names of the organisation's own packages. In local repositories, malware advisories about all their versions are ignored.
+   */
   ownNames: string[]
   /** Globs for the releases of the distribution that a repository holds, by its key. */
   releases: Record<string, string[]>
@@ -71,9 +73,9 @@ export interface AdvisoryExceptionRecord {
   package?: string
   /** The key of a local or remote repository. */
   repository?: string
-  /** Its scope at that time, since another repository may get the key. Exceptions from older releases lack it. */
+  /** The repository's scope at that time, since another repository may get the key. Exceptions from older versions of Cairn lack it. */
   scope?: string
-  /** Name of the user who answers for it. */
+  /** The name of the user who is responsible for the exception. */
   owner: string
   reason: string
   /** ISO 8601. */
@@ -95,7 +97,7 @@ export interface FindingsStep {
 }
 
 export interface AffectedNote {
-  /** The version as people know it. */
+  /** The display names of the package and the version. */
   package: string
   version: string
   /** The most severe one first. */

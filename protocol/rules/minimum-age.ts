@@ -1,4 +1,4 @@
-/** The minimum age of versions from upstreams. They must wait, since malicious ones are usually found within days. */
+/** Withholds versions from upstreams until they have reached the minimum age, since malicious ones are usually discovered within days. */
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { matches } from '../runtime/glob.js'
@@ -22,7 +22,7 @@ export function minimumAgeJudge(key: string, days: number, exceptions: readonly 
   }
 }
 
-/** Refuses what was published after a moment, until somebody ends that. `at`: ISO 8601. */
+/** Refuses versions that were published after `at` (ISO 8601), until somebody lifts the freeze. */
 export function freezeJudge(at: string, exceptions: readonly VersionRange[]): VersionJudge {
   const atMs = Date.parse(at)
   return (judged) => {

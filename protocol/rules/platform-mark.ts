@@ -1,6 +1,6 @@
 /**
- * The reason of a rule that blocks a platform with its index begins with a mark that names the index. Each index has its own rules for its
- * platforms, so lifting one block leaves the others whole.
+ * When an image index is blocked, the rule for each of its platforms has a reason that begins with a mark naming the index. Each index has
+ * its own rules for its platforms, so lifting one block leaves the others intact.
  */
 
 export function platformMark(index: string): string {

@@ -1,12 +1,12 @@
 /**
- * May a version be used here, and if not, why and until when? Sources of reasons answer this, such as the rules of a repository
- * (rule-set.ts) and reviews (review.ts). `ScreenedRepository` alone asks them, and everything that lists, sends or explains versions asks
- * `ScreenedRepository`.
+ * Decides whether a version may be used, and if not, why and until when. The answers come from sources of reasons, such as the rules of a
+ * repository (rule-set.ts) and reviews (review.ts). Only `ScreenedRepository` asks them, and everything that lists, sends or explains
+ * versions asks `ScreenedRepository`.
  */
 import type { PackageFile } from '../records/files.js'
 import type { VersionKey, VersionReview } from '../records/packages.js'
 
-/** What can refuse a version. */
+/** The kinds of rules that can refuse a version. */
 export const REFUSING = [
   'reserved',
   'blocked',
@@ -27,7 +27,7 @@ export interface VersionRefusal {
   untilMs?: number
 }
 
-/** What decides whether a version may be used. */
+/** The facts about a version that rules can examine. */
 export interface JudgedVersion extends VersionKey {
   /** ISO 8601; '' if it is not known yet. */
   publishedAt: string
@@ -39,14 +39,14 @@ export interface JudgedVersion extends VersionKey {
 /** The answer depends on the version's age or files, and is known when a file has arrived. Until then, the version is listed. */
 export const UNDECIDED = 'undecided'
 
-/** The version has the name and number that rules are written for. */
+/** The version is passed under the name and number that rules are written for. */
 export type VersionJudge = (version: JudgedVersion, nowMs: number) => VersionRefusal | typeof UNDECIDED | undefined
 
-/** Answers from memory. */
+/** A source answers from memory, without any I/O. */
 export interface ReasonSource {
   /**
-   * Equal on all machines with equal answers. It is read for each request, and has changed when an answer has, unless the answer follows
-   * from the package's own records, or a refusal ended when it said.
+   * A fingerprint that is equal on all machines that give equal answers. It is read for each request. It changes whenever an answer
+   * changes, unless the answer follows from the package's own records, or a refusal ended at its announced time.
    */
   readonly digest: string
   /** undefined: no version of the package is refused, so none is judged. `ageMs`: they are all at least that old. */

@@ -1,7 +1,7 @@
 /**
- * Whether the requirement of a dependency lets a version in. This is the notation that most ecosystems share: comparisons with commas
- * between them, the operators for compatible releases, and intervals. A version alone names itself, since resolvers choose it unless
- * another requirement wants more. What is not understood is undefined, never guessed.
+ * Decides whether a version satisfies the requirement of a dependency. It reads the notation that most ecosystems share: comparisons
+ * separated by commas, the operators for compatible releases, and intervals. A bare version matches only itself, since resolvers choose it
+ * unless another requirement wants more. For anything that it does not understand, the result is undefined, never a guess.
  */
 import type { Grammar } from '../format/grammar.js'
 

@@ -20,7 +20,7 @@ export function safeguardReasons(
   const days = rules?.cooldownDays ? 0 : minimumAgeDays
   if (days === 0 && frozenAt === undefined) return undefined
   const own = rules?.cooldownExceptions ?? []
-  // The registry's exceptions are for all formats, so their versions need not be any of this one.
+  // The registry's exceptions apply to all formats, so their versions may be invalid in this format.
   const [excepted, ownExcepted] = [
     exceptionsIn(exceptions, grammar.name ? { name: grammar.name } : {}),
     exceptionsIn(own, grammar),

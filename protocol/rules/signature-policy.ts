@@ -1,11 +1,11 @@
 /** The signers that a repository's versions need. Only the primary verifies; nodes see its decisions as reviews. */
 
 export interface SignaturePolicy {
-  /** `report`: results are stored, and every version gets in. */
+  /** `report`: verdicts are stored, and every version is admitted. */
   mode: 'enforce' | 'report'
   /** Only an attestation of the build counts, not a plain signature. */
   needsProvenance: boolean
-  /** One of them is enough. */
+  /** A signature by any one of these signers is enough. */
   signers: TrustedSigner[]
   /** Globs for the names of packages that need no signature. */
   exempt: string[]

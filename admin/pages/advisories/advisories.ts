@@ -1,4 +1,7 @@
-/** The advisories that affect versions held here, and one advisory with these versions. Nodes know advisories, but not who holds what. */
+/**
+ * The list of advisories that affect stored versions, and the page of one advisory with those versions. Nodes know the advisories, but not
+ * which repositories store affected versions.
+ */
 import type { z } from 'zod'
 import { advisoryShape, affectedVersionList, heldAdvisoryList } from '../../../protocol/api/shapes/advisories.js'
 import { filledValue } from '../../form.js'

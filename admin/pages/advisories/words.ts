@@ -27,7 +27,7 @@ export function advisoryLink(id: string): Html {
   return html`<a href="${advisoryPath(id)}">${id}</a>`
 }
 
-/** `before`: such as a number. */
+/** `before`: text in front of the severity, such as a count. */
 export function severityTag(severity: ShownSeverity, before = ''): Html {
   return html`<span class="tag${TONES[severity]}">${before}${severity === 'unknown' ? 'not rated' : severity}</span>`
 }

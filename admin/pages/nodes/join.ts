@@ -1,4 +1,4 @@
-/** Joining a node: what it should be, the command to paste, and the node itself as soon as it appears. */
+/** The page for adding a node: its options, the command to paste, and the node's state as soon as it appears. */
 import { joinTokenShape, nodeList } from '../../../protocol/api/shapes/nodes.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyable } from '../../copy.js'
@@ -79,7 +79,7 @@ ${isLasting && waiting(made.id)}
   },
 ]
 
-/** Replaced by the facts about the node, which its own page shows, until it is online. */
+/** A placeholder that keeps reloading the facts from the node's own page until the node is online. */
 function waiting(id: string): Html {
   const words = html`<p class="notice" role="status">Waiting for the node…</p>`
   return html`<section><h2>The node</h2>${live(adminPath`/nodes/${id}`, { content: words, isChanging: true })}

@@ -166,7 +166,7 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
   }
 }
 
-/** Without the exact time of a recent heartbeat, because an open page would be updated all the time. */
+/** The exact time of a recent heartbeat is left out, because it would make an open page update constantly. */
 function heardOf({ last_heartbeat: at }: Node, nowMs: number): Content {
   if (at === null) return 'never'
   return nowMs - Date.parse(at) < 60_000 ? 'just now' : ago(at, nowMs)

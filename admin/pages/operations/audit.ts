@@ -11,7 +11,7 @@ import { type AdminPage, adminPath, type PageContext } from '../page.js'
 
 type AuditEntry = z.output<typeof auditShape>
 
-/** The details of an entry lead to all others with its action, so the frequent ones are enough here. */
+/** The filter offers only the frequent actions, since the details of an entry link to all entries with the same action. */
 const ACTIONS = [
   ['', 'anything'],
   ['version.published', 'a version was published'],
@@ -129,8 +129,8 @@ function details(path: string, { action, subject, remote, detail }: AuditEntry):
 }
 
 /**
- * One entry for each thing that a person would name. An image for several platforms is pushed and removed as several manifests, of which only
- * one has a tag. The announcement of an action is left out if its outcome is there.
+ * Folds the entries into one for each action that a person would recognise. An image for several platforms is pushed and removed as several
+ * manifests, of which only one has a tag. The announcement of an action is left out if its outcome is listed.
  */
 function folded(entries: readonly AuditEntry[]): { entry: AuditEntry; parts: number }[] {
   const shown: { entry: AuditEntry; parts: number }[] = []
@@ -147,7 +147,7 @@ function folded(entries: readonly AuditEntry[]): { entry: AuditEntry; parts: num
   return shown
 }
 
-/** What was done by whom with which image. undefined: the entry is not about an image. */
+/** A key made of the user, the action and the image. undefined: the entry is not about an image. */
 function imageOf({ username, action, detail }: AuditEntry): string | undefined {
   const { repository, package: name, version } = detail
   return /^sha\d+:/.test(String(version)) ? JSON.stringify([username, action, repository, name]) : undefined

@@ -1,4 +1,7 @@
-/** Imports: naming a source, saying yes to its plan, watching the rounds, and the lists of what did not come and of what is new here. */
+/**
+ * The pages of imports: naming a source, confirming its plan, watching the rounds, and listing the files that failed or were published
+ * here.
+ */
 import {
   importList,
   importReport,
@@ -18,7 +21,7 @@ import { type AdminPage, adminPath, type FormResult, type FormSubmission, type L
 import { copiedRepositories, endedRounds, importState, isAtWork, progressOf, surveyOf } from './import-parts.js'
 
 const SECRET = { form: 'import', field: 'secret' }
-/** Begins the names of the fields for the secrets of upstreams. */
+/** The prefix of the form fields for the secrets of upstreams. */
 const UPSTREAM = 'secret:'
 
 const list: AdminPage = {

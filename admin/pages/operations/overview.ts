@@ -31,7 +31,7 @@ export const overviewPages: readonly AdminPage[] = [
   },
 ]
 
-/** It changes slowly, and many people keep it open. REST decides what each of them sees. */
+/** This part changes slowly, and many people keep it open. REST decides what each of them sees. */
 export async function operationsNow(rest: RestReader, nowMs: number): Promise<LivePart> {
   const [overview, alarms, traffic, usage, disk, jobs, backups] = await Promise.all([
     rest.get(api`/overview`, overviewShape),
@@ -59,7 +59,7 @@ ${jobs && html`<section><h2>Latest jobs</h2>${jobTable(jobs.items, nowMs)}</sect
   }
 }
 
-/** Without seconds, because an open page would be updated all the time. */
+/** Seconds are left out, because they would make an open page update constantly. */
 function since(ms: number): string {
   return ms < 60_000 ? 'less than a minute' : duration(ms)
 }

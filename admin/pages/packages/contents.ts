@@ -80,7 +80,7 @@ function textOf({ query }: PageContext, key: string, found: Contents, text: stri
 <pre class="lines" tabindex="0" aria-label="Text">${lines.slice(first - 1, end - 1).map((line, i) => html`<code id="L${first + i}"><a href="#L${first + i}">${first + i}</a>${line}\n</code>`)}</pre>${pager('More of the text')}`
 }
 
-/** The number of the line behind those that one page shows. */
+/** Returns the number of the first line that does not fit on the page. */
 function endOf(lines: readonly string[], first: number): number {
   let [end, characters] = [first, 0]
   while (end <= lines.length && end - first < MOST.lines && characters < MOST.characters)

@@ -1,4 +1,4 @@
-/** What all pages about a package have in common: its sign and name, the menu of its versions, its description and its tabs. */
+/** The header that all pages about a package share: its icon and name, the menu of its versions, its description and its tabs. */
 import { versionList, versionShape } from '../../../protocol/api/shapes/packages.js'
 import { artifactDetailShape } from '../../../protocol/api/shapes.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -18,7 +18,7 @@ export interface OpenPackage {
   version: PackageVersion
   /** The version in the address of the page, if it can be shown. Without one, the tabs stay at the newest version. */
   asked: string | undefined
-  /** The version that was asked for in vain, and why it cannot be shown. */
+  /** The requested version that cannot be shown, and the reason. */
   failed: { version: string; error: RegistryError } | undefined
   /** For an image of several platforms: the image for one of them, which has the layers and the labels. */
   part: PackageVersion | undefined
@@ -74,7 +74,7 @@ ${packageTabs(open, tab)}`
   return { title, head, content }
 }
 
-/** A page that stands by itself if the package cannot be shown, and otherwise gets its head. */
+/** Returns the page with the package's header, or without it if the package cannot be shown. */
 export async function withinPackage(
   context: PageContext,
   { name, version, tab }: { name: string; version?: string | undefined; tab: PackageTab },
@@ -85,7 +85,7 @@ export async function withinPackage(
   return { ...packageView(context, open, tab, view.content), title: view.title }
 }
 
-/** A page about a file of a version stands below the tab Files. `above`: the way to it within the file. */
+/** Places a page about a version's file under the tab Files. `above`: the breadcrumbs within the file. */
 export async function withinPackageOf(
   context: PageContext,
   path: string,

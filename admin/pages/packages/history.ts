@@ -1,4 +1,4 @@
-/** This page tells in sentences who did what to a package. A node keeps no past, so it tells only who published the versions that exist. */
+/** The history of a package, in sentences. A node stores no history, so it shows only who published the existing versions. */
 import type { z } from 'zod'
 import { historyList } from '../../../protocol/api/shapes/history.js'
 import { versionList } from '../../../protocol/api/shapes/packages.js'
@@ -43,7 +43,7 @@ interface Linking {
   refused: ReadonlySet<string>
 }
 
-/** undefined: there is nothing to tell. */
+/** undefined: there is no history to show. */
 export async function historyOf(
   context: PageContext,
   name: string,
@@ -130,7 +130,7 @@ function sentenceOf(
   { key, name, refused }: Linking,
 ): Html {
   const linkTo = ({ version, id, is_listed }: Happening['versions'][number]): Content => {
-    // An image that is known by this very tag has no other name than its digest.
+    // If the image's display name is this very tag, its digest is shown instead.
     const text = shortened(version === tag ? id : version) || name
     // Tags move, so the link names the version as it is recorded.
     const to = refused.has(id) ? address.why(key, name, id) : address.package(key, name, id)

@@ -16,7 +16,7 @@ type NewPackage = Omit<z.output<typeof publishList>['items'][number], 'published
 type Popular = z.output<typeof popularList>['items'][number]
 
 const [SHOWN_POPULAR, SHOWN_NEW, SHOWN_REPOSITORIES] = [5, 8, 8]
-/** Repositories among which the shown ones are chosen. */
+/** The number of repositories that are read in order to choose those that are shown. */
 const READ_REPOSITORIES = '200'
 
 export const homePages: readonly AdminPage[] = [
@@ -55,7 +55,7 @@ async function newestOf(rest: RestReader): Promise<{ items: readonly NewPackage[
   return { items: usable.map((one) => ({ ...one, published_by: null })), isLive: false }
 }
 
-/** It changes slowly, and many people keep it open. */
+/** This section changes slowly, and many people keep it open. */
 function newSection(
   { items, isLive }: { items: readonly NewPackage[]; isLive: boolean },
   { nowMs, signOf }: LiveContext,
@@ -78,7 +78,7 @@ function popularSection(items: readonly Popular[], { signOf }: PageContext): Con
   return lines.length > 0 && html`<section><h2>Popular</h2><ul class="rows">${lines}</ul></section>`
 }
 
-/** `used`: keys of the repositories that come first, since something happens in them. */
+/** `used`: the keys of repositories with recent activity, which come first. */
 async function repositoryCards(
   { rest, hasAccounts, visitor, signOf }: PageContext,
   used: ReadonlySet<string>,

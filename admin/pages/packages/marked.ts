@@ -6,7 +6,7 @@ const MOST_WORDS = 20
 /** A shorter piece of a mistyped word is no likely match. */
 const LEAST_PIECE = 3
 
-/** In a name, words are found with other hyphens, too. Of a word with a slip, the parts before and behind the slip are marked. */
+/** In a name, a word also matches with different hyphens. If a word has a typo, the parts before and after the typo are marked. */
 export function marked(text: string, q: string, { isName }: { isName: boolean }): Content {
   const words = q
     .split(/\s+/)

@@ -1,4 +1,4 @@
-/** The page of a package, with a tab for each part of its story. */
+/** The page of a package, with its tabs. */
 
 import { RegistryError } from '../../../protocol/errors.js'
 import { type Html, html } from '../../html.js'

@@ -47,7 +47,7 @@ export async function readmeOf(
       rest.find(apiBelow`/repositories/${repository}/contents/${path}`, contentsShape, { entry, limit: '1000' }),
     pageOf: (entry) => address.contents(repository, path, entry),
   })
-  // What is in a refused version cannot be read.
+  // The files of a refused version cannot be read.
   const readable = refusal ? [] : files.filter(({ held }) => held)
   const beside = readable.find(({ path }) => BESIDE.test(path))
   if (beside) return descriptionIn((await open(beside).look(''))?.text ?? '')

@@ -102,7 +102,7 @@ function nothing({ q, sort: _, ...filters }: RestQuery, { visitor, query, hasAcc
   return html`<p class="empty" role="status">No package that you may see matches${q !== undefined && html` <strong>${q}</strong>`}.${wider}${login}</p>`
 }
 
-/** A value that is chosen leads back to all values. */
+/** The link of a selected value clears that filter. */
 function facets(counts: Counts, wanted: RestQuery, { formatOf }: PageContext): Html {
   const lists = FACETS.map(([facet, title]) => {
     const links = counts[facet].slice(0, MOST_VALUES).map(({ value, count: found }) => {

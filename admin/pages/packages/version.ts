@@ -12,7 +12,7 @@ export function isDigest(version: string): boolean {
   return /^sha\d+:/.test(version)
 }
 
-/** A digest is shown by its beginning. */
+/** Abbreviates a digest. */
 export function shortened(version: string): string {
   return isDigest(version) ? `${version.slice(0, 19)}…` : version
 }
@@ -51,7 +51,7 @@ export interface VersionState {
   reason: string
 }
 
-/** Why clients do not get a version, or avoid it. undefined: nothing stands against it. */
+/** Why clients do not get a version, or avoid it. undefined: the version is usable without reservation. */
 export function stateOf({ refusal, withdrawn, deprecated }: VersionRow): VersionState | undefined {
   if (refusal)
     return {
@@ -66,7 +66,7 @@ export function stateOf({ refusal, withdrawn, deprecated }: VersionRow): Version
   return undefined
 }
 
-/** The name of a version, crossed out if something stands against it, followed by its state and its other tags. */
+/** The name of a version, crossed out if it is refused or discouraged, followed by its state and its other tags. */
 export function marked(version: VersionRow, name: Content): Html {
   const state = stateOf(version)
   const tags = version.tags.filter((tag) => tag !== nameOf(version))
@@ -76,7 +76,7 @@ export function marked(version: VersionRow, name: Content): Html {
 
 const MOST_TAGS = 8
 
-/** Publishers choose the length of their texts. */
+/** Truncates a publisher's text, which can have any length. */
 export function clipped(text: string, most = 300): string {
   return text.length > most ? `${text.slice(0, most).replace(/(?<!\s)\s+\S{0,30}$/, '')} …` : text
 }

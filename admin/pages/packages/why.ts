@@ -45,7 +45,7 @@ export const whyPages: readonly AdminPage[] = [
       const said = await rest.get(api`/repositories/${key}/explain`, explanationShape, { package: name, version })
       const newest = said.newest_refused
       const what = said.version === null ? said.package : `${said.package} ${said.version}`
-      // A log-in gives rights, and changes no rule.
+      // Logging in can give rights, but does not change what rules refuse.
       const isOpen = said.allowed || (said.rule !== null && said.rule !== 'access')
       const reader = visitor.principal.user || isOpen ? 'You' : 'Without a log-in, you'
       const verdict = said.allowed ? 'can get it' : said.found ? 'cannot get it' : 'do not find it'
@@ -93,7 +93,7 @@ function decided({
   ]
 }
 
-/** Names are for those who may audit the repository. Others learn whose task it is. */
+/** Only people who may audit the repository see names. Others are told which role is responsible. */
 async function whoCanChange(
   { rest, visitor, audits, hasAccounts }: PageContext,
   key: string,

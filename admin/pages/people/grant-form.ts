@@ -13,7 +13,7 @@ import type { AdminPage, FormSubmission, PageContext, PageView } from '../page.j
 import { grantNotice } from './grant-list.js'
 import { ACTION_CHOICES, permissionOf, placeOf, repositoriesOf } from './right-words.js'
 
-/** Answers that a page knows already. */
+/** Values that the page fills in beforehand. */
 export interface GrantStart {
   who?: string | undefined
   repository?: string | undefined

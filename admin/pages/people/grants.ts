@@ -8,7 +8,7 @@ import { type AdminPage, adminPath } from '../page.js'
 import { grantCreation, grantEffects, grantHandlers } from './grant-form.js'
 import { grantSentences } from './grant-list.js'
 
-/** A shorter list is read faster than it is filtered. */
+/** A shorter list gets no filter, because it is quicker to read than to filter. */
 const FILTERED_FROM = 10
 
 const list: AdminPage = {

@@ -67,7 +67,7 @@ const creation: AdminPage = {
     const { event_types, mail_problem } = await rest.get(api`/subscriptions`, subscriptionList, { limit: '1' })
     const [repository, name] = [filledValue(query, 'repository'), filledValue(query, 'package')]
     const known = repository && (await rest.get(api`/repositories/${repository}`, repositoryShape))
-    // Nobody is told what an upstream publishes.
+    // An upstream's publishes cause no notifications.
     const isRemote = known && known.repo_type === 'remote'
     const isOffered = (type: string) =>
       type === 'repository.changed'

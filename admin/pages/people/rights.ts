@@ -13,7 +13,7 @@ import { originOf, permissionOf, placeOf, verbsOf } from './right-words.js'
 type RightSource = z.output<typeof sourceShape>
 
 const NAMED = 40
-/** Public repositories are counted if they are more, since they say nothing about the user. */
+/** More public repositories than this are counted instead of named, since they say nothing about the user. */
 const PUBLIC_NAMED = 5
 
 const page: AdminPage = {
@@ -22,7 +22,7 @@ const page: AdminPage = {
   show: async (context) => {
     const { query, visitor } = context
     const [repository, action] = [filledValue(query, 'repository'), filledValue(query, 'action')]
-    // Earlier releases answered this question here. A repository's tab Access does now.
+    // Earlier versions of Cairn answered this question here. The repository's tab Access answers it now.
     if (repository !== undefined && action !== undefined)
       return {
         title: `Who may ${verbsOf([action])} in ${repository}`,

@@ -69,7 +69,7 @@ export async function unblock({ rest, params, of }: FormSubmission): Promise<For
   const others = blocked.filter((one) => textOf(one) !== of)
   const isIn = (rules: Block[], { name, versions }: Block) =>
     rules.some((one) => one.name === name && one.versions === versions)
-  // The rules for the platforms of an index go with the last rule for that index.
+  // The rules for the platforms of an index are removed together with the last rule for that index.
   const mark = gone?.versions !== undefined && !isIn(others, gone) && platformMark(gone.versions)
   const platforms = others.filter(({ name, reason }) => mark && name === gone?.name && reason.startsWith(mark))
   const left = others.filter((one) => !platforms.includes(one))
@@ -90,7 +90,7 @@ export function imagesAfterUnblock(unblocked: readonly string[], kept: readonly 
   ].join('')
 }
 
-/** A notice travels in an address, so a long list is cut. */
+/** A notice is passed in the URL, so a long list is truncated. */
 export function digestsInWords(digests: readonly string[]): string {
   const all = [...new Set(digests)].map(shortened)
   return inWords(all.length > MOST_DIGESTS ? [...all.slice(0, MOST_DIGESTS), `${all.length - MOST_DIGESTS} more`] : all)

@@ -94,7 +94,9 @@ async function connectView(context: PageContext, client: string | null, token?: 
   }
 }
 
-/** Many clients take everything from one address, so a repository with only one's own packages is seldom the one to install from. */
+/**
+ * Many clients install everything from one address, so a repository with only the organisation's own packages is seldom the right source.
+ */
 async function widerSource(rest: RestReader, repository: Repository, wider: string | undefined): Promise<Content> {
   const { key, repo_type } = repository
   if (repo_type !== 'local') return undefined

@@ -27,7 +27,7 @@ export const filePages: readonly AdminPage[] = [
     show: async (context) => {
       const { rest, params, path } = context
       const wanted = params.path ?? ''
-      // People cut addresses anywhere, so a path without a slash may be a folder, too.
+      // People shorten URLs by hand, so a path without a trailing slash may be a folder, too.
       const file = path.endsWith('/')
         ? undefined
         : await rest.find(apiBelow`/repositories/${params.repository ?? ''}/artifacts/${wanted}`, artifactDetailShape)

@@ -34,7 +34,10 @@ export async function memberChoices(rest: RestReader, known: readonly Repository
   })
 }
 
-/** Browsers send boxes in the order in which they stand, and a script moves them (member-order.ts). `typed`: of a refused form. */
+/**
+ * Browsers submit checkboxes in their order on the page, and a script reorders them (member-order.ts). `typed`: the values of a refused
+ * form.
+ */
 export function memberFields(fields: FieldBuilder, all: readonly MemberChoice[], typed: readonly string[]): Content {
   if (all.length === 0) return html`<p class="note">No repository of this format could be a member yet.</p>`
   const placeOf = ({ key }: MemberChoice) => (typed.includes(key) ? typed.indexOf(key) : typed.length)

@@ -74,7 +74,7 @@ const wizard: AdminPage = {
 
 export const newRepositoryPages: readonly AdminPage[] = [wizard]
 
-/** How the names of three repositories that belong together end: local, remote, virtual. */
+/** The suffixes for a set of three repositories: local, remote and virtual. */
 const SET = ['-local', '-remote', '-all'] as const
 
 interface Draft {
@@ -175,7 +175,7 @@ function freeName({ name, title }: FormatJson, { type }: Purpose, known: readonl
   return free
 }
 
-/** The address may be right, and the other registry away for a moment. */
+/** The address may be right even so, since the other registry may be down for a moment. */
 async function createdWithProblem(made: readonly string[], problem: string, rest: RestReader): Promise<Html> {
   const [far = ''] = made
   return html`<h1>Created</h1><p class="notice" role="alert">${problem}. <a href="${address.repository(far)}/upstream">Check its address</a></p>

@@ -58,7 +58,7 @@ ${chosen && [chosen.form, !state && REJECTION]}${pager(path, { state }, found, a
 
 export const quarantinePages: readonly AdminPage[] = [quarantine]
 
-/** These fields belong to the form of the boxes. In a field of one line, the Enter key would approve. */
+/** These fields belong to the form of the checkboxes. The reason is a text area, because Enter in a one-line field would approve. */
 const REJECTION = html`<details class="change"><summary>Reject the chosen versions</summary><div class="fields">
 <div class="field"><label for="rejection">Reason, which everybody is told who asks for them</label><textarea id="rejection" name="reason" rows="2" maxlength="800" form="chosen-decide"></textarea></div>
 </div><p><button name="verdict" value="reject" form="chosen-decide">Reject chosen</button></p></details>`
@@ -77,7 +77,7 @@ async function decide({ rest, params: { repository: key = '' }, form, chosen }: 
   return { redirect: `${address.repository(key)}/quarantine`, notice: done }
 }
 
-/** A box stands for the files that the reviewer has seen. */
+/** The checkbox carries a fingerprint of the files that the reviewer has seen. */
 function boxOf({ package: name, version, fingerprint }: QuarantinedVersion): string {
   return String(new URLSearchParams({ package: name, version, fingerprint }))
 }

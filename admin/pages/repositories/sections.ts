@@ -23,7 +23,7 @@ export function card(path: string, title: Content, text: string, isCurrent = fal
   return html`<li><a href="${path}"${isCurrent && html` aria-current="true"`}><strong>${title}</strong><span>${text}</span></a></li>`
 }
 
-/** A bar for the eye; the figure stands beside it. */
+/** A purely decorative bar; the figure is shown beside it. */
 export function shareBar(part: number, whole: number, look: 'share' | 'share full' = 'share'): Html {
   const percent = part === 0 ? 0 : Math.min(100, Math.max(1, Math.round((100 * part) / whole)))
   return html`<svg class="${look}" aria-hidden="true"><rect width="${percent}%" height="100%"/></svg>`

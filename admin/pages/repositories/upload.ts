@@ -90,7 +90,7 @@ function uploadField(
   })
 }
 
-/** To REST, a path without a slash at its end is the name of the file. Nobody who types into a field "Folder" means that. */
+/** REST takes a path without a trailing slash as the name of the file, which nobody means when typing into the field "Folder". */
 function asFolder(path: string): string {
   return path.trim().replace(/[^/]$/, '$&/')
 }

@@ -1,4 +1,4 @@
-/** The rules of the whole registry: the minimum age, the freeze for the day of a worm, and the record of who downloads. */
+/** The rules of the whole registry: the minimum age, the freeze for use during a supply-chain attack, and the record of who downloads. */
 import { safeguardsShape } from '../../../protocol/api/shapes/safeguards.js'
 import { filledValue, linesOf } from '../../form.js'
 import { html } from '../../html.js'

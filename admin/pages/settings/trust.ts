@@ -47,7 +47,7 @@ const list: AdminPage = {
     create: async (submission) => {
       const { rest, form } = submission
       const key = filledValue(form, 'key') ?? ''
-      // REST would replace the rule.
+      // Checks that the name is free, because REST would replace an existing rule.
       const { items } = await rest.get(api`/trust-rules`, trustRuleList)
       if (items.some((one) => one.key === key)) throw new RegistryError('conflict', `There is a rule ${key} already`)
       await demandExisting(submission, 'repository', listOf(form, 'repositories'))

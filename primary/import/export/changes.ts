@@ -1,4 +1,4 @@
-/** What has changed in a repository after a place in the log. Rows are never overwritten, so their numbers tell. */
+/** Finds what has changed in a repository after a position in the log. Rows are never overwritten, so their log numbers show it. */
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Tables } from '../../../protocol/metadata/rows.js'

@@ -106,7 +106,7 @@ async function applyUser(wanted: WantedUser, last: AppliedUser | null | undefine
   if (!joins && foreignCheck(passwordHash)) await accounts.users.importHash(name, passwordHash)
 }
 
-/** Carries over the difference between two states at the source. An account that was only joined gets its groups. */
+/** Applies the difference between two states at the source. An existing account that was only joined gets just the groups. */
 async function updateUser(name: string, last: AppliedUser, next: AppliedUser, target: PeopleImport, by: string) {
   const { directory, users } = target.accounts
   const here = directory.user(name)
@@ -120,7 +120,7 @@ async function updateUser(name: string, last: AppliedUser, next: AppliedUser, ta
   if (JSON.stringify({ ...here, ...changes }) !== JSON.stringify(here)) await users.update(name, changes, by)
 }
 
-/** In an order in which nobody holds more than before or afterwards, wherever the steps are cut off. */
+/** The steps are ordered so that, wherever they are interrupted, nobody has more rights than before or afterwards. */
 function accessSteps(
   { groups, grants }: WantedPeople,
   before: Applied,

@@ -36,7 +36,8 @@ export function excludedAnt(pattern: string, format: string): RightPath | undefi
     .replace(/\*$/, '')
   if (TREES.has(format) || glob === '') return { path: glob }
   if (format !== 'npm' && format !== 'oci') return undefined
-  // Below the name of a package come its files or tags, which no grant tells apart. So the whole package, or folder of images, is excluded.
+  // The paths below a package's name are its files or tags, which grants cannot distinguish. The whole package, or folder of images, is
+  // therefore excluded.
   const name = (format === 'npm' ? /^(?:@[^/*]*\/)?[^/*]*/ : /^[^/*]*/).exec(glob)?.[0] ?? ''
   return glob.startsWith(`${name}/`) ? { path: name, exact: true } : { path: name }
 }

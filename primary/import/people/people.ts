@@ -5,7 +5,7 @@ export interface SourcePeople {
   users: SourceUser[]
   groups: SourceGroup[]
   rights: SourceRight[]
-  /** What is narrowed or does not come along, a sentence each. */
+  /** One sentence for each right that is narrowed or is not imported. */
   losses: string[]
 }
 
@@ -40,7 +40,7 @@ export interface SourceRight {
   paths?: RightPath[] | undefined
   /** Paths that this right leaves out. Another right may cover them. */
   except?: RightPath[] | undefined
-  /** What the source calls the right, for sentences: `the role devs`. */
+  /** The source's name for the right, for use in messages: `the role devs`. */
   origin: string
 }
 

@@ -102,7 +102,7 @@ function packageScopes(scopes: readonly string[]): string[] {
   return scopes.includes('read:package') ? ['read'] : []
 }
 
-/** The end that a JSON Web Token names. */
+/** Returns the expiry time that a JSON Web Token contains. */
 function expiryInside(token: string): string | undefined {
   const claims = Buffer.from(/^eyJ[\w-]+\.([\w-]+)\./.exec(token)?.[1] ?? '', 'base64url').toString()
   return /"exp"\s*:\s*(\d+)/.exec(claims)?.[1]

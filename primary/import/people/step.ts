@@ -10,7 +10,7 @@ import { readApplied } from './applied.js'
 import { applyPeople, type PeopleImport, type PeopleSummary, planPeople } from './apply.js'
 import { applySecrets, type SecretsSummary } from './secrets.js'
 
-/** What the plan says about people. `canCome` is false if the source refuses to tell them. */
+/** Computes the plan's section about people. `canCome` is false if the source refuses to list them. */
 export async function surveyPeople(
   parts: ImportParts,
   source: Source,

@@ -64,7 +64,7 @@ class Translation {
   #grantWithExceptions(right: SourceRight, except: RightPath[]): void {
     const { origin, repository } = right
     const { note } = this.#naming
-    // What anonymous clients may do, every user here may do, and no deny reaches them all.
+    // Every user here may do what anonymous clients may do, and no deny can cover them all.
     const isOpen = right.holder.kind === 'everybody'
     if (isOpen)
       note(`In ${repository}, ${origin} has exceptions, so it holds for imported users only, and not without a log-in.`)

@@ -5,7 +5,7 @@ import type { Format } from '../../../protocol/format.js'
 import type { Source, SourceAddress, SourceKind, SourceRepository } from '../source.js'
 import { refusalOf, type SourceRequest } from '../source-http.js'
 
-/** What every request carries. */
+/** Returns the credentials that every request carries. */
 type SignedIn = () => Promise<Pick<SourceRequest, 'bearer'>>
 
 /** The index of a large chart repository. */
@@ -90,7 +90,7 @@ function describe(name: string, { url, upstream, refusal, losses }: OtherReposit
   return { name, type, format: format.name, settings: { upstream, hosts }, refusal, losses }
 }
 
-/** The last segment of the address that says something, or else a name after the format. */
+/** The last meaningful segment of the address, or else a name that is derived from the format. */
 function nameOf({ url }: OtherRepository, format: Format): string {
   return (
     url.pathname.split('/').findLast((segment) => !/^(?:|api|\+?simple|index|v\d)$/.test(segment)) ??

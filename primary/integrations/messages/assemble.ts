@@ -1,4 +1,4 @@
-/** Puts the parts of messages together. This module, with all that it imports, is loaded only when somebody needs it. */
+/** Assembles the parts of the messages feature. This module and its imports are loaded only when they are first needed. */
 import type pg from 'pg'
 import { Audience, type AudienceParts } from './audience.js'
 import { MessageBacklog } from './backlog.js'

@@ -1,7 +1,7 @@
 /**
- * Decides who hears what, from the records and the gate as they are now, so a right that is withdrawn while an event waits is respected.
- * A person reads with their own rights, also as a member of a group. A channel reads with the rights of the person who chose it, for as long
- * as that person administers the repository.
+ * Decides which recipients are notified of an event. It uses the current records and rights, so a right that is withdrawn while an event
+ * waits is respected. A person is notified by their own rights, even as a member of a group. A channel uses the rights of the person who
+ * subscribed it, for as long as that person administers the repository.
  */
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
@@ -59,7 +59,7 @@ export class Audience {
       }))
   }
 
-  /** Whether the subscription asks for the event, whoever reads it. */
+  /** Whether the subscription asks for the event, regardless of rights. */
   wants({ topics, repository, package: name }: Subscription, { type, data }: WaitingEvent): boolean {
     const isNew = type === 'version.released' && topics.includes('version.published')
     if (!isNew && !topics.includes(type)) return false
@@ -73,7 +73,7 @@ export class Audience {
     return [data.package, grammar.release?.(data.package)?.package ?? ''].map(spelled).includes(spelled(name))
   }
 
-  /** Whether the route may be told of an event that its subscription asked for. */
+  /** Whether the route's reader may see an event that its subscription asked for. */
   hears(route: MessageRoute, event: WaitingEvent): boolean {
     const { metadata, gate } = this.#parts
     const { subscription, reader } = route
@@ -89,7 +89,7 @@ export class Audience {
     return gate.decide(reader, 'audit', source).allowed || gate.decide(reader, 'admin', source).allowed
   }
 
-  /** Whether the route can be told of anything. */
+  /** Whether the route can receive any messages at all. */
   isOpen({ subscription: { repository: key, to }, reader }: MessageRoute): boolean {
     const { metadata, gate } = this.#parts
     const repository = metadata.repository(key)

@@ -1,6 +1,6 @@
 /**
- * The events that wait to be told, and how far each recipient has been told, in Postgres. Events are added in one statement with the new
- * position in the log, so a crash loses none and repeats none. A message whose acceptance could not be noted is sent again.
+ * Stores in Postgres the events that wait to be sent, and each recipient's position among them. Events are added in the same statement as
+ * the new position in the log, so a crash loses none and repeats none. A message is sent again if its acceptance could not be recorded.
  */
 import type pg from 'pg'
 import type { Position } from '../../../protocol/records/changes.js'
@@ -9,13 +9,13 @@ import type { WaitingEvent, WantedEvent } from './subscription.js'
 /** A recipient for whom events wait. */
 export interface WaitingRecipient {
   key: string
-  /** The events after `told`, up to `newest`, wait. */
+  /** The waiting events are those after `told`, up to `newest`. */
   told: string
   newest: string
   /** When the first and the last of them were noted. */
   firstAt: Date
   lastAt: Date
-  /** The last message, and how many followed one another closely up to it. */
+  /** The time of the last message, and the number of messages in the streak that it ended. */
   sentAt: Date | null
   streak: number
   attempts: number
@@ -25,7 +25,7 @@ export interface WaitingRecipient {
 }
 
 const PAGE = 1000
-/** Events that could not be told for this long are given up. */
+/** Events that could not be sent for this long are dropped. */
 const KEPT_DAYS = 30
 
 export class MessageBacklog {
@@ -41,7 +41,7 @@ export class MessageBacklog {
     return rows[0] && { epoch: Number(rows[0].epoch), number: Number(rows[0].number) }
   }
 
-  /** Moves on in the log, and adds the events up to there for the recipients with these keys. */
+  /** Advances the position in the log, and queues the events up to there for the recipients with these keys. */
   async advance(to: Position, events: readonly WantedEvent[], keys: readonly string[], at: Date): Promise<void> {
     await this.#db.query(
       `with moved as (insert into message_cursor (epoch, number) values ($1, $2)
@@ -87,7 +87,7 @@ export class MessageBacklog {
     }
   }
 
-  /** Notes an attempt before it begins, so that a database that accepts no writes cannot cause a flood. */
+  /** Records an attempt before it begins, so that a database that accepts no writes cannot cause a flood of messages. */
   async attempt({ key }: WaitingRecipient, retryAt: Date): Promise<void> {
     await this.#db.query('update message_recipient set attempts = attempts + 1, retry_at = $2 where key = $1', [
       key,
@@ -102,7 +102,7 @@ export class MessageBacklog {
     )
   }
 
-  /** `streak` is undefined if there was nothing to tell, and no message was sent. */
+  /** `streak` is undefined if there was nothing to report, so that no message was sent. */
   async told({ key, newest }: WaitingRecipient, at: Date, streak: number | undefined): Promise<void> {
     await this.#db.query(
       `update message_recipient set told = $2, first_at = last_at, attempts = 0, retry_at = null, failing_since = null,
@@ -112,7 +112,7 @@ export class MessageBacklog {
     )
   }
 
-  /** Removes the events that everybody has been told about, and the recipients that have been idle for a day. */
+  /** Removes the events that all recipients have received, and the recipients that have been idle for a day. */
   async forget(at: Date): Promise<void> {
     await this.#db.query(
       `with idle as (delete from message_recipient

@@ -1,4 +1,4 @@
-/** Takes a message to the end of its route: a person's mailbox, or a channel, whose address goes through the guard like a webhook's. */
+/** Delivers a message to a person's mailbox or to a channel. A channel's address passes the address guard, like that of a webhook. */
 import { post, type SendParts } from '../webhooks/send.js'
 import type { MessageRoute } from './audience.js'
 import { chatBody } from './chat.js'

@@ -1,6 +1,6 @@
 /**
- * Sends each recipient a message when it is due. The message is written at that moment, from all that waits and that the gate allows then.
- * Recipients are served side by side, and each has its own backoff, so that one that fails holds up nobody else.
+ * Sends each recipient a message when it is due. The message is composed at that moment, from all waiting events that the gate then allows.
+ * Recipients are served concurrently, and each has its own backoff, so that a failing one delays nobody else.
  */
 import { hashedId } from '../../events/event.js'
 import { retryMs, WorkLoop } from '../../events/work-loop.js'
@@ -55,7 +55,7 @@ export class MessageDispatcher {
     let nextMs = Number.POSITIVE_INFINITY
     for (const recipient of waiting) {
       const subscription = routesTo(recipient.key)[0]?.subscription
-      // A recipient without routes is done with at once.
+      // A recipient without routes is due at once, so that its events are discarded.
       const atMs = subscription ? dueMs(recipient, subscription.dailyAt) : 0
       const way = subscription && 'digest' in subscription.to ? 'chat' : 'mail'
       const sending = this.#sending[way]
@@ -92,7 +92,7 @@ export class MessageDispatcher {
     }
   }
 
-  /** undefined: the recipient may hear none of the events. */
+  /** undefined: the recipient may see none of the events. */
   async #write(recipient: WaitingRecipient, routes: readonly MessageRoute[]): Promise<OutgoingMessage | undefined> {
     const { backlog, audience } = this.#parts
     const byId = new Map(routes.map((route) => [route.subscription.id, route]))

@@ -15,7 +15,7 @@ export interface OutgoingMessage {
   /** Contains no text that users chose. */
   title: string
   lines: (mark: MarkText) => MessageLine[]
-  /** The subscriptions because of which it is sent. */
+  /** The subscriptions that caused the message. */
   causes: Subscription[]
 }
 
@@ -23,7 +23,7 @@ export interface OutgoingMessage {
 export interface MessageFailure {
   /** One sentence without secrets. */
   error: string
-  /** How long the receiver asks to be left alone. */
+  /** The delay that the receiver asks for before the next attempt. */
   retryAfterMs?: number | undefined
 }
 

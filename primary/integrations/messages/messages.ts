@@ -126,9 +126,9 @@ export class Messages {
   }
 }
 
-/** undefined: people are not told of such an event. */
+/** undefined: events of this kind cause no messages. */
 function waitingEvent({ type, time, data: { files, ...data } }: RegistryEvent): WaitingEvent | undefined {
-  // A held version cannot be used yet. Its release is told instead.
+  // A quarantined version cannot be used yet. Its approval is reported instead.
   if (!isTopic(type) || (type === 'version.published' && data.held === true)) return undefined
   // The parts of an image are pushed without a tag, before the image itself.
   if (type === 'version.published' && isDigest(data.version) && tagOf(data) === undefined) return undefined

@@ -1,6 +1,6 @@
 /**
- * When a recipient gets the next message. Events are gathered until they pause, so that a burst is one message. Messages that follow one
- * another closely are spaced further and further apart, so that an import of hours is a few.
+ * Computes when a recipient gets the next message. Events are collected until they pause, so that a burst becomes one message. Messages in
+ * quick succession are spaced further and further apart, so that an import that lasts hours causes only a few.
  */
 import type { WaitingRecipient } from './backlog.js'
 
@@ -11,7 +11,7 @@ const HOUR_MS = 60 * MINUTE_MS
 const DAY_MS = 24 * HOUR_MS
 /** A burst is over after this silence. */
 const QUIET_MS = 20_000
-/** A burst that goes on is told after this time. */
+/** A burst that does not end is reported after this time. */
 const LONGEST_BURST_MS = 5 * MINUTE_MS
 /** The least time after the first, second and third message of a streak. Later ones are an hour apart. */
 const GAPS_MS = [MINUTE_MS, 5 * MINUTE_MS, 20 * MINUTE_MS]
@@ -29,7 +29,7 @@ export function dueMs(recipient: RecipientTimes, dailyAt: number | undefined): n
   return Math.max(gatheredMs, sentAt.getTime() + (GAPS_MS[streak - 1] ?? HOUR_MS))
 }
 
-/** The number of messages that the next one follows closely. */
+/** The length of the streak that the next message would continue. */
 export function streakOf({ firstAt, sentAt, streak }: RecipientTimes): number {
   return sentAt && firstAt.getTime() - sentAt.getTime() < CALM_MS ? streak : 0
 }

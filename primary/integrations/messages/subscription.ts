@@ -1,7 +1,7 @@
 /** A subscription says who is told about which events of a repository or a package, and how often. */
 import type { EventType, RegistryEvent } from '../../events/event.js'
 
-/** The events that people can ask for, in the order of a message: what needs a person comes first. */
+/** The events that people can subscribe to, in the order in which a message lists them: those that need action come first. */
 export const TOPICS = {
   'version.affected': { when: 'an advisory affects a version', counted: ['version affected', 'versions affected'] },
   'version.held': { when: 'a version is quarantined', counted: ['version quarantined', 'versions quarantined'] },
@@ -32,7 +32,7 @@ export type MessageTarget =
   | { kind: Chat; host: string; digest: string }
 
 export interface SubscriptionSettings {
-  /** The time of creation tells the user from a later one of the same name. */
+  /** The time of creation distinguishes the user from a later one of the same name. */
   owner: { name: string; createdAt: string }
   repository: string
   package?: string | undefined
@@ -51,7 +51,7 @@ export interface Subscription extends SubscriptionSettings {
   leftBy: string[]
 }
 
-/** An event as it waits to be told. */
+/** An event that waits to be sent. */
 export interface WaitingEvent extends Pick<RegistryEvent, 'time' | 'data'> {
   type: Topic
   /** Paths of some of the version's files, for the gate. */

@@ -115,7 +115,7 @@ export function subscriptionEndpoints({ subscriptions }: { subscriptions: LoadSu
   ]
 }
 
-/** Messages are written with all the rights of a user, so a restricted token would gain by them. */
+/** Messages are composed with all the rights of a user, so a restricted token could use them to see more than it may. */
 function subscriber(principal: Principal): Subscriber {
   const { user } = principal
   if (user && !isRestricted(principal)) return { ...principal, user }

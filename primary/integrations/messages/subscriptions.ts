@@ -1,6 +1,7 @@
 /**
- * What people may do with subscriptions. Everybody can have themselves told about what they see. Only an administrator of a repository can
- * aim its messages at a group or a channel, and all its administrators can end that. A member of a group can leave alone.
+ * The operations on subscriptions. Everybody can subscribe to what they may see. Only an administrator of a repository can send its
+ * messages to a group or a channel, and each of its administrators can end such a subscription. A member of a group can opt out
+ * individually.
  */
 import { randomUUID } from 'node:crypto'
 import type { Gate } from '../../../protocol/access/gate.js'
@@ -68,7 +69,7 @@ export class Subscriptions {
     return messages.subscriptions.filter(isListed).map((one) => this.#shown(person, one, failing))
   }
 
-  /** Its first event is the next one that happens. Asking twice for the same makes one subscription. */
+  /** The subscription begins with the next event. Asking twice for the same subscription creates only one. */
   async add(person: Subscriber, draft: SubscriptionDraft): Promise<ShownSubscription> {
     const { messages, nowMs } = this.#parts
     const repository = this.#repositoryFor(person, draft)
@@ -233,7 +234,7 @@ export class Subscriptions {
     }
   }
 
-  /** Why nobody is told, whatever happens. */
+  /** Why the subscription cannot deliver any message. */
   #obstacle({ to, url, owner, repository }: Subscription, routes: readonly MessageRoute[]): string | undefined {
     if (routes.some((route) => this.#parts.audience.isOpen(route)))
       return 'digest' in to && url === undefined ? UNREADABLE_ADDRESS : undefined

@@ -1,6 +1,6 @@
 /**
  * Folds any number of events into one short message, in bounded memory. A few events get a sentence each. More are counted by package, and
- * every topic keeps a share of the lines, so that a held version is not lost among a thousand published ones.
+ * every topic keeps a share of the lines, so that a quarantined version is not lost among a thousand published ones.
  */
 import { address } from '../../../admin/pages/address.js'
 import { sentenceOf, tagOf } from '../../events/sentence.js'

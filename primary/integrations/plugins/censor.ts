@@ -1,6 +1,6 @@
 /**
- * Makes text of a plugin fit for people: one line of limited length, without the plugin's secrets in any of their usual spellings. This
- * catches mistakes. A plugin that wants to give a secret away can disguise it.
+ * Prepares a plugin's text for display: one line of limited length, without the plugin's secrets in any of their usual encodings. This only
+ * catches mistakes, since a plugin that wants to leak a secret can disguise it.
  */
 export function censor(secrets: Readonly<Record<string, string>>): (text: string, most: number) => string {
   const spellings = Object.values(secrets)

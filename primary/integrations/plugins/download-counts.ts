@@ -19,7 +19,7 @@ export interface DownloadCountsParts extends RunnerParts {
 }
 
 const MOST_WAITING = 50_000
-/** A plugin may read and write its store once for each. */
+/** The size of a batch. A plugin may read and write its store once for each count in it. */
 const AT_ONCE = 100
 
 export class DownloadCounts {

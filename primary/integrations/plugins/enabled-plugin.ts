@@ -1,4 +1,4 @@
-/** A plugin at work. Each of its functions has threads of its own, so that visitors of pages cannot delay a verdict. */
+/** A running plugin. Each of its functions has its own threads, so that page views cannot delay a verdict. */
 import { DownloadCounts, type DownloadCountsParts } from './download-counts.js'
 import { Integration, type IntegrationParts } from './integration.js'
 import type { PluginFunction } from './manifest.js'

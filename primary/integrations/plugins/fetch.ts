@@ -1,6 +1,6 @@
 /**
- * Requests of plugins, and for their code. Each step of a redirect is checked like the first request: by the caller, and by the address
- * guard. Errors name only the host, because the rest of a URL may be a credential.
+ * Sends the HTTP requests of plugins, and downloads their code. Each redirect is checked like the first request: by the caller, and by the
+ * address guard. Errors name only the host, because the rest of a URL may be a credential.
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import { collect } from '../../../protocol/runtime/chunks.js'

@@ -1,4 +1,7 @@
-/** Everything that a plugin can ask of the registry. Each call is checked against the manifest; one that was not agreed to stops the run. */
+/**
+ * The calls that a plugin can make to the registry. Each call is checked against the manifest, and one that the administrator did not agree
+ * to stops the run.
+ */
 import { z } from 'zod'
 import { validate } from '../../../protocol/api/body.js'
 import { RegistryError } from '../../../protocol/errors.js'

@@ -1,6 +1,6 @@
 /**
- * Hands events to a plugin, in order. The log is the outbox: the plugin's position moves only behind events that it has handled, and an
- * event is repeated until it has. After a crash, the events of one page of the log may come again.
+ * Delivers events to a plugin, in order. The log serves as the outbox: the plugin's position advances only past events that it has handled,
+ * and an event is retried until it is handled. After a crash, the events of one page of the log may be delivered again.
  */
 import type { Position } from '../../../protocol/records/changes.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'

@@ -1,4 +1,7 @@
-/** What a plugin says about itself. It is read once, at the installation; what an administrator agreed to then is all that the plugin gets. */
+/**
+ * The manifest in which a plugin declares what it needs. It is read once, at installation, and the plugin gets only what an administrator
+ * agreed to then.
+ */
 import { z } from 'zod'
 import { validate } from '../../../protocol/api/body.js'
 import { RegistryError } from '../../../protocol/errors.js'

@@ -1,4 +1,4 @@
-/** Puts the plugins of a primary together. Without plugins, that costs one query; nothing that runs them is loaded. */
+/** Assembles the plugin feature of a primary. Without plugins, this costs one query, and the code that runs them is not loaded. */
 
 import { errorFields } from '../../../protocol/observe/log.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'

@@ -9,7 +9,7 @@ export interface PluginLogLine {
   text: string
 }
 
-/** For each plugin. */
+/** The number of lines that are kept for each plugin. */
 const KEPT_LINES = 1000
 const GATHER_MS = 1000
 

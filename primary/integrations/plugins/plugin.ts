@@ -16,7 +16,7 @@ export const WHEN_BROKEN = ['refuse', 'hold', 'pass'] as const
 export interface PluginChoices {
   /** Keys or patterns. The plugin sees nothing of other repositories. */
   repositories: string[]
-  /** For one verdict of a validator. */
+  /** The deadline for one verdict of a validator. */
   deadlineMs: number
   /** What happens to a version if the validator fails or is late. */
   whenBroken: (typeof WHEN_BROKEN)[number]

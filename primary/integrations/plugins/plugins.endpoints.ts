@@ -1,4 +1,4 @@
-/** Plugins: what one wants, installing it, its settings, its log, and a trial of a validator. */
+/** REST endpoints that inspect, install and configure plugins, show their logs, and try a validator. */
 import { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
@@ -184,7 +184,7 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       reply: jobShape,
       status: 202,
       handle: async ({ params, body, principal }) => {
-        // A job that cannot begin would raise an alarm.
+        // The input is checked now, because a job that fails at its start would raise an alarm.
         triedRepositories(plugins.installed.get(params.name), body.repository, metadata)
         return jobJson(await jobs.add(TRIAL_JOB, { plugin: params.name, ...body }, principal.name))
       },

@@ -14,7 +14,7 @@ export interface PluginsParts {
   nowMs: () => number
 }
 
-/** What is undefined stays as it is. */
+/** Fields that are undefined are left unchanged. */
 export type PluginChanges = { [K in keyof PluginChoices]?: PluginChoices[K] | undefined } & {
   isEnabled?: boolean | undefined
   /** Secrets are among them. null removes a value. */
@@ -71,13 +71,13 @@ export class Plugins {
     })
   }
 
-  /** Replaces the code. Settings, store, log and the place among the events stay. */
+  /** Replaces the code, and keeps the settings, the store, the log and the position among the events. */
   update(name: string, code: PluginCode, changes: PluginChanges): Promise<InstalledPlugin> {
     return this.#turn.run(async () => {
       const before = this.get(name)
       if (code.manifest.name !== name)
         throw new RegistryError('invalid', `This is the plugin ${code.manifest.name}, not ${name}`)
-      // A text that became a `url` would be a server that nobody chose.
+      // A text setting whose type becomes `url` is dropped, because it would allow a server that nobody has agreed to.
       const settings = Object.entries(before.settings).filter(
         ([setting]) => before.manifest.settings[setting]?.type === code.manifest.settings[setting]?.type,
       )

@@ -14,7 +14,7 @@ export interface RunnerParts extends HostParts {
   print: (line: string) => void
 }
 
-/** Told about every run. `about`: what the function was called for. */
+/** Called after every run. `about`: what the function was called for. */
 export type RunReport = (name: PluginFunction, about: string, outcome: RunOutcome) => void
 
 /** What a run is about: the first argument of the function, and the files that it may read. */
@@ -108,7 +108,7 @@ export class PluginRunner {
   }
 }
 
-/** The fields are listed, because they are a promise to the authors of plugins. */
+/** The fields are listed explicitly, because they are part of the plugin API. */
 export function subjectOf(candidate: AdmissionCandidate): RunSubject {
   const { repository, format, package: name, version, tags, publisher } = candidate
   const { isFromUpstream, isComplete, facts, provenance, files } = candidate

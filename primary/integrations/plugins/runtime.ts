@@ -19,7 +19,7 @@ export class PluginRuntime {
     this.#parts = parts
   }
 
-  /** Runs this plugin under the name, in place of the one before; undefined: none. No version gets in between the two. */
+  /** Replaces the plugin that runs under this name; undefined removes it. No version can slip through during the switch. */
   async put(name: string, plugin: InstalledPlugin | undefined): Promise<void> {
     const next = plugin?.isEnabled ? await this.#start(plugin) : undefined
     const before = this.#enabled.get(name)
@@ -31,7 +31,7 @@ export class PluginRuntime {
     next?.integration?.start()
   }
 
-  /** Validators stay in place. A version that still comes is treated as if they were broken. */
+  /** Validators stay registered. A version that arrives afterwards is treated as if they had failed. */
   async close(): Promise<void> {
     await Promise.all([...this.#enabled.values()].map((one) => one.close()))
   }

@@ -30,7 +30,7 @@ const TYPES: Readonly<
     fromText: (text) => text.split(text.includes('\n') ? '\n' : ',').flatMap((item) => item.trim() || []),
   },
   url: { shape: z.string().max(2048).refine(isPlainUrl), takes: 'an http or https address without a password' },
-  // A shorter secret could not be told from other text in a log.
+  // A shorter secret could not be distinguished from other text in a log.
   secret: { shape: z.string().min(6).max(8192), takes: 'a text of 6 to 8192 characters' },
 }
 

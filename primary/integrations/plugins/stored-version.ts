@@ -1,4 +1,4 @@
-/** What plugins do with versions that are stored: they read their files, and approve those that are quarantined. */
+/** Lets plugins read the files of stored versions, and approve quarantined ones. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
@@ -59,7 +59,7 @@ export async function approveQuarantined(
       await approve(context, version, { ...decision, fingerprint: fingerprintOf(version) })
     }
   } catch (error) {
-    // A conflict is a change of the version, or a part of it that was rejected. Repeating the event would not help.
+    // A conflict means that the version has changed, or that a part of it was rejected. Repeating the event would not help.
     if (!(error instanceof RegistryError && (error.code === 'not_held' || error.kind === 'conflict'))) throw error
   }
 }

@@ -1,4 +1,7 @@
-/** What a plugin wants, in the words that an administrator agrees to. Each item stands alone, so that an update can show the new ones. */
+/**
+ * Describes the permissions that a plugin asks for, in the words that an administrator agrees to. Each item stands alone, so that an update
+ * can show the new ones.
+ */
 import type { PluginFunction, PluginManifest, PluginRight } from './manifest.js'
 
 const FUNCTIONS: Readonly<Record<Exclude<PluginFunction, 'onEvent'>, string>> = {

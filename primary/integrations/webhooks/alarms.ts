@@ -15,7 +15,7 @@ const NEWEST_JOBS = 100
 
 export class Alarms {
   readonly #parts: AlarmParts
-  /** Saves questions to the database, which knows all alarms that were reported. */
+  /** A cache that saves queries. The database has all alarms that were reported. */
   #known = new Set<string>()
 
   constructor(parts: AlarmParts) {

@@ -36,7 +36,7 @@ export type WebhookFormat = keyof typeof WEBHOOK_FORMATS
 
 export const isWebhookFormat = (text: string): text is WebhookFormat => Object.hasOwn(WEBHOOK_FORMATS, text)
 
-/** A sentence, and a link to what it is about. Users' text is marked as code, so that it neither formats the message nor calls anybody. */
+/** A sentence with a link to its subject. Users' text is marked as code, so that it neither formats the message nor mentions anybody. */
 function chatText({ type, data, source }: CloudEvent): string {
   const sentence = escapedForSlack(sentenceOf(type, data, asCode))
   const page = source.startsWith('http') ? pageAbout(type, data) : undefined

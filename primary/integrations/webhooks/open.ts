@@ -1,4 +1,4 @@
-/** Puts the webhooks of a primary together. */
+/** Assembles the webhook feature of a primary. */
 
 import { formats } from '../../../formats/index.js'
 import { errorFields, type Logger } from '../../../protocol/observe/log.js'

@@ -25,7 +25,7 @@ export interface OutboxParts {
   nowMs: () => number
 }
 
-/** A receiver that fails for longer pauses its webhook. */
+/** A webhook is paused when its receiver has been failing for this long. */
 const PATIENCE_MS = 3 * 86_400_000
 const GONE = 410
 const GATHER_MS = 200
@@ -127,7 +127,7 @@ export class Outbox {
     } catch (error) {
       this.#parts.onError(error, this.#name)
       const sentence = error instanceof RegistryError ? error.message : 'An unexpected error; the log says more'
-      // A reply that is wrong stays wrong for this event; the registry's own failure does not.
+      // An invalid reply would be invalid again for this event, whereas a failure of the registry itself may pass.
       const isWrong = error instanceof RegistryError && error.kind === 'invalid'
       return { ...sent, error: sentence, mostAttempts: isWrong ? ATTEMPTS_IF_REFUSED : undefined }
     }

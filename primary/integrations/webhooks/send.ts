@@ -21,7 +21,7 @@ export interface SendParts {
 export interface Sent extends Attempt {
   /** The reply, if it is short enough to be read completely. */
   whole: string | undefined
-  /** How long the receiver asks to be left alone. */
+  /** The delay that the receiver asks for before the next attempt. */
   retryAfterMs: number | undefined
   /** After how many attempts the event is given up, because another one would fail in the same way. undefined: the receiver may recover. */
   mostAttempts: number | undefined
@@ -30,7 +30,9 @@ export interface Sent extends Attempt {
 const DEADLINE_MS = 30_000
 const MAX_REPLY_BYTES = 64 * 1024
 const KEPT_CHARACTERS = 1000
-/** Attempts, over ten minutes, for an event that its receiver finds wrong: it may be about to be repaired. */
+/**
+ * The number of attempts, over ten minutes, for an event that the receiver refuses as invalid. The receiver may be about to be repaired.
+ */
 export const ATTEMPTS_IF_REFUSED = 8
 /** Statuses that are about this event, not about the receiver. */
 const MOST_ATTEMPTS: Readonly<Record<number, number>> = {

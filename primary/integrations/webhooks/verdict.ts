@@ -1,7 +1,7 @@
 /**
- * What plugins may answer to the event of a published version: that it is blocked, with a reason, or that it is not. A block is an ordinary
- * rule of the repository, so it holds at every node, and every refusal explains it. Its reason begins with the name of the plugin.
- * Where the repository holds every new version, the answer also decides about the held version.
+ * Applies a plugin's reply to the event of a published version: it either blocks the version with a reason, or allows it. A block is an
+ * ordinary rule of the repository, so every node enforces it, and every refusal explains it. Its reason begins with the name of the plugin.
+ * If the repository quarantines every new version, the reply also approves or rejects the version.
  */
 import { z } from 'zod'
 import { changedRules, MAX_RULES } from '../../../protocol/api/rules.js'

@@ -32,7 +32,7 @@ export type DeliveryDraft = Pick<Delivery, 'event' | 'type' | 'body'>
 
 const KEPT_DAYS = 30
 const KEPT_DELIVERIES = 500
-/** Longer than anything that raises an alarm is listed. */
+/** Reported alarms are remembered for longer than any cause of an alarm stays listed. */
 const ALARM_DAYS = 400
 
 export class WebhookTable {
@@ -102,7 +102,7 @@ export class WebhookTable {
     await this.#db.query('update webhook set is_enabled = false, pause_reason = $2 where name = $1', [name, reason])
   }
 
-  /** Moves the webhook on in the log, and adds the events up to there. Forgets old deliveries. */
+  /** Advances the webhook's position in the log, and queues the events up to there. Removes old deliveries. */
   async advance(name: string, position: Position, events: readonly DeliveryDraft[], at: string): Promise<void> {
     await this.#db.query(
       `with moved as (update webhook set epoch = $2, number = $3 where name = $1 returning name)
@@ -113,7 +113,7 @@ export class WebhookTable {
     if (events.length > 0) await this.#forget(name, at)
   }
 
-  /** Adds an event that is not sent by itself. */
+  /** Adds an event that is not sent automatically. */
   async note(name: string, event: DeliveryDraft, at: string): Promise<Delivery> {
     const { rows } = await this.#db.query<DeliveryRow>(
       `insert into webhook_delivery (webhook, event, type, body, state, created_at, due_at)
@@ -168,8 +168,8 @@ export class WebhookTable {
   }
 
   /**
-   * Notes an attempt. Returns since when the webhook fails; undefined: it does not. A test that fails, or an old event that is sent again,
-   * says nothing about the events that wait.
+   * Records an attempt. Returns since when the webhook has been failing; undefined: it is not failing. A failed test, or an old event that
+   * is sent again, says nothing about the waiting events.
    */
   async attempted(
     { id, webhook, state: before }: Delivery,

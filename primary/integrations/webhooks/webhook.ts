@@ -20,7 +20,7 @@ export interface WebhookSettings {
 export interface WebhookAddress {
   url: string
   secret: string
-  /** Signs too, until the receiver knows the new secret. */
+  /** The previous secret, which also signs requests until the receiver knows the new one. */
   previous?: { secret: string; until: string } | undefined
   /** A header that the receiver demands, such as `Authorization`. */
   header?: { name: string; value: string } | undefined
@@ -30,7 +30,7 @@ export interface Webhook extends WebhookSettings, WebhookAddress {
   name: string
   isEnabled: boolean
   createdAt: string
-  /** The events of the changes up to here are among the deliveries. */
+  /** The position in the log up to which events have been queued as deliveries. */
   position: Position
   failingSince: string | undefined
   pauseReason: string | undefined

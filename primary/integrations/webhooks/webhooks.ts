@@ -55,7 +55,7 @@ export class Webhooks {
     throw new RegistryError('missing', `There is no webhook ${name}`)
   }
 
-  /** Its first event is the next one that happens. */
+  /** Creates a webhook, which begins with the next event. */
   async create({
     name,
     url,
@@ -109,7 +109,7 @@ export class Webhooks {
     return existing(isId(id) ? await this.#parts.table.delivery(name, id) : undefined, id)
   }
 
-  /** Sends an event again, or one that waits without waiting any longer. */
+  /** Sends an event again, or sends a waiting event immediately. */
   async sendAgain(name: string, id: string): Promise<Delivery> {
     const webhook = await this.get(name)
     return existing(isId(id) ? await this.#outbox(name).sendNow(webhook, id) : undefined, id)
@@ -140,7 +140,7 @@ export class Webhooks {
     for (const name of names) this.#outbox(name).wake()
   }
 
-  /** Reports an alarm of which the caller knows that it is a new one. Does not wait. */
+  /** Reports an alarm that the caller knows to be new. Does not wait for the delivery. */
   reportNew(event: Omit<RegistryEvent, 'id' | 'time'>): void {
     const id = `${event.type}.${randomUUID()}`
     this.report({ id, ...event }).catch((error: unknown) => this.#parts.onError(error, event.type))

@@ -8,7 +8,7 @@ import type { SourceHttp } from '../../source-http.js'
 import { allOf, ask, askIfOffered, maybe, sentences, text, texts, upstreamFor } from '../product/api.js'
 
 const listed = z.object({ key: z.string(), type: z.string(), packageType: text, url: text, description: text })
-/** The configuration file has only texts. */
+/** In the configuration file, all values are strings. */
 const yes = maybe(z.union([z.boolean(), z.stringbool()]))
 const count = maybe(z.coerce.number())
 const details = z.object({

@@ -31,7 +31,7 @@ export async function recognizeTar(bytes: Bytes, name: string): Promise<Recogniz
     if (format !== undefined) return { format }
     hasPackageJson ||= /^[^/]+\/package\.json$/.test(path)
   }
-  // Some packages of npm have another top folder. A .tar.gz like that is an archive of sources.
+  // Some npm packages have a different top folder. A .tar.gz with that layout is a source archive instead.
   return hasPackageJson && name.endsWith('.tgz') ? { format: 'npm' } : undefined
 }
 

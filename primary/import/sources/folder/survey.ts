@@ -1,4 +1,4 @@
-/** Says of every file in a folder which format it has, by its place in a known layout, by its ending, or by what is in it. */
+/** Determines the format of every file in a folder, by its place in a known layout, by its extension, or by its contents. */
 import { packageIn } from '../../../../formats/debian/name.js'
 import { formats } from '../../../../formats/index.js'
 import { RegistryError } from '../../../../protocol/errors.js'
@@ -19,7 +19,7 @@ const CLUTTER = [
   /(?:^|\/)(?:\.DS_Store|\._[^/]*|Thumbs\.db)$/,
   /\/@v\/(?:list|[^/]+\.(?:info|mod|ziphash|lock))$/,
 ]
-/** Endings that say too little, although only one format takes them. */
+/** Extensions that are too ambiguous, although only one format accepts them. */
 const VAGUE = ['.asc', '.module']
 const REMEMBERED_ARCHIVES = 100_000
 

@@ -21,7 +21,7 @@ export interface TreeFolder {
   /** Below the root. Empty, or with a slash at the end. */
   path: string
   files: TreeFile[]
-  /** Names. `walk` goes on with those that are still here when it continues. */
+  /** The names of subfolders. The caller may remove names to keep `walk` out of them. */
   folders: string[]
   /** Names of links to folders inside the root. They are not walked, since their files are found anyway. */
   linked: string[]
@@ -54,7 +54,7 @@ export class Tree {
     this.#signal = signal
   }
 
-  /** Every folder, before those in it. */
+  /** Yields every folder before its subfolders. */
   async *walk(path = ''): AsyncGenerator<TreeFolder, void, undefined> {
     const folder = await this.list(path)
     yield folder

@@ -79,7 +79,7 @@ function upstreamOf({ url, type, credential }: z.output<typeof registry>): Sourc
   }
 }
 
-/** undefined: globs for a whole repository cannot say the same. */
+/** undefined: the rules cannot be expressed as globs for a whole repository. */
 function immutableTagsOf({
   tag_selectors: [tags],
   scope_selectors,

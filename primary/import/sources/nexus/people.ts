@@ -148,7 +148,10 @@ function selected(name: string, repository: NexusRepository, { selectors, losses
   return paths
 }
 
-/** In Nexus a right to a group reaches its members' contents. Here it also takes a right to the members, which opens their own addresses. */
+/**
+ * In Nexus, a right to a group repository covers its members' contents. Cairn also requires a right to the members, which opens their own
+ * addresses, too.
+ */
 function throughGroups(
   rights: readonly SourceRight[],
   { url, options }: SourceAddress,

@@ -52,7 +52,7 @@ export function select(expression: string, format: string): Selection {
   return isBroken || tokens.length > 0 ? { prefixes: [], isNarrowed: true } : { prefixes, isNarrowed }
 }
 
-/** undefined: no prefixes say the same. */
+/** undefined: the comparison cannot be expressed as prefixes. */
 function compare(name: string, operator: string, value: string, format: string): string[] | undefined {
   if (name === 'format' && (operator === '==' || operator === '!='))
     return (value === format) === (operator === '==') ? [''] : []

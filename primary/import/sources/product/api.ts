@@ -58,8 +58,8 @@ export async function bodyOf<T>(reply: SourceReply, shape: z.ZodType<T>): Promis
 }
 
 /**
- * A list in numbered pages with the header X-Total-Count, as Harbor and Gitea send it. `address` has a query. A deletion shifts the later
- * pages, so that an entry would be missed and taken for deleted: that is thrown instead.
+ * Reads a list in numbered pages with the header X-Total-Count, as Harbor and Gitea send it. `address` has a query. A deletion shifts the
+ * later pages, so that an entry would be missed and mistaken for deleted; this function throws in that case.
  */
 export async function* numberedPages<T>(
   http: SourceHttp,

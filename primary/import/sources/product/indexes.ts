@@ -1,4 +1,4 @@
-/** Adds what only a format's own index tells to the files that a product has listed: tags, deprecations, yanks and entries. */
+/** Completes the files that a product has listed with facts that only the format's own index has: tags, deprecations, yanks and entries. */
 
 import { LRUCache } from 'lru-cache'
 import { z } from 'zod'
@@ -39,7 +39,7 @@ const INDEXES: Record<
   cargo: { nameIn: /(?<![\w-])([\w-]+?)-\d+\.\d+\.\d[^/]{0,255}\.crate$/, at: indexPath, read: cargoFacts },
 }
 
-/** `root`: the address of the repository's index. A package without an index comes as its files are. */
+/** `root`: the address of the repository's index. The files of a package without an index are passed on unchanged. */
 export function withIndexFacts(
   { http }: SourceAddress,
   format: string,

@@ -1,4 +1,7 @@
-/** Tells packages from the indexes that Nexus and Artifactory keep beside them in one tree. What is neither is refused, so that the report has it. */
+/**
+ * Distinguishes packages from the indexes that Nexus and Artifactory keep in the same tree. Any other file is refused, so that it appears
+ * in the report.
+ */
 import type { SourceItem } from '../../source.js'
 
 interface FormatTree {

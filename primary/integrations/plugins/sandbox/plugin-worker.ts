@@ -55,7 +55,7 @@ function obey({ kind, text }: ThreadOrder): void {
     enter(module.error ? 'fail' : 'load', module.error ?? module.value)
   } else enter(kind, context.newString(text))
   while (context.runtime.hasPendingJob()) context.runtime.executePendingJobs().dispose()
-  // A run ends when nothing of it is left, so no code of a plugin runs without a deadline.
+  // A run ends only when none of its calls are pending, so no code of a plugin runs without a deadline.
   if (run.end && run.unanswered === 0) report({ ...run.end, isWorn: memory.buffer.byteLength > MEMORY_BYTES / 2 })
 }
 
@@ -80,7 +80,10 @@ function send(kindHandle: QuickJSHandle, textHandle: QuickJSHandle): void {
   } else run.end = { kind: kind === 'value' ? kind : 'error', text }
 }
 
-/** From the first run that computes for long, requests get the processor before this thread. Only Linux has a priority for each thread. */
+/**
+ * Lowers this thread's priority after its first long computation, so that requests get the processor first. Only Linux has a priority for
+ * each thread.
+ */
 function yieldWhenBusy(): boolean {
   if (++run.ticks === BUSY_TICKS && process.platform === 'linux') setPriority(BUSY_PRIORITY)
   return false

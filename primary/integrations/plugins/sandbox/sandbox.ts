@@ -14,7 +14,10 @@ export interface SandboxOptions {
   /** Keeps one thread loaded, so that no run has to wait for a start. */
   staysReady?: boolean
   loadMs?: number
-  /** The clock of its rests. Without one, a plugin never rests: for callers that back off or give up by themselves. */
+  /**
+   * The clock for the backoff after repeated stops. Without it there is no backoff, which suits callers that back off or give up by
+   * themselves.
+   */
   nowMs?: () => number
 }
 
@@ -66,7 +69,8 @@ export class Sandbox {
     const sinceMs = performance.now()
     const thread = await this.#take(late)
     if (!(thread instanceof PluginThread)) return thread
-    // The thread gets the time back that the run has waited for it. Otherwise a queue would end the threads that it is waiting for.
+    // The time that the run has waited for a thread is added to the thread's deadline. Otherwise a long queue would end the very threads
+    // that it is waiting for.
     const waitedMs = performance.now() - sinceMs
     const overdue = new AbortController()
     const onLate = () => setTimeout(() => overdue.abort(), waitedMs).unref()

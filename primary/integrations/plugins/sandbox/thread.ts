@@ -12,7 +12,7 @@ export interface ThreadOrder {
 export interface ThreadReport {
   kind: 'ready' | 'log' | 'ask' | 'value' | 'error' | 'stopped'
   text: string
-  /** With the end of a run: the next one might find too little memory. */
+  /** Sent at the end of a run: the thread should be replaced, because the next run might find too little memory. */
   isWorn?: boolean
 }
 
