@@ -3,7 +3,7 @@
  * Metadata; the contract suites in test/contracts define what its signatures mean. Bytes are read through blobs/store.ts.
  */
 
-import type { AccessKind, AccessRecords, Position } from './records/changes.js'
+import type { FleetRecordKind, FleetRecords, Position } from './records/changes.js'
 import type { StoredBlob } from './records/files.js'
 import type { FileRecord, Package, RemovedFile, VersionRecord } from './records/packages.js'
 import type { Action, GrantRecord, Subject, TokenRecord, UserRecord } from './records/people.js'
@@ -30,8 +30,8 @@ export interface Metadata {
   repositories(): RepositoryRecord[]
   /** The repository whose history has this scope. */
   scope(scope: string): RepositoryRecord | undefined
-  access<K extends AccessKind>(kind: K, id: string): AccessRecords[K] | undefined
-  accessAll<K extends AccessKind>(kind: K): AccessRecords[K][]
+  access<K extends FleetRecordKind>(kind: K, id: string): FleetRecords[K] | undefined
+  accessAll<K extends FleetRecordKind>(kind: K): FleetRecords[K][]
   /** Grants to a subject whose pattern matches a repository's key. */
   grantsTo(subject: Subject, repository: string): readonly GrantRecord[]
   /**

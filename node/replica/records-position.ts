@@ -4,9 +4,9 @@ import type { Position } from '../../protocol/records/changes.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 import { seal, unseal } from './level-rows.js'
-import type { StoppedRepositories } from './stopped.js'
+import type { UnknownChanges } from './stopped.js'
 
-export interface RecordsPosition {
+export interface RecordsPosition extends UnknownChanges {
   /** Generation of the rows. */
   generation: number
   number: number
@@ -15,8 +15,6 @@ export interface RecordsPosition {
   frontier: unknown
   /** Number of rows in the generation, so that a lost one is noticed. */
   rows: number
-  /** Missing in records of older versions. */
-  stopped?: StoppedRepositories
 }
 
 const KEY = 'stand'

@@ -23,7 +23,7 @@ import { LevelRows } from './level-rows.js'
 import { LogStore, type StoredNote, type Tail } from './log-store.js'
 import { EMPTY, positionOf, positionOperation, type RecordsPosition, readRecordsPosition } from './records-position.js'
 import { type Reduced, reduced } from './reduced.js'
-import { canGoOn, type StoppedRepositories, understood } from './stopped.js'
+import { needsReplay, type StoppedRepositories, understood } from './stopped.js'
 import { keepTakenBack } from './taken-back.js'
 
 export interface RecordsOptions {
@@ -133,7 +133,7 @@ export class Records {
     )
     holder.records = records
     if (!state) await records.#rebuild()
-    else if (canGoOn(records.stopped)) await records.replay()
+    else if (needsReplay(records.#stand)) await records.replay()
     await records.#learnRecovery()
     return records
   }
@@ -228,7 +228,7 @@ export class Records {
   /** `before`: the step that is still being written. */
   async #prepare({ items, leaves, epoch, notes, sync }: ProvedEntries, before?: Step): Promise<Step> {
     const last = before?.stand ?? this.#stand
-    const { changes, stopped } = understood(visible(items), last.stopped ?? {})
+    const { changes, unknown } = understood(visible(items), last)
     const { writes, operations, grown } = await reduced(this.#rows, changes, before?.writes)
     const frontier = (before?.frontier ?? this.#frontier).with(leaves)
     const stand = {
@@ -237,7 +237,7 @@ export class Records {
       epoch,
       frontier: frontier.toJSON(),
       rows: last.rows + grown,
-      stopped,
+      ...unknown,
     }
     operations.push(...this.#log.operations(items, notes), positionOperation(stand))
     return { changes, writes, operations, stand, frontier, sync }
@@ -353,11 +353,11 @@ export class Records {
       const tail = await this.#log.tail(stand.number, REPLAY_PAGE, end)
       const next = tail && this.#verified(tail, frontier)
       if (!tail || !next) break
-      const { changes, stopped } = understood(visible(tail.items), stand.stopped ?? {})
+      const { changes, unknown } = understood(visible(tail.items), stand)
       const { operations, grown } = await reduced(rows, changes)
       frontier = next.frontier
       const { number, epoch } = next.checkpoint
-      stand = { ...stand, number, epoch, frontier: frontier.toJSON(), rows: stand.rows + grown, stopped }
+      stand = { ...stand, number, epoch, frontier: frontier.toJSON(), rows: stand.rows + grown, ...unknown }
       await this.#db.batch(operations)
     }
     if (this.#stop.signal.aborted) return

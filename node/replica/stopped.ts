@@ -2,6 +2,8 @@
  * Repositories whose history contains a kind of change that this version does not know. Their later changes are not applied, so that none
  * is skipped. They are still stored in the log, and a newer version replays them. The fleet's own history contains the access rules, so an
  * unknown change there stops the whole replica, and its knowledge becomes stale.
+ *
+ * An unknown change that is marked as optional stops nothing. It is skipped, and its kind is noted, so that a newer version replays it too.
  */
 import { RegistryError } from '../../protocol/errors.js'
 import { isKnownChange } from '../../protocol/metadata/reduce.js'
@@ -10,30 +12,37 @@ import { type Change, FLEET } from '../../protocol/records/changes.js'
 /** The first change that this node did not understand, for each scope. */
 export type StoppedRepositories = Readonly<Record<string, { number: number; kind: string }>>
 
+/** The changes that this version has not applied. Both fields are missing in records of older versions. */
+export interface UnknownChanges {
+  stopped?: StoppedRepositories
+  /** The kinds of the optional changes that were skipped. */
+  skipped?: readonly string[]
+}
+
 type NumberedChange = { change: Change; number: number }
 
-/**
- * Returns the changes that may be applied, and the repositories that have stopped. Throws `unavailable` for an unknown change of the fleet.
- */
+/** Returns the changes that may be applied, and what was left out so far. Throws `unavailable` for an unknown change that the fleet needs. */
 export function understood(
   changes: readonly NumberedChange[],
-  before: StoppedRepositories,
-): { changes: NumberedChange[]; stopped: StoppedRepositories } {
-  let stopped = before
+  before: UnknownChanges,
+): { changes: NumberedChange[]; unknown: Required<UnknownChanges> } {
+  let { stopped = {}, skipped = [] } = before
   const known = changes.filter(({ change, number }) => {
-    if (!Object.hasOwn(stopped, change.scope) && isKnownChange(change)) return true
-    if (change.scope === FLEET)
+    if (Object.hasOwn(stopped, change.scope)) return false
+    if (isKnownChange(change)) return true
+    const kind = change.kind.slice(0, 64)
+    if (change.optional === true) skipped = [...new Set([...skipped, kind])]
+    else if (change.scope !== FLEET) stopped = { ...stopped, [change.scope]: { number, kind } }
+    else
       throw new RegistryError('unavailable', `Change ${number} of the fleet is of an unknown kind; update this node`, {
         code: 'unknown_change',
       })
-    if (!Object.hasOwn(stopped, change.scope))
-      stopped = { ...stopped, [change.scope]: { number, kind: String(change.kind).slice(0, 64) } }
     return false
   })
-  return { changes: known, stopped }
+  return { changes: known, unknown: { stopped, skipped } }
 }
 
-/** True if this version knows a change that an earlier one did not. */
-export function canGoOn(stopped: StoppedRepositories): boolean {
-  return Object.values(stopped).some(isKnownChange)
+/** True if this version knows a change that an earlier one left out. */
+export function needsReplay({ stopped = {}, skipped = [] }: UnknownChanges): boolean {
+  return Object.values(stopped).some(isKnownChange) || skipped.some((kind) => isKnownChange({ kind }))
 }

@@ -3,14 +3,13 @@
  * recorded as a listing of the fleet, so that it is backed up, kept and sent to nodes like any other blob.
  */
 import type { StoredBlob } from '../records/files.js'
+import type { NoteStep } from '../records/note-step.js'
 import type { Severity } from './advisory.js'
 
 export interface AdvisoryRecords {
   advisorySource: AdvisorySourceRecord
   advisoryPolicy: AdvisoryPolicyRecord
   advisoryException: AdvisoryExceptionRecord
-  /** There is no such record: see `FindingsStep`. */
-  finding: never
 }
 
 export interface AdvisorySourceRecord {
@@ -84,15 +83,8 @@ export interface AdvisoryExceptionRecord {
   createdBy: string
 }
 
-/**
- * Tells readers of the log that versions in the step's repository have become affected. It removes a record that never exists, so it changes
- * no row, and older nodes accept it.
- */
-export interface FindingsStep {
-  kind: 'access'
-  subject: 'finding'
-  id: ''
-  record: null
+/** Tells readers of the log that versions in the step's repository have become affected. */
+export interface FindingsStep extends NoteStep<'finding'> {
   findings: AffectedNote[]
 }
 

@@ -2,7 +2,7 @@
  * Rows hold the current state that results from the changes, addressed by (table, scope, name, sub). Postgres, LevelDB and memory store
  * them unchanged. Their meaning is defined once, in reduce.ts (writing) and state.ts (reading).
  */
-import type { AccessRecords } from '../records/changes.js'
+import type { FleetRecords } from '../records/changes.js'
 import type { StoredBlob } from '../records/files.js'
 import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -22,7 +22,7 @@ export interface Tables {
   /** scope = fleet, name = repository key, sub = ''. */
   repository: RepositoryRecord & Pick<FileRecord, 'number'>
   /** scope = fleet, name = kind of record, sub = id. */
-  access: AccessRecords[keyof AccessRecords]
+  access: FleetRecords[keyof FleetRecords]
   /** name = lease, sub = ''. Number of the newest proposal accepted under the lease that is in the log. */
   returned: { number: number }
 }

@@ -1,5 +1,5 @@
 /**
- * Implements Metadata on top of Rows, once for all stores. The configuration and the access records are kept in memory. Stamps of packages
+ * Implements Metadata on top of Rows, once for all stores. The configuration and the records of the fleet are kept in memory. Stamps of packages
  * are cached; `note`, which runs after every applied change, keeps them up to date.
  */
 
@@ -7,7 +7,14 @@ import { GrantIndex } from '../access/grants.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { Metadata, PageRequest } from '../ports.js'
 import { pace } from '../reading/pace.js'
-import { type AccessKind, type AccessRecords, type Change, FLEET, type Position } from '../records/changes.js'
+import {
+  type Change,
+  FLEET,
+  type FleetRecordKind,
+  type FleetRecords,
+  isNote,
+  type Position,
+} from '../records/changes.js'
 import type { FileRecord, Package, RemovedFile, VersionRecord } from '../records/packages.js'
 import type { GrantRecord, Subject } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
@@ -34,7 +41,7 @@ export class MetadataState implements Metadata {
   readonly #scopes = new Map<string, RepositoryRecord>()
   /** Log numbers of the changes that last configured each repository, by scope. */
   readonly #numbers = new Map<string, number>()
-  readonly #access = new Map<AccessKind, Map<string, AccessRecords[AccessKind]>>()
+  readonly #access = new Map<FleetRecordKind, Map<string, FleetRecords[FleetRecordKind]>>()
   #grants = new GrantIndex()
   /** Stamps by name, then by scope. The names are strings that were used before, so their hashes are already computed. */
   readonly #stamps = lru<Map<string, number>>(NAMES_REMEMBERED)
@@ -63,10 +70,10 @@ export class MetadataState implements Metadata {
   /** Switches to other rows, for example those of a rebuilt replica. */
   async replace(rows: Rows, head: Position): Promise<void> {
     const repositories: Tables['repository'][] = []
-    const access: [AccessKind, string, AccessRecords[AccessKind]][] = []
+    const access: [FleetRecordKind, string, FleetRecords[FleetRecordKind]][] = []
     for await (const { value } of rows.scan('repository', FLEET, {})) repositories.push(value)
     for await (const { key, value } of rows.scan('access', FLEET, {}))
-      access.push([key.name as AccessKind, key.sub, value])
+      access.push([key.name as FleetRecordKind, key.sub, value])
     this.#stored = rows
     this.#rows = rows
     this.head = head
@@ -86,8 +93,8 @@ export class MetadataState implements Metadata {
   note(changes: { change: Change; number: number }[], head: Position): void {
     for (const { change, number } of changes) {
       if (change.kind === 'repository') this.#setRepository(change.key, change.record, number)
-      else if (change.kind === 'access') this.#setAccess(change.subject, change.id, change.record)
-      else this.#stamp(change.scope, changedPackage(change) ?? '', number)
+      else if (change.kind !== 'access') this.#stamp(change.scope, changedPackage(change) ?? '', number)
+      else if (!isNote(change)) this.#setAccess(change.subject, change.id, change.record)
     }
     this.head = head
     for (const { change, number } of changes) for (const listener of this.#listeners) listener(change, number)
@@ -136,11 +143,11 @@ export class MetadataState implements Metadata {
     return [...this.#repositories.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
-  access<K extends AccessKind>(kind: K, id: string): AccessRecords[K] | undefined {
+  access<K extends FleetRecordKind>(kind: K, id: string): FleetRecords[K] | undefined {
     return this.#kind(kind).get(id)
   }
 
-  accessAll<K extends AccessKind>(kind: K): AccessRecords[K][] {
+  accessAll<K extends FleetRecordKind>(kind: K): FleetRecords[K][] {
     return [...this.#kind(kind).values()]
   }
 
@@ -270,7 +277,7 @@ export class MetadataState implements Metadata {
     this.configured++
   }
 
-  #setAccess(kind: AccessKind, id: string, record: AccessRecords[AccessKind] | null): void {
+  #setAccess(kind: FleetRecordKind, id: string, record: FleetRecords[FleetRecordKind] | null): void {
     if (kind === 'grant') this.#grants.replace(this.access('grant', id), record as GrantRecord | null)
     const records = this.#kind(kind)
     // Each log-in creates a token. No cached decision can depend on a new token.
@@ -279,9 +286,9 @@ export class MetadataState implements Metadata {
     else records.delete(id)
   }
 
-  #kind<K extends AccessKind>(kind: K): Map<string, AccessRecords[K]> {
-    const map = this.#access.get(kind) ?? new Map<string, AccessRecords[AccessKind]>()
+  #kind<K extends FleetRecordKind>(kind: K): Map<string, FleetRecords[K]> {
+    const map = this.#access.get(kind) ?? new Map<string, FleetRecords[FleetRecordKind]>()
     this.#access.set(kind, map)
-    return map as Map<string, AccessRecords[K]>
+    return map as Map<string, FleetRecords[K]>
   }
 }

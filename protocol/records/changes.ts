@@ -11,7 +11,8 @@ import type { EscrowRecord, RecoveryRecord, SuccessionRecord } from './recovery.
 import type { RepositoryRecord } from './repositories.js'
 import type { SafeguardsRecord } from './safeguards.js'
 
-export interface AccessRecords extends AdvisoryRecords, ReleaseRecords {
+/** The records that belong to no repository, by kind. Every machine keeps them in memory. */
+export interface FleetRecords extends AdvisoryRecords, ReleaseRecords {
   user: UserRecord
   token: TokenRecord
   grant: GrantRecord
@@ -26,7 +27,12 @@ export interface AccessRecords extends AdvisoryRecords, ReleaseRecords {
   safeguards: SafeguardsRecord
   trustRoot: TrustRootRecord
 }
-export type AccessKind = keyof AccessRecords
+export type FleetRecordKind = keyof FleetRecords
+
+/** Writes a record of the fleet; `record: null` deletes it. The log calls this step `access`, whatever the record is about. */
+export type FleetRecordStep = {
+  [K in FleetRecordKind]: { kind: 'access'; subject: K; id: string; record: FleetRecords[K] | null }
+}[FleetRecordKind]
 
 /** A change to a scope, before it has a place in the log. */
 export type Step =
@@ -44,7 +50,7 @@ export type Step =
   | { kind: 'listing'; package: string; blob: StoredBlob }
   /** Only in the scope `fleet`. `record: null` deletes the repository. */
   | { kind: 'repository'; key: string; record: RepositoryRecord | null }
-  | { [K in AccessKind]: { kind: 'access'; subject: K; id: string; record: AccessRecords[K] | null } }[AccessKind]
+  | FleetRecordStep
   | FindingsStep
   | ReleaseContentsStep
 
@@ -69,13 +75,20 @@ export type Change = Step & {
   imported?: ImportOrigin
   /** Log number of the last change of the group that this one belongs to (log/groups.ts). */
   groupEnd?: number
+  /** A node that does not know the kind of step skips it, and does not stop (node/replica/stopped.ts). Cairn writes no such step yet. */
+  optional?: true
 }
 
-/** The scope that holds access records and the configuration of repositories. */
+/** The scope that holds the records of the fleet and the configuration of repositories. */
 export const FLEET = 'fleet'
 
 /** A place in the log: the number of changes up to and including this one, and the epoch. Only restoring a primary starts a new epoch. */
 export interface Position {
   epoch: number
   number: number
+}
+
+/** Whether a step only informs the readers of the log (note-step.ts). */
+export function isNote(step: Step): step is FindingsStep | ReleaseContentsStep {
+  return step.kind === 'access' && (step.subject === 'finding' || step.subject === 'releaseContents')
 }

@@ -3,14 +3,13 @@
  * backups, rescues and the signed log cover releases like everything else.
  */
 import type { Digest } from '../records/files.js'
+import type { NoteStep } from '../records/note-step.js'
 import type { VersionKey } from '../records/packages.js'
 import type { StageRecord } from './stage.js'
 
 export interface ReleaseRecords {
   stage: StageRecord
   release: ReleaseEntry
-  /** There is no such record: see `ReleaseContentsStep`. */
-  releaseContents: never
 }
 
 export type ReleaseAction = 'created' | 'approved' | 'promoted' | 'rolled_back'
@@ -35,15 +34,8 @@ export interface ReleaseEntry {
   at: string
 }
 
-/**
- * Lists the versions that a new release has in the step's repository, so only nodes that may hold the repository learn them. It removes a
- * record that never exists, and therefore changes no row.
- */
-export interface ReleaseContentsStep {
-  kind: 'access'
-  subject: 'releaseContents'
-  id: ''
-  record: null
+/** Lists the versions that a new release has in the step's repository, so only nodes that may hold the repository learn them. */
+export interface ReleaseContentsStep extends NoteStep<'releaseContents'> {
   contents: ReleasedVersion[]
 }
 

@@ -220,9 +220,10 @@ describe('a replica', () => {
   })
 
   /** Writes a change as the primary of a later version would. */
-  const writeUnknown = (scope: string) => {
+  const writeUnknown = (scope: string, more: object = {}) => {
     const number = ledger.state.head.number + 1
-    const change = { kind: 'bless', scope, at: new Date().toISOString(), by: 'x', package: 'p0' } as unknown as Change
+    const step = { kind: 'bless', package: 'p0', ...more }
+    const change = { ...step, scope, at: new Date().toISOString(), by: 'x' } as unknown as Change
     ledger.log.push({ number, change })
     ledger.state.note([{ number, change }], { epoch: 1, number })
   }
@@ -250,22 +251,66 @@ describe('a replica', () => {
     )
   })
 
-  it('applies formerly unknown changes after an update', async () => {
-    await publishMany(3)
+  it('skips an unknown change that is optional, and passes it on as it was signed', async () => {
+    await publishMany(1)
+    writeUnknown(record.scope, { optional: true })
+    writeUnknown(FLEET, { optional: true })
+    await publishMany(1, 1)
     const { items, note } = log.batch()
-    await replica.receive(items, note)
+    assert.equal(await replica.receive(items, note), 'applied')
     await replica.close()
-    // The database as a version without publishes would have left it.
+    await reopen()
+    assert.deepEqual([replica.stopped, alarms, replica.head.number], [{}, [], 5])
+    assert.equal((await replica.state.file(record.scope, 'p1'))?.size, 100)
+    assert.equal(await replica.state.stamp(record.scope, 'p0'), 2)
+
+    const relayed = (await replica.entries(0, items.length)).flatMap((item) => (item && 'body' in item ? [item] : []))
+    const peerDir = join(dir, 'peer')
+    const peer = await Replica.open({ dir: peerDir, fleet: log.fleet, publicKey: log.publicKey, onAlarm: assert.fail })
+    try {
+      assert.equal(await peer.receive(relayed, note), 'applied')
+      assert.equal(peer.head.number, 5)
+    } finally {
+      await peer.close()
+    }
+
+    await replica.close()
     const db = new Level<string, string>(join(dir, 'records'))
-    const stand = JSON.parse(unseal('stand', await db.get('stand')) ?? '') as object
-    const stopped = { [record.scope]: { number: 2, kind: 'publish' } }
-    await db.put('stand', seal('stand', JSON.stringify({ ...stand, stopped })))
-    for await (const key of db.keys()) if (key.includes('\0file\0')) await db.del(key)
+    const stand = JSON.parse(unseal('stand', await db.get('stand')) ?? '') as { skipped: string[] }
     await db.close()
     await reopen()
-    assert.deepEqual(replica.stopped, {})
-    assert.equal((await replica.state.file(record.scope, 'p2'))?.size, 100)
+    assert.deepEqual(stand.skipped, ['bless'])
   })
+
+  it('applies a known change that is optional, and stops at an unknown one whose mark is not `true`', async () => {
+    const step = { ...publish('p0', '1', ['p0']), optional: true }
+    await ledger.commit({ scope: record.scope, steps: [step], by: 'x' })
+    writeUnknown(record.scope, { optional: 'false' })
+    const { items, note } = log.batch()
+    await replica.receive(items, note)
+    assert.equal((await replica.state.file(record.scope, 'p0'))?.size, 100)
+    assert.deepEqual(replica.stopped, { [record.scope]: { number: 3, kind: 'bless' } })
+  })
+
+  for (const [what, leftOut] of [
+    ['unknown', { stopped: { [record.scope]: { number: 2, kind: 'publish' } } }],
+    ['skipped', { skipped: ['publish'] }],
+  ] as const)
+    it(`applies formerly ${what} changes after an update`, async () => {
+      await publishMany(3)
+      const { items, note } = log.batch()
+      await replica.receive(items, note)
+      await replica.close()
+      // The database as a version without publishes would have left it.
+      const db = new Level<string, string>(join(dir, 'records'))
+      const stand = JSON.parse(unseal('stand', await db.get('stand')) ?? '') as object
+      await db.put('stand', seal('stand', JSON.stringify({ ...stand, ...leftOut })))
+      for await (const key of db.keys()) if (key.includes('\0file\0')) await db.del(key)
+      await db.close()
+      await reopen()
+      assert.deepEqual(replica.stopped, {})
+      assert.equal((await replica.state.file(record.scope, 'p2'))?.size, 100)
+    })
 
   it("stops entirely at an unknown change in the fleet's own history", async () => {
     await publishMany(1)

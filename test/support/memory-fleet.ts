@@ -31,7 +31,7 @@ import { HostedRepository } from '../../protocol/kinds/hosted.js'
 import { ListingCache } from '../../protocol/kinds/listings.js'
 import type { RepositoryOrigin } from '../../protocol/kinds/origin.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
-import { FLEET, type Step } from '../../protocol/records/changes.js'
+import { FLEET, type FleetRecordStep, type Step } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
 import type { GrantRecord, TokenRecord, UserRecord } from '../../protocol/records/people.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
@@ -428,7 +428,7 @@ export function access(record: UserRecord): Step {
   return { kind: 'access', subject: 'user', id: record.id, record }
 }
 
-export function grant(name: string, repository: string, more: Partial<GrantRecord> = {}): Step {
+export function grant(name: string, repository: string, more: Partial<GrantRecord> = {}): FleetRecordStep {
   const id = `${name}-${repository}-${more.path ?? ''}`
   const record: GrantRecord = {
     id,

@@ -2,9 +2,9 @@
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import {
-  type AccessKind,
-  type AccessRecords,
   FLEET,
+  type FleetRecordKind,
+  type FleetRecords,
   type Position,
   type Step,
 } from '../../../protocol/records/changes.js'
@@ -53,7 +53,7 @@ export class Directory {
     return this.#metadata.repositories()
   }
 
-  all<K extends AccessKind>(kind: K): AccessRecords[K][] {
+  all<K extends FleetRecordKind>(kind: K): FleetRecords[K][] {
     return this.#metadata.accessAll(kind)
   }
 
