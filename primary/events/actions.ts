@@ -25,6 +25,7 @@ export interface VersionAction {
 
 /** Some clients send each file of a version by itself. Files that follow within this time belong to the same upload. */
 const UPLOAD_MS = 600_000
+const MOVING_TAGS = ['version.published', 'version.held', 'version.removed', 'version.restored']
 
 /** What a change did to the files and tags of a version. undefined: nothing that people see. A decision of a review changes neither. */
 export function actionOf(change: Change): VersionAction | undefined {
@@ -57,18 +58,17 @@ export function reviewActionOf(change: Change): VersionAction | undefined {
 }
 
 /**
- * Whether an action is only a part of another one in the same request. Tags move with the version that they name; files that are replaced
- * are not removed; and several files that are removed together are named once. `request`: its actions on one package, with `action`.
+ * Whether an action is only a part of another one in the same request. Tags move with a version that appears or disappears; files that are
+ * replaced are not removed; and several files that are removed together are named once. `request`: its actions on one package, with `action`.
  */
 export function isImplied<Action extends { type: string; version: unknown }>(
   action: Action,
   request: readonly Action[],
 ): boolean {
-  if (action.type === 'tag.moved') return request.some(({ type }) => type.startsWith('version.'))
+  if (action.type === 'tag.moved') return request.some(({ type }) => MOVING_TAGS.includes(type))
   if (action.type !== 'files.removed') return false
   const alike = request.filter(({ version }) => version === action.version)
-  const isReplaced = alike.some(({ type }) => type === 'files.added' || type === 'version.published')
-  return isReplaced || alike.find(({ type }) => type === action.type) !== action
+  return alike.some(({ type }) => type === 'files.added') || alike.find(({ type }) => type === action.type) !== action
 }
 
 /** Whether files that arrived at `at` complete an upload whose earlier files arrived at `before`. Both are ISO 8601. */

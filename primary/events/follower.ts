@@ -117,7 +117,11 @@ export class Follower {
     this.#stop.signal.throwIfAborted()
     const { number } = this.#parts.pages.head
     this.#completeAt = undefined
-    const waitMs = await this.#plan.run(this)
+    const waitMs = await this.#plan.run(this).catch((error: unknown) => {
+      // A follower that cannot even read its position must not seem to be up to date.
+      this.#number ??= 0
+      throw error
+    })
     if (waitMs !== undefined) return waitMs
     // After a failover, the database lacks the newest changes until they are written back.
     if ((this.#number ?? number) < number) return RECOVERY_MS

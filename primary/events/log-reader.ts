@@ -7,7 +7,7 @@
  * (`project`) share the table `log_position`, and rebuild when their row is missing or outdated. Followers with effects outside (`follow`)
  * must never replay, so each keeps its position with its receiver: the webhook, the plugin, the backlog of messages, the audit trail.
  *
- * The catalogue and the indexer do not read the log: they are told which packages have changed, and compare themselves with the records.
+ * Listeners of `MetadataState.onChange` are no followers; protocol/README.md says when to use which.
  */
 import type pg from 'pg'
 import type { MetricSample } from '../../protocol/observe/metrics.js'

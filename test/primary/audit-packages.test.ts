@@ -109,6 +109,15 @@ describe('the history of packages in the audit trail', () => {
     ])
   })
 
+  it('names a tag in the row of the files that the same request added', async () => {
+    await publish('ann', 'e:lib')
+    const key = { package: 'e:lib', version: '1' }
+    await change('eve', { kind: 'add', ...key, files: [file('e:lib/more')] }, { kind: 'tag', ...key, tag: 'stable' })
+    assert.deepEqual(await told({ package: 'e:lib' }), ['eve files.added e:lib@1', 'ann version.published e:lib@1'])
+    const [added] = await audit.list({ limit: 1, package: 'e:lib' })
+    assert.match(JSON.stringify(added?.detail), /stable/)
+  })
+
   it('tells what happened in a repository that was removed at once', async () => {
     await publish('eve', 'd:gone')
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: maven.key, record: null }], by: 'eve' })

@@ -125,6 +125,13 @@ describe('the reader of the log', () => {
     for (const name of ['slow', 'broken', 'sound']) assert.deepEqual(await copied(name), ALL)
   })
 
+  it('a follower that fails before it has read its position counts as behind', async () => {
+    const reader = open()
+    const run = () => Promise.reject(new Error('no position'))
+    await assert.rejects(reader.follow({ name: 'lost', gatherMs: ON_DEMAND_MS, run }).catchUp(), /no position/)
+    assert.deepEqual(lags(reader), { lost: CHANGES })
+  })
+
   it('a crash in the second page loses no change and repeats none', async () => {
     const crashing = copy(open(), { onPage: ({ end }) => end.number > 100 && assert.fail('crash') })
     await assert.rejects(crashing.catchUp(), /crash/)

@@ -67,6 +67,9 @@ export async function versionEntry(
   const actions = request.flatMap((one) => one.action ?? [])
   if (action && (isImplied(action, actions) || action.paths?.some(canRead) === false)) return undefined
   if (action?.type === 'files.added' && isSameUpload(record.publishedAt, change.at)) return undefined
+  // A chart that is pushed again takes over the paths of its previous manifest, which is recorded as another version.
+  if (action?.type === 'files.removed' && request.some(({ change: { kind } }) => kind === 'publish' || kind === 'add'))
+    return undefined
   const isAmended = !action && change.kind === 'amend'
   const done = isAmended ? changedState(format, await past.version(record.version, number - 1), record) : named(action)
   const version = await past.labelOf(record)

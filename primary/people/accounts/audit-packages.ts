@@ -57,14 +57,17 @@ export class PackageAudit {
     return { epoch, number }
   }
 
-  /** One row for each thing that a person would name. */
+  /** One row for each thing that a person would name. Tags have rows of their own only if the request did nothing else. */
   async #rowsOf(request: readonly RegistryEvent[]): Promise<DatedEntry[]> {
     const actions = request.map((event) => ({ type: event.type, version: event.data.version, event }))
-    const named = actions.filter((action) => !isImplied(action, actions)).map(({ event }) => event)
-    const impliedTags = request.filter((event) => event.type === 'tag.moved' && !named.includes(event))
+    const tagged = request.filter(({ type }) => type === 'tag.moved')
+    const named = actions
+      .filter((one) => one.type !== 'tag.moved' && !isImplied(one, actions))
+      .map(({ event }) => event)
+    if (named.length === 0) return tagged.map((event) => rowOf(event, []))
     const rows: DatedEntry[] = []
     for (const event of named.filter((one) => !this.#isPartOfUpload(one))) {
-      const moved = event === named[0] ? impliedTags.map(({ data }) => String(data.tag)) : []
+      const moved = event === named[0] ? tagged.map(({ data }) => String(data.tag)) : []
       const tags = Array.isArray(event.data.tags) ? event.data.tags : moved
       rows.push(rowOf(event, tags.length > 0 ? tags : await this.#tagsOf(event)))
     }
@@ -73,7 +76,7 @@ export class PackageAudit {
 
   /** The tags by which people knew a version that is recorded under its digest. */
   async #tagsOf({ type, data: { repository, package: name, version } }: RegistryEvent): Promise<string[]> {
-    if (type === 'version.published' || type === 'tag.moved' || !isDigest(version)) return []
+    if (type === 'version.published' || !isDigest(version)) return []
     const { rows } = await this.#parts.pool.query<{ tags: string }>(
       `select coalesce(detail ->> 'tags', detail ->> 'tag') as tags from audit
        where ${IS_ABOUT_PACKAGE} and detail ->> 'package' = $1 and detail ->> 'repository' = $2 and detail ->> 'version' = $3
