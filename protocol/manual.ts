@@ -20,15 +20,20 @@ export const SIGNATURES_PAGE = 'protection/signatures'
 
 /** The codes of the errors that each page explains. An error is listed if its sentence alone does not tell a user what to do. */
 export const REFUSAL_PAGES: Readonly<Record<string, readonly string[]>> = {
-  'protection/rules': ['blocked', 'reserved', 'withdrawn', 'cooldown', 'held', 'rejected', 'refused'],
+  'protection/overview': ['refused', 'withdrawn'],
+  'protection/rules': ['blocked', 'reserved'],
+  'protection/minimum-age': ['cooldown'],
+  'protection/quarantine': ['held', 'rejected'],
   'protection/advisories': ['malware', 'vulnerable'],
   [SIGNATURES_PAGE]: ['signature_invalid'],
   'repositories/repositories': ['version_taken', 'path_taken', 'revision_taken', 'tag_immutable'],
   'repositories/quotas': ['quota_exceeded'],
   'repositories/snapshots': ['snapshot_read_only'],
-  'people/rights': ['forbidden', 'access'],
+  'people/rights': ['forbidden'],
+  'people/paths': ['access'],
   'people/tokens': ['scope_exceeded'],
-  'nodes/leases': ['leased', 'no_leases', 'repository_leased'],
+  'nodes/add-a-node': ['node_removed', 'members_not_held'],
+  'nodes/leases': ['leased', 'no_leases', 'repository_leased', 'too_few_copies'],
   'nodes/without-the-primary': ['cut_off', 'stale'],
 }
 

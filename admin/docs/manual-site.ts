@@ -100,7 +100,7 @@ function linksTo(entries: readonly ManualEntry[], current?: string): Html {
 }
 
 function searchForm(query: string): Html {
-  return html`<form role="search" action="${MANUAL_PATH}"><input type="search" name="q" value="${query}" aria-label="Search the manual" placeholder="Search the manual" autocapitalize="none" maxlength="${LONGEST_QUERY}"><button>Search</button></form>`
+  return html`<form role="search" action="${MANUAL_PATH}"><input type="search" name="q" value="${query}" aria-label="Search the manual" placeholder="Find a subject" autocapitalize="none" maxlength="${LONGEST_QUERY}"><button>Search</button></form>`
 }
 
 function hitList(hits: readonly ManualHit[]): Html {

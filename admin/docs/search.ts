@@ -1,6 +1,6 @@
 /**
  * Searches the sections of the manual. A term matches at the beginning of a word, whatever its ending, and keeps its punctuation, so that
- * `--data` and `CAIRN_PORT` are found as written. The manual is small enough to be scanned: a query costs one pass for each of a few terms.
+ * `--data` and `CAIRN_PORT` are found as written. The manual is small enough to be scanned: a query costs a few passes for each of a few terms.
  */
 import { type Html, html } from '../html.js'
 import type { ManualEntry } from './contents.js'
@@ -18,7 +18,7 @@ export interface ManualHit {
 
 export const LONGEST_QUERY = 200
 const MOST = { terms: 8, hits: 30, hitsOfPage: 3, countedMatches: 5 }
-const WEIGHT = { title: 20, heading: 10, titleAbove: 2 }
+const WEIGHT = { title: 20, heading: 10, titleAbove: 2, phrase: 5 }
 /** In characters, around the first match. */
 const SNIPPET = { before: 70, after: 170 }
 const FILLERS = new Set('a an and can do does for how i in is it my of on or the to what why with'.split(' '))
@@ -30,7 +30,8 @@ export function searchManual(pages: readonly SearchablePage[], query: string): M
     page.sections
       .map((section) => {
         const scores = terms.map((term) => scoreOf(term, page, section)).filter((score) => score > 0)
-        return { page, section, found: scores.length, score: scores.reduce((sum, score) => sum + score, 0) }
+        const score = scores.reduce((sum, one) => sum + one, 0) + WEIGHT.phrase * phrasesIn(section.text, terms)
+        return { page, section, found: scores.length, score }
       })
       .sort((a, b) => b.found - a.found || b.score - a.score)
       .slice(0, MOST.hitsOfPage),
@@ -65,6 +66,16 @@ function scoreOf(term: string, { title }: ManualEntry, { heading, anchor, text }
   const has = (where: string) => matchesOf(term, where).length > 0
   const above = anchor === '' ? WEIGHT.title : WEIGHT.titleAbove
   return (has(title) ? above : 0) + (anchor !== '' && has(heading) ? WEIGHT.heading : 0) + matchesOf(term, text).length
+}
+
+/** How often a term is directly followed by the next one, as in "join token". */
+function phrasesIn(text: string, terms: readonly string[]): number {
+  const lower = text.toLowerCase()
+  return terms
+    .slice(1)
+    .flatMap((next, at) =>
+      matchesOf(terms[at] ?? '', text).filter((start) => lower.startsWith(` ${next}`, lower.indexOf(' ', start))),
+    ).length
 }
 
 /** The positions of the first few matches. */

@@ -38,7 +38,7 @@ describe('the contents of the manual', () => {
     const links = [
       ...[...Object.values(CONSOLE_HELP), ...Object.keys(REFUSAL_PAGES), ...Object.keys(COMMAND_PAGES)].map(manualPath),
       ...[...shown].flatMap(([path, text]) =>
-        [...text.matchAll(/href="((?:\/docs|#)[^"]*)"/g)].map(([, link = '']) => link.replace(/^#/, `${path}#`)),
+        [...text.matchAll(/href="(?!https?:)([^"]*)"/g)].map(([, link = '']) => link.replace(/^#/, `${path}#`)),
       ),
     ]
     const broken = [...new Set(links)].filter((link) => {
@@ -58,6 +58,15 @@ describe('the contents of the manual', () => {
       ...REFUSING.filter((rule) => !Object.values(REFUSAL_PAGES).flat().includes(rule)),
     ]
     assert.deepEqual(faults, [])
+  })
+
+  it('name each command on the page that its help links to', async () => {
+    const unnamed: string[] = []
+    for (const [page, names] of Object.entries(COMMAND_PAGES)) {
+      const text = (await readSource(page)).replace(/\s+/g, ' ')
+      unnamed.push(...names.filter((name) => !text.includes(`cairn ${name}`)).map((name) => `${page}: ${name}`))
+    }
+    assert.deepEqual(unnamed, [])
   })
 })
 
@@ -102,6 +111,16 @@ describe('the search of the manual', () => {
     assert.deepEqual(found('--minimum-age'), ['Rules#'])
     assert.deepEqual(found('CAIRN_PORT backup'), ['Restore#old-backups'])
     for (const query of ['ackup', '.*', '']) assert.deepEqual(found(query), [])
+  })
+
+  it('ranks terms that follow each other above more matches that lie apart', () => {
+    const texts = { Apart: 'Join a group. A token is a token, like any token.', Together: 'Create join tokens.' }
+    const both = Object.entries(texts).map(([name, text]) => ({
+      name,
+      title: name,
+      ...renderManualPage('', `# A\n${text}`),
+    }))
+    assert.equal(searchManual(both, 'join token')[0]?.page.name, 'Together')
   })
 
   it('ignores what follows the first terms of a query', () => {
