@@ -21,7 +21,7 @@ export function controlsOf(builder: FieldBuilder, fields: ResourceFields, saved:
   )
 }
 
-/** Returns the body of the request. REST validates it. */
+/** Returns the body of the request, without the text fields that the form lacks. REST validates it. */
 export function valuesIn(form: URLSearchParams, fields: ResourceFields): Record<string, unknown> {
   return mapFields(fields, (field, name) => (field.label === undefined ? undefined : valueIn(form, name, field)))
 }
@@ -36,7 +36,9 @@ function controlOf(builder: FieldBuilder, name: string, field: ResourceField, sa
   if (kind.is === 'flag') return builder.check(name, label, { on: saved === true, hint })
   if (kind.is === 'number') return builder.text(name, label, { ...options, type: 'number' })
   if (kind.choices) {
-    const choices = kind.choices.map((value): FieldChoice => [value, field.choices?.[value] ?? value])
+    const choices = kind.choices.map(
+      (value): FieldChoice => [value, field.choices?.[value] ?? value, field.meanings?.[value] ?? ''],
+    )
     if (kind.is === 'list') return builder.checks(name, label, choices, values)
     const none: FieldChoice[] = emptyValueOf(field) === null ? [['', 'None']] : []
     return builder.select(name, label, [...none, ...choices], values[0], field.hint)
@@ -49,8 +51,8 @@ function valueIn(form: URLSearchParams, name: string, field: ResourceField): unk
   const kind = kindOf(field)
   if (kind.is === 'flag') return form.has(name)
   if (kind.is === 'list') return kind.choices ? form.getAll(name) : listOf(form, name)
-  // Free text, such as a description, is saved as it was typed.
-  if (defaultOf(field) === '') return form.get(name) ?? ''
+  if (!form.has(name)) return undefined
+  if (field.isProse) return form.get(name)
   const typed = filledValue(form, name)
   if (typed === undefined) return defaultOf(field) ?? emptyValueOf(field)
   return kind.is === 'number' ? Number(typed) : typed

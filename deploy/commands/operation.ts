@@ -20,7 +20,10 @@ import type { RestCommand, RestOption } from './rest.js'
 
 type NamedOption = [flags: string, details: RestOption]
 
-/** `command`: its name and arguments. An argument is a parameter of the path or a field, which then has no option. */
+/** An option with more possible values does not list them in the help. REST names them when it refuses a value. */
+const MOST_CHOICES = 8
+
+/** `command`: its name and arguments. The first arguments fill the parameters of the path. The others are fields, which then have no option. */
 export function operation<Item, R extends ListedResource<Item>>(
   resource: R & ListedResource<Item>,
   name: OperationName<R>,
@@ -29,13 +32,15 @@ export function operation<Item, R extends ListedResource<Item>>(
 ): RestCommand {
   const { method, path, summary, query, fields = {} } = operationOf<R>(resource, name)
   const argumentNames: string[] = command.match(/(?<=[<[])\w+/g) ?? []
+  const unused = [...argumentNames]
+  const route = path.replace(/\{\w+\}/g, () => `{${unused.shift()}}`)
   const optionFields = Object.entries(fields).filter(([field]) => !argumentNames.includes(field))
   const isChange = name === 'update'
   const options = optionFields.flatMap(([field, described]) => optionFor(field, described, isChange))
   const negations = isChange ? optionFields.flatMap(([field, described]) => negationFor(field, described)) : []
   return {
     command,
-    request: `${method} ${path}${query?.shape.limit ? `?limit=${details.most ?? 1000}` : ''}`,
+    request: `${method} ${route}${query?.shape.limit ? `?limit=${details.most ?? 1000}` : ''}`,
     summary: inHelp(summary.replace(/^(\w+)s\b/, '$1')),
     arguments: mapFields(fields, ({ hint = '' }) => inHelp(hint)),
     ...(name === 'list' && { columns: columnsOf(resource) }),
@@ -53,13 +58,13 @@ function optionFor(name: string, field: ResourceField, isChange: boolean): Named
   const about = [
     inHelp((isChange ? field.hint : explanationOf(field, 'Default')) ?? ''),
     hasCommas && 'separated by commas',
-    fallback && !Array.isArray(fallback) && `default: ${fallback}`,
+    (typeof fallback === 'number' || (typeof fallback === 'string' && fallback !== '')) && `default: ${fallback}`,
   ]
   const details: RestOption = { field: name, about: about.filter(Boolean).join('; ') }
   if (isRequired(field)) details.required = true
   if (hasCommas) details.parse = (text) => text.split(',').filter((one) => one !== '')
   else if (kind.is === 'number') details.parse = wholeNumber(kind.least, kind.most)
-  else if (kind.is !== 'flag' && kind.choices) details.choices = kind.choices
+  else if (kind.is !== 'flag' && kind.choices && kind.choices.length <= MOST_CHOICES) details.choices = kind.choices
   return [[option, details]]
 }
 

@@ -7,9 +7,12 @@ import { Command, Option } from 'commander'
 import { namesOne, writtenPath } from '../../protocol/access/path.js'
 import { ACTIONS } from '../../protocol/access/roles.js'
 import { RegistryError } from '../../protocol/errors.js'
+import { groupResource } from '../../protocol/resources/group.js'
+import { roleResource } from '../../protocol/resources/role.js'
 import { type Client, printable, record } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
+import { operation } from './operation.js'
 import { clientCommand, repeatable } from './options.js'
 import { commandGroup, rest } from './rest.js'
 
@@ -17,19 +20,11 @@ const SUBJECTS = ['user', 'group', 'token'] as const
 
 export function groupCommand(terminal: Terminal): Command {
   return commandGroup('group', 'manage groups of users', terminal, [
-    rest('list', 'GET /groups?limit=1000', {
-      summary: 'list groups',
-      columns: { NAME: 'name', MEMBERS: 'members', DESCRIPTION: 'description' },
-    }),
+    operation(groupResource, 'list', 'list'),
     createGroup(terminal),
-    rest('update <name>', 'PATCH /groups/{name}', {
-      summary: 'change the description of a group',
-      options: { '--description <text>': { required: true } },
-    }),
+    operation(groupResource, 'update', 'update <name>'),
     members(terminal),
-    rest('delete <name>', 'DELETE /groups/{name}', {
-      summary: 'remove a group and its grants; the members keep their accounts',
-    }),
+    operation(groupResource, 'delete', 'delete <name>'),
   ])
 }
 
@@ -68,29 +63,11 @@ function memberAddress(group: string, user: string): string {
 }
 
 export function roleCommand(terminal: Terminal): Command {
-  const about = 'one or more actions that the role allows'
   return commandGroup('role', 'manage roles, which are named sets of actions', terminal, [
-    rest('list', 'GET /roles', {
-      summary: 'list built-in roles, then custom ones',
-      columns: {
-        NAME: 'name',
-        ACTIONS: 'actions',
-        KIND: (role) => (role.is_built_in ? 'built in' : 'own'),
-        DESCRIPTION: 'description',
-      },
-    }),
-    rest('create <name>', 'POST /roles', {
-      summary: 'create a role',
-      options: {
-        '--action <action...>': { about, field: 'actions', choices: ACTIONS, required: true },
-        '--description <text>': '',
-      },
-    }),
-    rest('update <name>', 'PATCH /roles/{name}', {
-      summary: 'change a custom role for everybody who has it',
-      options: { '--action <action...>': { about, field: 'actions', choices: ACTIONS }, '--description <text>': '' },
-    }),
-    rest('delete <name>', 'DELETE /roles/{name}', { summary: 'remove a custom role that is not in use' }),
+    operation(roleResource, 'list', 'list'),
+    operation(roleResource, 'create', 'create <name>'),
+    operation(roleResource, 'update', 'update <name>'),
+    operation(roleResource, 'delete', 'delete <name>'),
   ])
 }
 

@@ -19,6 +19,10 @@ export interface ResourceField {
   readonly names?: 'user' | 'group' | 'role' | 'repository' | 'project' | 'node'
   /** Labels for the values of an enum. */
   readonly choices?: Readonly<Record<string, string>>
+  /** Explanations for the values of an enum, which forms show beside their boxes. */
+  readonly meanings?: Readonly<Record<string, string>>
+  /** Forms send the text as it was typed, with the spaces around it. */
+  readonly isProse?: true
 }
 
 /** Fields by their names in REST. */
@@ -63,8 +67,12 @@ export type FieldKind =
 export function kindOf({ type }: ResourceField): FieldKind {
   const core = coreOf(type)
   if (core instanceof z.ZodBoolean) return { is: 'flag' }
-  if (core instanceof z.ZodNumber)
-    return { is: 'number', least: core.minValue ?? 0, most: core.maxValue ?? Number.MAX_SAFE_INTEGER }
+  if (core instanceof z.ZodNumber) {
+    const bound = core.minValue ?? 0
+    // The bound of a positive number is not allowed itself.
+    const least = core.safeParse(bound).success ? bound : bound + 1
+    return { is: 'number', least, most: core.maxValue ?? Number.MAX_SAFE_INTEGER }
+  }
   const value = core instanceof z.ZodArray ? core.element : core
   const choices = value instanceof z.ZodEnum ? value.options.map(String) : undefined
   return { is: value === core ? 'text' : 'list', choices }

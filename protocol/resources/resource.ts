@@ -13,7 +13,7 @@ export interface Resource {
   readonly name: string
   /** What people call one of them, such as 'stage'. */
   readonly noun: string
-  /** The collection, below /api/v1. */
+  /** The collection, below /api/v1. It may lie below another resource, such as '/webhooks/{name}/deliveries'. */
   readonly path: `/${string}`
   /** The property that tells one from another. It is a parameter of paths, and cannot be changed. */
   readonly key: string
@@ -38,6 +38,8 @@ export interface Operation {
   readonly access: AccessRequirement
   /** Begins with a verb, such as 'Creates a stage'. */
   readonly summary: string
+  /** The operation id and audit action. Default: the names of the resource and the operation, such as 'stages.create'. */
+  readonly id?: string
   /** The method, and the path below /api/v1. */
   readonly route?: `${RouteMethod} /${string}`
   /** The fields of the body. */
@@ -45,12 +47,14 @@ export interface Operation {
   readonly query?: z.ZodObject
   /** Default: the shape of the resource. */
   readonly reply?: z.ZodType | 'empty'
-  /** For the audit trail, where the operation's name and the noun do not say it well: 'add {username} to the group {name}'. */
+  /**
+   * The phrase for the audit trail, where the operation's name and the noun do not say it well: 'add {username} to the group {name}'.
+   * Braces name parameters of the path, or details of the entry.
+   */
   readonly audit?: string
 }
 
 export interface CompleteOperation extends Operation {
-  /** The operation id and audit action, such as 'stages.create'. */
   readonly id: string
   readonly method: RouteMethod
   readonly path: string
@@ -66,7 +70,7 @@ export function operationOf<R extends Resource>(resource: R, name: OperationName
   const operation = described && { reply: resource.shape, ...standardOperations(resource)[name], ...described }
   if (!operation?.route) throw new Error(`The operation ${id} has no route`)
   const [method, path] = operation.route.split(' ') as [RouteMethod, string]
-  return { ...operation, id, method, path }
+  return { id, ...operation, method, path }
 }
 
 /** The fields that `update` can change. */

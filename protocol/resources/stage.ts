@@ -137,9 +137,9 @@ export const stageResource = {
 function conditionsOf({ provenance, advisories_from, validators, approvals, approvers }: ShownStage): string | null {
   const phrases = [
     provenance && 'provenance',
-    advisories_from && `no advisory from ${advisories_from} on`,
-    ...validators.map((name) => `validator ${name}`),
-    approvals > 0 && `${approvals} ${approvals === 1 ? 'approval' : 'approvals'}${approvers ? ` by ${approvers}` : ''}`,
+    advisories_from && `no advisory from ${advisories_from}`,
+    ...validators,
+    approvals > 0 && `approvals: ${approvals}${approvers ? ` by ${approvers}` : ''}`,
   ]
   return phrases.filter(Boolean).join(', ') || null
 }

@@ -476,7 +476,7 @@ describe('people', () => {
     await admin.run('release promote shown --dry-run')
     await post('/admin/releases/shown', { do: 'promote', of: 'c2' })
     assert.match(await page('/admin/releases?stage=c2'), /shown.*c1 → c2/s)
-    assert.match(await page('/admin/stages'), /npm-c2.*1 approval.*shown/s)
+    assert.match(await page('/admin/stages'), />shown<.*>npm-c2<.*>approvals: 1</)
     await post('/admin/releases/shown', { do: 'rollback', of: 'c2', sure: 'yes' })
     assert.match(await admin.run('release show shown'), /carla +created +c1.*admin +rolled back +c2/s)
 

@@ -1,66 +1,37 @@
 /** Groups, their members and their rights. */
 import { grantList } from '../../../protocol/api/shapes/grants.js'
-import { groupDetailShape, groupList } from '../../../protocol/api/shapes/groups.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { filledValue, listOf } from '../../form.js'
+import { groupResource } from '../../../protocol/resources/group.js'
+import { changeableFields } from '../../../protocol/resources/resource.js'
+import { listOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { ago, numbers, pager, row, table } from '../../table.js'
+import { ago, pager, row, table } from '../../table.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { controlsOf } from '../resource-form.js'
+import { handlerOf, listPage } from '../resource-pages.js'
 import { grantCreation, grantEffects, grantHandlers } from './grant-form.js'
 import { grantSentences } from './grant-list.js'
 
 const MEMBERS_SHOWN = 100
 
-const list: AdminPage = {
-  path: '/admin/groups',
-  link: { text: 'Groups', for: 'auditor' },
-  show: async ({ rest, query, path, forms, administers, nowMs }) => {
-    const after = query.get('after')
-    const groups = await rest.get(api`/groups`, groupList, { after: after ?? undefined })
-    const rows = groups.items.map(({ name, description, members, created_at }) =>
-      row(
-        html`<a href="${adminPath`/groups/${name}`}">${name}</a>`,
-        description || '—',
-        members,
-        created_at === null ? 'with its first member' : ago(created_at, nowMs),
-      ),
-    )
-    const form = forms.form('create', { button: 'Create group' }, (fields) => [
-      fields.text('name', 'Name', { required: true }),
-      fields.text('description', 'Description'),
-    ])
-    const empty = 'There are no groups. A group gives a whole team the same rights.'
-    return {
-      title: 'Groups',
-      ...(administers && { create: { text: 'New group', form } }),
-      content: [
-        table(['Group', 'Description', numbers('Members'), 'Created'], rows, empty),
-        pager(path, {}, groups, after),
-      ],
-    }
-  },
-  handlers: {
-    create: async ({ rest, form }) => {
-      const name = filledValue(form, 'name') ?? ''
-      await rest.send('POST', api`/groups`, { name, description: form.get('description') ?? '' })
-      return { redirect: adminPath`/groups/${name}`, notice: `Created the group ${name}.` }
-    },
-  },
-}
+const list = listPage(groupResource, {
+  purpose: 'A group gives a whole team the same rights.',
+  cells: { Created: ({ created_at }, { nowMs }) => (created_at ? ago(created_at, nowMs) : 'with its first member') },
+})
 
 const one: AdminPage = {
   path: '/admin/groups/{name}',
   show: async (context) => {
     const { rest, params, forms, administers } = context
-    const { name, description, members } = await rest.get(api`/groups/${params.name ?? ''}`, groupDetailShape)
+    const { name, description, members } = await rest.get(api`/groups/${params.name ?? ''}`, groupResource.shape)
     const grants = await rest.get(api`/grants`, grantList, { group: name, limit: '1000' })
     const adding = forms.form('add', { button: 'Add to group', closed: 'Add members' }, (fields) =>
       fields.choose('username', 'Users', 'user', { required: true, several: true, hint: 'Separated by spaces' }),
     )
     const changes = [
       forms.form('describe', { button: 'Save', closed: 'Edit the description' }, (fields) =>
-        fields.text('description', 'Description', { value: description }),
+        Object.values(controlsOf(fields, changeableFields(groupResource), { description })),
       ),
       forms.form('remove', { button: `Remove ${name}`, danger: 'Remove this group and its rights' }),
     ]
@@ -82,18 +53,11 @@ ${administers && html`<section><h2>Settings</h2>${changes}</section>`}`,
       for (const user of users) await rest.send('PUT', api`/groups/${name}/members/${user}`)
       return { redirect: adminPath`/groups/${name}`, notice: `Added ${users.join(', ')} to the group ${name}.` }
     },
-    leave: async ({ rest, params: { name = '' }, of }) => {
-      await rest.send('DELETE', api`/groups/${name}/members/${of}`)
-      return { redirect: adminPath`/groups/${name}`, notice: `Removed ${of} from the group ${name}.` }
-    },
-    describe: async ({ rest, params: { name = '' }, form }) => {
-      await rest.send('PATCH', api`/groups/${name}`, { description: form.get('description') ?? '' })
-      return { redirect: adminPath`/groups/${name}`, notice: `Saved the description of ${name}.` }
-    },
-    remove: async ({ rest, params: { name = '' } }) => {
-      await rest.send('DELETE', api`/groups/${name}`)
-      return { redirect: adminPath`/groups`, notice: `Removed the group ${name}. Its members keep their accounts.` }
-    },
+    leave: handlerOf(groupResource, 'remove_member', { notice: 'Removed {username} from the group {name}.' }),
+    describe: handlerOf(groupResource, 'update'),
+    remove: handlerOf(groupResource, 'delete', {
+      notice: 'Removed the group {name}. Its members keep their accounts.',
+    }),
   },
 }
 

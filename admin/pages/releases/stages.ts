@@ -6,9 +6,9 @@ import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { address } from '../address.js'
-import { type AdminPage, adminPath, type FormSubmission } from '../page.js'
+import { type AdminPage, adminPath } from '../page.js'
 import { controlsOf } from '../resource-form.js'
-import { create, listPage, type OwnCells, remove, resourceTable, save } from '../resource-pages.js'
+import { handlerOf, listPage, type OwnCells, resourceTable } from '../resource-pages.js'
 
 const LINKS: OwnCells<ShownStage> = {
   Release: ({ release }) =>
@@ -25,7 +25,7 @@ const list = listPage(stageResource, {
       ...controlsOf(builder, stageResource.fields),
       after: afterControl(builder, stages, stages.at(-1)?.name),
     }),
-  create: (submission) => create(stageResource, submission, placeIn(submission)),
+  create: handlerOf(stageResource, 'create', { body: withPlace }),
 })
 
 const one: AdminPage = {
@@ -50,8 +50,8 @@ ${administers && html`<section><h2>Settings</h2>${changes}</section>`}`,
     }
   },
   handlers: {
-    save: (submission) => save(stageResource, submission, placeIn(submission)),
-    remove: (submission) => remove(stageResource, submission),
+    save: handlerOf(stageResource, 'update', { body: withPlace }),
+    remove: handlerOf(stageResource, 'delete'),
   },
 }
 
@@ -62,6 +62,6 @@ function afterControl(builder: FieldBuilder, others: readonly ShownStage[], chos
   return builder.select('after', 'After', [['', 'No other stage'], ...others.map(({ name }) => name)], chosen)
 }
 
-function placeIn({ form }: FormSubmission): object {
-  return { after: filledValue(form, 'after') ?? null }
+function withPlace(plain: object, form: URLSearchParams): object {
+  return { ...plain, after: filledValue(form, 'after') ?? null }
 }

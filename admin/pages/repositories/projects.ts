@@ -1,8 +1,8 @@
 /** Projects: their quota, their members and their service accounts. */
 import type { z } from 'zod'
-import { roleList } from '../../../protocol/api/shapes/groups.js'
 import { projectList, projectShape } from '../../../protocol/api/shapes/projects.js'
 import { userList } from '../../../protocol/api/shapes.js'
+import { roleResource } from '../../../protocol/resources/role.js'
 import type { FieldChoice } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
@@ -130,7 +130,7 @@ function repositoryLinks(keys: readonly string[], most = keys.length): Content {
 type RoleChoice = Exclude<FieldChoice, string>
 
 async function roleChoices({ rest }: PageContext): Promise<RoleChoice[]> {
-  const { items } = await rest.get(api`/roles`, roleList)
+  const { items } = await rest.get(api`/roles`, roleResource.list)
   return items.map(({ name, description, actions }) => [name, name, description || actions.join(', ')])
 }
 

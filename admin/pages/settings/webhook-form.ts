@@ -1,38 +1,26 @@
 /** The form that creates or edits a webhook, and the sentence that says what a webhook sends. */
-import type { z } from 'zod'
-import type { webhookList, webhookShape } from '../../../protocol/api/shapes/webhooks.js'
-import type { FieldBuilder, FieldChoice } from '../../fields.js'
+import { changeableFields } from '../../../protocol/resources/resource.js'
+import { type ShownWebhook, webhookResource } from '../../../protocol/resources/webhook.js'
+import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import type { Content } from '../../html.js'
 import { anywayBox, demandExisting } from '../existing-names.js'
 import { type SecretPlace, secretField, sendWithSecret } from '../kept-secrets.js'
 import type { FormSubmission, PageContext } from '../page.js'
+import { controlsOf, valuesIn } from '../resource-form.js'
 
-type Webhook = z.output<typeof webhookShape>
-type EventTypes = z.output<typeof webhookList>['event_types']
-type EventFilter = Pick<Webhook, 'events' | 'repository' | 'project'>
+type EventFilter = Pick<ShownWebhook, 'events' | 'repository' | 'project'>
 
-const FORMATS: readonly FieldChoice[] = [
-  ['cloudevents', 'CloudEvents'],
-  ['json', 'JSON (GitLab)'],
-  ['chat', 'Chat (Slack, Mattermost)'],
-  ['github', 'GitHub repository_dispatch'],
-]
-
-export function webhookFields(fields: FieldBuilder, context: PageContext, types: EventTypes, saved?: Webhook): Content {
+export function webhookFields(fields: FieldBuilder, context: PageContext, saved?: ShownWebhook): Content {
   const name = saved ? 'edit' : 'create'
   const header = saved?.header_name
-  const events = types.map(({ type, summary }): FieldChoice => [type, type, summary])
+  const described = saved ? changeableFields(webhookResource) : webhookResource.fields
+  const { events, project, may_block, ...others } = controlsOf(fields, described, saved)
   return [
-    fields.text('url', 'Receiver', { value: saved?.url, required: true, hint: 'An http or https address' }),
-    fields.select('format', 'Format', FORMATS, saved?.format),
-    fields.choose('repository', 'Repository', 'repository', {
-      value: saved?.repository ?? '',
-      hint: 'Or a pattern such as npm-*. Empty: all',
-    }),
-    fields.more('Only some events', fields.checks('events', 'Events', events, saved?.events)),
+    Object.values(others),
+    fields.more('Only some events', events),
     fields.more('More: project, secret header, blocking', [
-      fields.choose('project', 'Project', 'project', { value: saved?.project ?? '', hint: 'Empty: all' }),
+      project,
       secretField(
         fields,
         context,
@@ -40,10 +28,7 @@ export function webhookFields(fields: FieldBuilder, context: PageContext, types:
         { hint: header ? `${header} is sent. Empty: it stays` : 'Such as Authorization: Bearer …' },
       ),
       header ? fields.check('no_header', `Stop sending ${header}`) : undefined,
-      fields.check('may_block', 'Its replies may block versions', {
-        on: saved?.may_block ?? false,
-        hint: 'For a scanner',
-      }),
+      may_block,
     ]),
     context.forms.wasRefused(name) && anywayBox(fields),
   ]
@@ -58,13 +43,8 @@ export function sendWebhook<T>(submission: FormSubmission, send: (draft: object)
       const name = filter[kind]
       if (name !== null) await demandExisting(submission, kind, [name])
     }
-    return send({
-      ...filter,
-      url: filledValue(form, 'url') ?? '',
-      may_block: form.has('may_block'),
-      format: form.get('format') ?? undefined,
-      header: form.has('no_header') ? null : header?.trim() || undefined,
-    })
+    const described = params.name === undefined ? webhookResource.fields : changeableFields(webhookResource)
+    return send({ ...valuesIn(form, described), header: form.has('no_header') ? null : header?.trim() || undefined })
   })
 }
 

@@ -1,23 +1,13 @@
 /** Webhooks: servers that receive events, and what became of the events that they were sent. */
-import type { z } from 'zod'
-import {
-  deliveryList,
-  type deliveryShape,
-  deliveryWithEventShape,
-  webhookList,
-  webhookShape,
-  webhookWithSecretShape,
-} from '../../../protocol/api/shapes/webhooks.js'
+import { type ShownWebhook, webhookResource, webhookWithSecretShape } from '../../../protocol/resources/webhook.js'
+import { deliveryResource, type ListedDelivery } from '../../../protocol/resources/webhook-delivery.js'
 import { copyable } from '../../copy.js'
-import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { ago, moment, numbers, pager, properties, row, table } from '../../table.js'
-import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
+import { type AdminPage, adminPath, type FormResult, type PageContext } from '../page.js'
+import { handlerOf, listPage } from '../resource-pages.js'
 import { effectOf, sendWebhook, subjectOf, webhookFields } from './webhook-form.js'
-
-type Webhook = z.output<typeof webhookShape>
-type Delivery = z.output<typeof deliveryShape>
 
 const PER_PAGE = '50'
 /** How long the old secret stays valid, in minutes. */
@@ -28,51 +18,29 @@ const OVERLAPS = [
 ] as const
 const LOOKS = { waiting: 'pending', delivered: 'online', failed: 'offline' }
 
-const list: AdminPage = {
-  path: '/admin/webhooks',
-  link: { text: 'Webhooks', for: 'auditor' },
-  show: async (context) => {
-    const { rest, forms, administers, nowMs } = context
-    const { items, event_types } = await rest.get(api`/webhooks`, webhookList)
-    const rows = items.map((one) =>
-      row(
-        html`<a href="${adminPath`/webhooks/${one.name}`}">${one.name}</a>`,
-        stateOf(one, nowMs),
-        html`<div class="subject">Sends ${subjectOf(one)} to ${new URL(one.url).host}</div>`,
-      ),
-    )
-    const form = forms.form('create', { button: 'Create webhook' }, (fields) => [
-      fields.text('name', 'Name', { required: true, hint: 'Small letters, digits and hyphens' }),
-      webhookFields(fields, context, event_types),
-    ])
-    return {
-      title: 'Webhooks',
-      ...(administers && { create: { text: 'New webhook', form } }),
-      content: table(
-        ['Webhook', 'Status', 'What it does'],
-        rows,
-        'There are no webhooks. A webhook tells a chat, a build server or a scanner what happens here.',
-      ),
-    }
+const list = listPage(webhookResource, {
+  purpose: 'A webhook tells a chat, a build server or a scanner what happens here.',
+  cells: {
+    State: (webhook, { nowMs }) => stateOf(webhook, nowMs),
+    Events: (webhook) => html`<div class="subject">Sends ${subjectOf(webhook)} to ${new URL(webhook.url).host}</div>`,
+    Of: null,
+    // The whole address may be a credential.
+    URL: null,
   },
+  controls: (builder, context) => webhookFields(builder, context),
   effects: { create: effectOf },
-  handlers: {
-    create: async (submission) => {
-      const name = filledValue(submission.form, 'name') ?? ''
-      const create = (draft: object) => submission.rest.send('POST', api`/webhooks`, { name, ...draft })
-      return secretPage(await sendWebhook(submission, create))
-    },
-  },
-}
+  create: async (submission) =>
+    secretPage(await sendWebhook(submission, (draft) => submission.rest.send('POST', api`/webhooks`, draft))),
+})
 
 const one: AdminPage = {
   path: '/admin/webhooks/{name}',
   show: async (context) => {
     const { rest, params, query, path, administers, nowMs } = context
     const name = params.name ?? ''
-    const webhook = await rest.get(api`/webhooks/${name}`, webhookShape)
+    const webhook = await rest.get(api`/webhooks/${name}`, webhookResource.shape)
     const after = query.get('after')
-    const deliveries = await rest.get(api`/webhooks/${name}/deliveries`, deliveryList, {
+    const deliveries = await rest.get(api`/webhooks/${name}/deliveries`, deliveryResource.list, {
       limit: PER_PAGE,
       after: after ?? undefined,
     })
@@ -89,7 +57,7 @@ const one: AdminPage = {
       title: `Webhook ${webhook.name}`,
       content: html`${webhook.pause_reason !== null && html`<p class="problem" role="alert">Paused: ${webhook.pause_reason}. Enable it when the receiver works again; it continues where it stopped.</p>`}
 <p>${stateOf(webhook, nowMs)}</p><p>Sends ${subjectOf(webhook)} to <code>${webhook.url}</code>.${webhook.may_block && ' Replies may block versions.'}</p>
-${administers && [actions(webhook, context), await settings(webhook, context)]}
+${administers && [actions(webhook, context), settings(webhook, context)]}
 <section><h2>Deliveries</h2>${table(['Event', 'Status', 'Sent', numbers('Attempts'), 'Outcome'], rows, 'No event has been sent yet.')}${pager(path, {}, deliveries, after)}</section>`,
     }
   },
@@ -97,22 +65,24 @@ ${administers && [actions(webhook, context), await settings(webhook, context)]}
   handlers: {
     test: async ({ rest, params }) => {
       const name = params.name ?? ''
-      const { id } = deliveryWithEventShape
-        .pick({ id: true })
-        .parse(await rest.send('POST', api`/webhooks/${name}/test`))
+      const { id } = deliveryResource.shape.parse(await rest.send('POST', api`/webhooks/${name}/test`))
       return { redirect: adminPath`/webhooks/${name}/deliveries/${id}`, notice: 'Sent a test event.' }
     },
-    enable: (change) => update(change, { is_enabled: true }, 'Enabled'),
-    disable: (change) => update(change, { is_enabled: false }, 'Disabled'),
-    edit: (change) => sendWebhook(change, (draft) => update(change, draft, 'Saved')),
+    enable: handlerOf(webhookResource, 'update', {
+      body: () => ({ is_enabled: true }),
+      notice: 'Enabled the webhook {name}.',
+    }),
+    disable: handlerOf(webhookResource, 'update', {
+      body: () => ({ is_enabled: false }),
+      notice: 'Disabled the webhook {name}.',
+    }),
+    edit: (change) =>
+      sendWebhook(change, (draft) => handlerOf(webhookResource, 'update', { body: () => draft })(change)),
     rotate: async ({ rest, params, form }) => {
       const draft = { overlap_minutes: Number(form.get('overlap') ?? OVERLAPS[0][0]) }
       return secretPage(await rest.send('POST', api`/webhooks/${params.name ?? ''}/rotate`, draft))
     },
-    remove: async ({ rest, params }) => {
-      await rest.send('DELETE', api`/webhooks/${params.name ?? ''}`)
-      return { redirect: adminPath`/webhooks`, notice: `Removed the webhook ${params.name}.` }
-    },
+    remove: handlerOf(webhookResource, 'delete'),
   },
 }
 
@@ -120,7 +90,7 @@ const delivery: AdminPage = {
   path: '/admin/webhooks/{name}/deliveries/{id}',
   show: async ({ rest, params, forms, administers }) => {
     const { name = '', id = '' } = params
-    const found = await rest.get(api`/webhooks/${name}/deliveries/${id}`, deliveryWithEventShape)
+    const found = await rest.get(api`/webhooks/${name}/deliveries/${id}`, deliveryResource.shape)
     return {
       title: `Delivery of ${found.event_type}`,
       trail: [
@@ -153,30 +123,23 @@ ${administers && html`<div class="actions">${forms.form('send', { button: found.
 
 export const webhookPages: readonly AdminPage[] = [list, one, delivery]
 
-function actions({ is_enabled, old_secret_until }: Webhook, { forms }: PageContext): Content {
+function actions({ is_enabled, old_secret_until }: ShownWebhook, { forms }: PageContext): Content {
   const [name, button] = is_enabled ? ['disable', 'Disable'] : ['enable', 'Enable']
   return html`${old_secret_until !== null && html`<p class="notice">The old secret signs, too, until ${moment(old_secret_until)}.</p>`}
 <div class="actions">${forms.form('test', { button: 'Send a test event' })}${forms.form(name, { button })}</div>`
 }
 
-async function settings(webhook: Webhook, context: PageContext): Promise<Content> {
-  const { rest, forms } = context
-  const { event_types } = await rest.get(api`/webhooks`, webhookList)
+function settings(webhook: ShownWebhook, context: PageContext): Content {
+  const { forms } = context
   return html`<section>${[
     forms.form('edit', { button: 'Save', closed: 'Edit this webhook' }, (fields) =>
-      webhookFields(fields, context, event_types, webhook),
+      webhookFields(fields, context, webhook),
     ),
     forms.form('rotate', { button: 'New secret', closed: 'Rotate the secret' }, (fields) =>
       fields.radios('overlap', 'The old secret stays valid', OVERLAPS),
     ),
     forms.form('remove', { button: 'Remove', danger: 'Remove this webhook' }),
   ]}</section>`
-}
-
-async function update({ rest, params }: FormSubmission, changes: object, done: string): Promise<FormResult> {
-  const name = params.name ?? ''
-  await rest.send('PATCH', api`/webhooks/${name}`, changes)
-  return { redirect: adminPath`/webhooks/${name}`, notice: `${done} the webhook ${name}.` }
 }
 
 function secretPage(made: unknown): FormResult {
@@ -191,14 +154,14 @@ ${old_secret_until !== null && html`<p>The old secret stays valid until ${moment
   }
 }
 
-function stateOf({ is_enabled, failing_since, pause_reason }: Webhook, nowMs: number): Content {
+function stateOf({ is_enabled, failing_since, pause_reason }: ShownWebhook, nowMs: number): Content {
   if (!is_enabled)
     return html`<span class="state ${pause_reason !== null && 'offline'}">${pause_reason === null ? 'disabled' : 'paused'}</span>`
   if (failing_since === null) return html`<span class="state online">enabled</span>`
   return html`<span class="state offline">failing</span> <small>first ${ago(failing_since, nowMs)}</small>`
 }
 
-function outcomeOf({ error, status, duration_ms }: Delivery): string {
+function outcomeOf({ error, status, duration_ms }: ListedDelivery): string {
   if (error !== null) return error
   return status === null ? '' : `${status} after ${duration_ms} ms`
 }

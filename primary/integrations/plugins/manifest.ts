@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import { validate } from '../../../protocol/api/body.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { EVENT_TYPES } from '../../events/event.js'
+import { EVENT_TYPES } from '../../../protocol/resources/event-types.js'
 import { Sandbox } from './sandbox/sandbox.js'
 import { isValueOf, SETTING_TYPES } from './settings.js'
 

@@ -34,8 +34,6 @@ export const WEBHOOK_FORMATS = {
 
 export type WebhookFormat = keyof typeof WEBHOOK_FORMATS
 
-export const isWebhookFormat = (text: string): text is WebhookFormat => Object.hasOwn(WEBHOOK_FORMATS, text)
-
 /** A sentence with a link to its subject. Users' text is marked as code, so that it neither formats the message nor mentions anybody. */
 function chatText({ type, data, source }: CloudEvent): string {
   const sentence = escapedForSlack(sentenceOf(type, data, asCode))

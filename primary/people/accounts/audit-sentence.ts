@@ -1,11 +1,12 @@
 /** A row of the audit trail as an English sentence: 'dora published left 1.0.0 to npm-local', 'ann tried to remove user bob'. */
+import { auditPhrase } from '../../../protocol/resources/audit.js'
 import { isEventType } from '../../events/event.js'
 import { sentenceOf } from '../../events/sentence.js'
 import type { AuditRow } from './audit.js'
 
 /**
- * What an action does, where its name does not say it well. `$2` is the second segment of the path below /api/v1, `$4+` is the path from the
- * fourth on, and `{kind}` is a detail.
+ * What an action does, where no description of a resource has it and its name does not say it well. `$2` is the second segment of the path
+ * below /api/v1, `$4+` is the path from the fourth on, and `{kind}` is a detail.
  */
 const PHRASES: Readonly<Record<string, string>> = {
   'artifacts.delete': 'remove the file $4+ from $2',
@@ -27,8 +28,6 @@ const PHRASES: Readonly<Record<string, string>> = {
   'edge_nodes.sync': 'synchronize the node $2',
   'edge_nodes.update': 'change the node $2',
   'grants.create': 'set rights for {subject}',
-  'groups.add_member': 'add $4 to the group $2',
-  'groups.remove_member': 'remove $4 from the group $2',
   'held.reject': 'reject quarantined versions in $2',
   'held.release': 'approve quarantined versions in $2',
   'imports.apply': 'apply the plan of the import $2',
@@ -122,6 +121,8 @@ function phraseOf({ action, subject, detail }: AuditRow): string {
   const segments = subject.split('/').slice(2).map(decoded)
   if (action === 'repositories.update' && detail.fields !== undefined)
     return repositoryChange(segments[2] ?? '', detail)
+  const described = auditPhrase(action, segments.slice(1), detail)
+  if (described !== undefined) return described
   const known = PHRASES[action]?.replace(/\$(\d)(\+?)|\{(\w+)\}/g, (_, at: string, isRest: string, name?: string) =>
     name === undefined
       ? segments.slice(Number(at), isRest ? undefined : Number(at) + 1).join('/')
