@@ -52,7 +52,7 @@ export function listPage<Item>(resource: ListedResource<Item>, parts: NoInfer<Li
     link: { text: title, for: 'auditor' },
     show: async (context) => {
       const { rest, query, path, forms, administers } = context
-      const after = resource.operations.list?.query ? query.get('after') : null
+      const after = operationOf<Resource>(resource, 'list').query ? query.get('after') : null
       const { items, next = null } = await rest.get(restPathOf(resource.path, {}), resource.list, {
         after: after ?? undefined,
       })

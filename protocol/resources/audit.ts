@@ -1,5 +1,6 @@
 /** Finds the words for an entry of the audit trail whose action is an operation of a described resource. */
 import { groupResource } from './group.js'
+import { leaseResource } from './lease.js'
 import { operationOf, type Resource } from './resource.js'
 import { roleResource } from './role.js'
 import { stageResource } from './stage.js'
@@ -9,6 +10,7 @@ import { deliveryResource } from './webhook-delivery.js'
 export const RESOURCES: readonly Resource[] = [
   deliveryResource,
   groupResource,
+  leaseResource,
   roleResource,
   stageResource,
   webhookResource,
@@ -25,18 +27,16 @@ export function auditPhrase(
   segments: readonly string[],
   detail: Readonly<Record<string, unknown>>,
 ): string | undefined {
-  for (const resource of RESOURCES)
-    for (const name of Object.keys(resource.operations)) {
-      const { id, path, audit } = operationOf(resource, name)
-      if (id !== action) continue
-      const pattern = path.split('/').slice(1)
-      // A request that was refused before its body was read does not say what it wanted to create.
-      const values = { created: '', ...detail }
-      return (audit ?? plainPhrase(resource, name)).replace(/\{(\w+)\}/g, (placeholder, word: string) =>
-        String(segments[pattern.indexOf(placeholder)] ?? Reflect.get(values, word) ?? '…'),
-      )
-    }
-  return undefined
+  const [things, name = ''] = action.split('.')
+  const resource = RESOURCES.find((one) => one.name === things)
+  if (!resource || !Object.hasOwn(resource.operations, name)) return undefined
+  const { path, audit = plainPhrase(resource, name) } = operationOf(resource, name)
+  const pattern = path.split('/').slice(1)
+  // A request that was refused before its body was read does not say what it wanted to create.
+  const details: Record<string, unknown> = { created: '', ...detail }
+  return audit.replace(/\{(\w+)\}/g, (braces, word: string) =>
+    String(segments[pattern.indexOf(braces)] ?? details[word] ?? '…'),
+  )
 }
 
 function plainPhrase({ noun, key }: Resource, operation: string): string {

@@ -8,7 +8,7 @@ import { type OperationName, operationOf, type Resource } from './resource.js'
 export type OperationHandlers<R extends Resource> = {
   [N in OperationName<R>]: EndpointHandler<
     PathOf<R, N>,
-    R['operations'][N]['access'],
+    R['access']['read' | 'change'],
     R['operations'][N] extends { query: infer Q } ? z.output<Q> : undefined,
     BodyOf<R, N>,
     ReplyOf<R, N>

@@ -1,6 +1,6 @@
 /**
  * The description of a resource: its fields, its table and its operations. REST (endpoints.ts), commands, plain pages and audit sentences
- * are derived from it. It holds no behaviour, and an operation without an access requirement does not compile.
+ * are derived from it. It holds no behaviour, and a resource without access requirements does not compile.
  */
 import type { z } from 'zod'
 import type { AccessRequirement } from '../api/access-requirement.js'
@@ -23,7 +23,10 @@ export interface Resource {
   readonly shape: z.ZodType
   /** The reply of `list`. */
   readonly list: z.ZodType
-  readonly operations: Readonly<Record<string, Operation>>
+  /** `read` holds for every GET, and `change` for all other operations. */
+  readonly access: { readonly read: AccessRequirement; readonly change: AccessRequirement }
+  /** A text is the summary of an operation that needs nothing else. */
+  readonly operations: Readonly<Record<string, string | Operation>>
 }
 
 /** A resource with the table in which commands and pages list it. */
@@ -33,13 +36,10 @@ export interface ListedResource<Item> extends Resource {
   readonly columns: Readonly<Record<string, (keyof Item & string) | ((item: Item) => string | null)>>
 }
 
-/** The operations `list`, `create`, `get`, `update` and `delete` need only `access` and `summary`. All others need a route, too. */
+/** `list`, `create`, `get`, `update` and `delete` have their usual routes. Any other is by default a POST, such as /leases/{id}/end. */
 export interface Operation {
-  readonly access: AccessRequirement
   /** Begins with a verb, such as 'Creates a stage'. */
   readonly summary: string
-  /** The operation id and audit action. Default: the names of the resource and the operation, such as 'stages.create'. */
-  readonly id?: string
   /** The method, and the path below /api/v1. */
   readonly route?: `${RouteMethod} /${string}`
   /** The fields of the body. */
@@ -55,7 +55,9 @@ export interface Operation {
 }
 
 export interface CompleteOperation extends Operation {
+  /** The operation id and audit action, such as 'stages.create'. */
   readonly id: string
+  readonly access: AccessRequirement
   readonly method: RouteMethod
   readonly path: string
   readonly reply: z.ZodType | 'empty'
@@ -67,10 +69,11 @@ export type OperationName<R extends Resource> = keyof R['operations'] & string
 export function operationOf<R extends Resource>(resource: R, name: OperationName<R>): CompleteOperation {
   const id = `${resource.name}.${name}`
   const described = resource.operations[name]
-  const operation = described && { reply: resource.shape, ...standardOperations(resource)[name], ...described }
-  if (!operation?.route) throw new Error(`The operation ${id} has no route`)
+  if (described === undefined) throw new Error(`There is no operation ${id}`)
+  const own = typeof described === 'string' ? { summary: described } : described
+  const operation = { reply: resource.shape, ...defaultsOf(resource, name), ...own }
   const [method, path] = operation.route.split(' ') as [RouteMethod, string]
-  return { id, ...operation, method, path }
+  return { ...operation, id, method, path, access: resource.access[method === 'GET' ? 'read' : 'change'] }
 }
 
 /** The fields that `update` can change. */
@@ -79,14 +82,17 @@ export function changeableFields({ fields, key }: Resource): ResourceFields {
   return others
 }
 
-function standardOperations(resource: Resource): Record<string, Partial<Operation>> {
+type OperationDefaults = Required<Pick<Operation, 'route'>> & Pick<Operation, 'fields' | 'reply'>
+
+function defaultsOf(resource: Resource, name: string): OperationDefaults {
   const { path, key, fields, list } = resource
   const one = `${path}/{${key}}` as const
-  return {
+  const standard: Record<string, OperationDefaults> = {
     list: { route: `GET ${path}`, reply: list },
     create: { route: `POST ${path}`, fields },
     get: { route: `GET ${one}` },
     update: { route: `PATCH ${one}`, fields: optionalFields(changeableFields(resource)) },
     delete: { route: `DELETE ${one}`, reply: 'empty' },
   }
+  return standard[name] ?? { route: `POST ${one}/${name}` }
 }

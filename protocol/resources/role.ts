@@ -34,10 +34,11 @@ export const roleResource = {
     Kind: (role) => (role.is_built_in ? 'built in' : 'own'),
     Description: 'description',
   },
+  access: { read: 'authenticated', change: 'administrator' },
   operations: {
-    list: { access: 'authenticated', summary: 'Lists the built-in roles, followed by the custom ones' },
-    create: { access: 'administrator', summary: 'Creates a role' },
-    update: { access: 'administrator', summary: 'Changes a custom role for everyone who has it' },
-    delete: { access: 'administrator', summary: 'Removes a custom role that is not in use' },
+    list: 'Lists the built-in roles, followed by the custom ones',
+    create: 'Creates a role',
+    update: 'Changes a custom role for everyone who has it',
+    delete: 'Removes a custom role that is not in use',
   },
 } as const satisfies ListedResource<ShownRole>

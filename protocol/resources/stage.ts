@@ -119,18 +119,13 @@ export const stageResource = {
     Repositories: ({ repositories }) => repositories.map(({ key }) => key).join(', '),
     Conditions: conditionsOf,
   },
+  access: { read: 'authenticated', change: 'administrator' },
   operations: {
-    list: {
-      access: 'authenticated',
-      summary: 'Lists the stages in their order, each with the release that was promoted last',
-    },
-    get: { access: 'authenticated', summary: 'Returns a stage' },
-    create: { access: 'administrator', summary: 'Creates a stage, with the conditions for releases that enter it' },
-    update: { access: 'administrator', summary: 'Changes the repositories, the place or the conditions of a stage' },
-    delete: {
-      access: 'administrator',
-      summary: 'Removes a stage. Its repositories and the history of its releases stay',
-    },
+    list: 'Lists the stages in their order, each with the release that was promoted last',
+    get: 'Returns a stage',
+    create: 'Creates a stage, with the conditions for releases that enter it',
+    update: 'Changes the repositories, the place or the conditions of a stage',
+    delete: 'Removes a stage. Its repositories and the history of its releases stay',
   },
 } as const satisfies ListedResource<ShownStage>
 

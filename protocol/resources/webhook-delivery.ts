@@ -50,16 +50,14 @@ export const deliveryResource = {
     Last: 'sent_at',
     Outcome: ({ error, status }) => error ?? (status === null ? null : String(status)),
   },
+  access: { read: 'auditor', change: 'administrator' },
   operations: {
     list: {
-      access: 'auditor',
       summary: 'Lists the last deliveries, the newest first',
       query: z.strictObject({ limit, after: afterNumber }),
     },
-    get: { access: 'auditor', summary: 'Shows a delivery with the event and the beginning of the reply' },
+    get: 'Shows a delivery with the event and the beginning of the reply',
     send: {
-      route: 'POST /webhooks/{name}/deliveries/{id}/send',
-      access: 'administrator',
       summary: 'Sends an event again, with the same id, and waits for the reply of the receiver',
       audit: 'send the delivery {id} of the webhook {name} again',
     },

@@ -130,21 +130,16 @@ export const webhookResource = {
     Of: ({ repository, project }) => repository ?? project,
     URL: 'url',
   },
+  access: { read: 'auditor', change: 'administrator' },
   operations: {
-    list: { access: 'auditor', summary: 'Lists webhooks' },
+    list: 'Lists webhooks',
     create: {
-      access: 'administrator',
       summary: 'Creates a webhook, which receives the events that happen from now on. Its secret is shown only once',
       reply: webhookWithSecretShape,
     },
-    get: { access: 'auditor', summary: 'Returns a webhook' },
-    update: {
-      access: 'administrator',
-      summary: 'Changes a webhook. One that is enabled again continues where it stopped',
-    },
+    get: 'Returns a webhook',
+    update: 'Changes a webhook. One that is enabled again continues where it stopped',
     rotate: {
-      route: 'POST /webhooks/{name}/rotate',
-      access: 'administrator',
       summary: 'Creates a new secret. For a day, or as long as you say, requests are signed with the old one, too',
       fields: {
         overlap_minutes: {
@@ -156,10 +151,8 @@ export const webhookResource = {
       reply: webhookWithSecretShape,
       audit: 'replace the secret of the webhook {name}',
     },
-    delete: { access: 'administrator', summary: 'Removes a webhook and its deliveries' },
+    delete: 'Removes a webhook and its deliveries',
     test: {
-      route: 'POST /webhooks/{name}/test',
-      access: 'administrator',
       summary: 'Sends a test event, and waits for the reply of the receiver',
       reply: deliveryResource.shape,
     },

@@ -1,49 +1,27 @@
-/**
- * Leases: the exclusive right of one node to publish packages with certain names, even while it is cut off from the primary.
- */
-import type { z } from 'zod'
-import { leaseList, type leaseShape } from '../../../protocol/api/shapes/leases.js'
-import { RegistryError } from '../../../protocol/errors.js'
+/** The list of leases, with the forms that create, renew and end them. */
+import { leaseResource, type ShownLease } from '../../../protocol/resources/lease.js'
 import type { FieldBuilder } from '../../fields.js'
-import { filledValue, listOf } from '../../form.js'
+import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
-import { api } from '../../rest.js'
-import { moment, pager, row, table } from '../../table.js'
-import { count } from '../../units.js'
+import { moment } from '../../table.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { controlsOf } from '../resource-form.js'
+import { handlerOf, listPage } from '../resource-pages.js'
 
-type Lease = z.output<typeof leaseShape>
 const STATES: Record<string, string> = { active: 'online', ended: 'pending' }
 
-const list: AdminPage = {
-  path: '/admin/leases',
-  link: { text: 'Leases', for: 'auditor' },
-  show: async (context) => {
-    const { rest, query, path, forms, administers } = context
-    const after = query.get('after')
-    const leases = await rest.get(api`/leases`, leaseList, { after: after ?? undefined })
-    const rows = leases.items.map((one) =>
-      row(
-        html`<code>${one.names.join(' ')}</code>`,
-        one.repository ?? 'deleted',
-        html`<a href="${adminPath`/nodes/${one.node}`}">${one.node_name ?? one.node}</a>`,
-        html`<span class="state ${STATES[one.status] ?? ''}">${one.status}</span>`,
-        moment(one.until),
-        administers && one.status !== 'closed' && actions(one, context),
-      ),
-    )
-    const empty = 'There are no leases. With a lease, one node can publish certain packages while it is cut off.'
-    return {
-      title: 'Leases',
-      ...(administers && {
-        create: { text: 'New lease', form: forms.form('create', { button: 'Create lease' }, leaseFields) },
-      }),
-      content: [
-        table(['Package names', 'Repository', 'Node', 'Status', 'Expires', ''], rows, empty),
-        pager(path, {}, leases, after),
-      ],
-    }
+const list = listPage(leaseResource, {
+  purpose: 'With a lease, one node can publish certain packages while it is cut off.',
+  cells: {
+    ID: null,
+    Repository: ({ repository }) => repository ?? 'deleted',
+    Node: ({ node, node_name }) => html`<a href="${adminPath`/nodes/${node}`}">${node_name ?? node}</a>`,
+    Names: ({ names }) => html`<code>${names.join(' ')}</code>`,
+    Status: ({ status }) => html`<span class="state ${STATES[status] ?? ''}">${status}</span>`,
+    Until: ({ until }) => moment(until),
+    '': (lease, context) => context.administers && lease.status !== 'closed' && actions(lease, context),
   },
+  controls: leaseControls,
   effects: {
     create: (typed) => {
       const [node, names, repository, days] = ['node', 'names', 'repository', 'days'].map((name) =>
@@ -52,76 +30,41 @@ const list: AdminPage = {
       return `For ${days ?? 30} days, only ${node ?? 'this node'} may publish ${names ?? 'these packages'} in ${repository ?? 'the repository'}, even while it is cut off from the primary.`
     },
   },
+  create: handlerOf(leaseResource, 'create', { notice: 'Gave {node} a lease in {repository}.' }),
   handlers: {
-    create: async ({ rest, form }) => {
-      const [repository, node] = [filledValue(form, 'repository') ?? '', filledValue(form, 'node') ?? '']
-      await rest.send('POST', api`/leases`, {
-        repository,
-        node,
-        names: listOf(form, 'names'),
-        days: daysOf(form),
-        copies: Number(filledValue(form, 'copies') ?? 0),
-      })
-      return { redirect: adminPath`/leases`, notice: `Gave ${node} a lease in ${repository}.` }
-    },
-    renew: async ({ rest, form, of }) => {
-      await rest.send('POST', api`/leases/${of}/renew`, { days: daysOf(form) })
-      return { redirect: adminPath`/leases`, notice: `Renewed the lease for ${count(daysOf(form), 'day')}.` }
-    },
-    end: async ({ rest, of }) => {
-      await rest.send('POST', api`/leases/${of}/end`)
-      return {
-        redirect: adminPath`/leases`,
-        notice: 'Ended the lease. Its names stay reserved until the node has reported.',
-      }
-    },
-    recover: async ({ rest, of }) => {
-      await rest.send('POST', api`/leases/${of}/recover`)
-      return { redirect: adminPath`/leases`, notice: 'Asked the peers for what the node had published.' }
-    },
-    void: async ({ rest, form, of }) => {
-      const body = { names: filledValue(form, 'names') ?? '*', reason: form.get('reason') ?? '' }
-      await rest.send('POST', api`/leases/${of}/void`, body)
-      return { redirect: adminPath`/leases`, notice: `Discarded what was waiting at the node: ${body.names}.` }
-    },
+    renew: handlerOf(leaseResource, 'renew', { notice: 'Renewed the lease, counted from now.' }),
+    end: handlerOf(leaseResource, 'end', {
+      notice: 'Ended the lease. Its names stay reserved until the node has reported.',
+    }),
+    recover: handlerOf(leaseResource, 'recover', { notice: 'Asked the peers for what the node had published.' }),
+    void: handlerOf(leaseResource, 'void', { notice: 'Discarded what was waiting at the node: {names}.' }),
   },
-}
+})
 
 export const leasePages: readonly AdminPage[] = [list]
 
-function leaseFields(fields: FieldBuilder): Content {
+function leaseControls(builder: FieldBuilder): Content {
+  const { node, repository, names, days, copies } = leaseResource.fields
   return [
-    fields.choose('node', 'Node', 'node', { required: true }),
-    fields.choose('repository', 'Repository', 'repository', { required: true }),
-    fields.choose('names', 'Package names', 'package', {
+    Object.values(controlsOf(builder, { node, repository })),
+    // The plain form cannot suggest the packages of the chosen repository.
+    builder.choose('names', names.label, 'package', {
       required: true,
       several: true,
       within: 'repository',
-      hint: 'Patterns such as @acme/*, separated by spaces; * matches all',
+      hint: names.hint,
     }),
-    fields.text('days', 'Days', { type: 'number', value: '30' }),
-    fields.more(
-      'More: copies',
-      fields.text('copies', 'Copies', {
-        type: 'number',
-        value: '0',
-        hint: 'Peers that must store a package before its upload is confirmed',
-      }),
-    ),
+    controlsOf(builder, { days }).days,
+    builder.more('More: copies', controlsOf(builder, { copies }).copies),
   ]
 }
 
-function daysOf(form: URLSearchParams): number {
-  const typed = filledValue(form, 'days') ?? '30'
-  if (!/^\d{1,4}$/.test(typed)) throw new RegistryError('invalid', 'Days must be a whole number')
-  return Number(typed)
-}
-
-function actions({ id, names }: Lease, { forms }: PageContext): Content {
+function actions({ id, names }: ShownLease, { forms }: PageContext): Content {
+  const { renew, void: discard } = leaseResource.operations
   const open = ['renew', 'end', 'recover', 'void'].some((name) => forms.wasRefused(name, id))
   return html`<details${open && html` open`}><summary>Edit</summary>
-${forms.form('renew', { button: 'Renew', of: id }, (fields) => fields.text('days', 'Days', { type: 'number', value: '30' }))}
+${forms.form('renew', { button: 'Renew', of: id }, (builder) => controlsOf(builder, renew.fields, { days: 30 }).days)}
 ${forms.form('end', { button: 'End', of: id, label: `End lease on ${names.join(' ')}` })}
 ${forms.form('recover', { button: 'Recover from peers', of: id, label: `Recover from peers what a removed node published: ${names.join(' ')}` })}
-${forms.form('void', { button: 'Discard', of: id }, (fields) => [fields.text('names', 'Packages still waiting at the node', { value: '*', hint: '* discards all of them and closes the lease' }), fields.text('reason', 'Reason', { required: true }), fields.check('sure', 'I am sure', { required: true })])}</details>`
+${forms.form('void', { button: 'Discard', of: id }, (builder) => [Object.values(controlsOf(builder, discard.fields, { names: '*' })), builder.check('sure', 'I am sure', { required: true })])}</details>`
 }
