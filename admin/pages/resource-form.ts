@@ -54,6 +54,7 @@ function valueIn(form: URLSearchParams, name: string, field: ResourceField): unk
   if (!form.has(name)) return undefined
   if (field.isProse) return form.get(name)
   const typed = filledValue(form, name)
-  if (typed === undefined) return defaultOf(field) ?? emptyValueOf(field)
+  const empty = emptyValueOf(field)
+  if (typed === undefined) return empty === null ? null : (defaultOf(field) ?? empty)
   return kind.is === 'number' ? Number(typed) : typed
 }

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { pageOf } from '../api/page.js'
 import { time } from '../api/time.js'
+import { conditionKind } from './stage.js'
 
 export const releaseName = z
   .string()
@@ -25,7 +26,7 @@ const stageCheckShape = z.object({
   stage: z.string(),
   conditions: z.array(
     z.object({
-      kind: z.enum(['provenance', 'advisories', 'validator', 'approvals']),
+      kind: conditionKind,
       state: z.enum(['met', 'unmet', 'unknown']).meta({ description: '`unknown` stops a promotion, too' }),
       sentence: z.string(),
       details: z.array(z.string()),

@@ -52,6 +52,11 @@ const conditions = {
   },
 } as const satisfies ResourceFields
 
+/** What the result of a check is about. */
+export const conditionKind = z.enum(['provenance', 'advisories', 'validator', 'approvals'])
+
+export type ConditionKind = z.output<typeof conditionKind>
+
 const conditionsShape = z.object(replyFields(conditions))
 
 export type StageConditions = StoredForm<z.output<typeof conditionsShape>>

@@ -58,7 +58,7 @@ export const deliveryResource = {
     },
     get: 'Shows a delivery with the event and the beginning of the reply',
     send: {
-      summary: 'Sends an event again, with the same id, and waits for the reply of the receiver',
+      summary: 'Sends an event again, with the same id. The result holds the reply of the receiver',
       audit: 'send the delivery {id} of the webhook {name} again',
     },
   },

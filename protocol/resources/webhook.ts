@@ -40,7 +40,12 @@ const minutes = z
 
 const fields = {
   name: { type: name, label: 'Name', hint: 'Small letters, digits and hyphens' },
-  url: { type: z.string().min(1).max(2048), option: '--to <url>', label: 'Receiver', hint: 'An http or https address' },
+  url: {
+    type: z.string().min(1).max(2048),
+    option: '--to <url>',
+    label: 'Receiver',
+    hint: 'The http or https address of the receiver',
+  },
   events: {
     type: z
       .array(z.enum(EVENT_NAMES, { error: unknownEvent }))
@@ -73,7 +78,7 @@ const fields = {
     type: z.enum(FORMAT_NAMES).default('cloudevents'),
     option: '--format <format>',
     label: 'Format',
-    hint: 'JSON (GitLab) is a CloudEvent sent as application/json. Chat (Slack, Mattermost) is {"text": …}',
+    hint: 'Choose json for GitLab and chat for Slack or Mattermost; github sends a repository_dispatch',
     choices: FORMATS,
   },
   header: {
@@ -153,7 +158,7 @@ export const webhookResource = {
     },
     delete: 'Removes a webhook and its deliveries',
     test: {
-      summary: 'Sends a test event, and waits for the reply of the receiver',
+      summary: 'Sends a test event. The result holds the reply of the receiver',
       reply: deliveryResource.shape,
     },
   },

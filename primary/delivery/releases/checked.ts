@@ -1,4 +1,5 @@
 /** The inputs and results of checking a stage's conditions. */
+import type { ConditionKind } from '../../../protocol/resources/stage.js'
 import type { SourceVersion } from './contents.js'
 import type { StageRepository } from './stage-repository.js'
 
@@ -9,7 +10,7 @@ export interface CheckedVersion extends SourceVersion {
 }
 
 export interface CheckedCondition {
-  kind: 'provenance' | 'advisories' | 'validator' | 'approvals'
+  kind: ConditionKind
   /** `unknown`: the check could not be made. This never counts as `met`. */
   state: 'met' | 'unmet' | 'unknown'
   sentence: string
