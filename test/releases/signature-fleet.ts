@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import type { z } from 'zod'
 import { verdictList, verdictShape } from '../../protocol/api/shapes/signatures.js'
-import { until } from '../support/fleet.js'
+import { type FleetDraft, until } from '../support/fleet.js'
 import { StagedFleet } from './staged-fleet.js'
 
 export type SignedFleet = Awaited<ReturnType<typeof signedFleet>>
 
-export async function signedFleet(nodes = 0) {
-  const staged = await StagedFleet.open({ nodes, primary: { upstreamAllow: ['127.0.0.1'] } })
+export async function signedFleet(nodes = 0, primary: FleetDraft['primary'] = {}) {
+  const staged = await StagedFleet.open({ nodes, primary: { upstreamAllow: ['127.0.0.1'], ...primary } })
   const { fleet } = staged
   const api = (method: string, path: string, body?: object) => fleet.api(method, `/api/v1/${path}`, body)
 
