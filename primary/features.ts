@@ -40,6 +40,8 @@ export interface GivenParts extends ProcessParts, OpenStorageParts {
   formats: readonly Format[]
   /** How other machines are reached. */
   outside: UpstreamClientOptions
+  /** See `PrimaryProgram`. */
+  passwordCost: number | undefined
 }
 
 export const FEATURES = new FeatureList<GivenParts>()

@@ -29,7 +29,7 @@ export async function startPrimary(settings: PrimarySettings, program: PrimaryPr
 
 async function compose(
   settings: PrimarySettings,
-  { root, version }: PrimaryProgram,
+  { root, version, passwordCost }: PrimaryProgram,
   log: Logger,
   life: Lifetime,
   role?: ActiveRole,
@@ -57,6 +57,7 @@ async function compose(
     tracing,
     formats,
     outside,
+    passwordCost,
   })
   const { storage, fleet } = parts
   const interfaces = await openInterfaces(parts)

@@ -10,6 +10,8 @@ export interface PrimaryProgram {
   version: string
   /** Default: standard output. */
   logTo?: DestinationStream
+  /** scrypt's N for new password hashes. Only tests lower it: the program `cairn` has no setting for it. */
+  passwordCost?: number
 }
 
 export interface PrimaryRunning extends RunningPart {

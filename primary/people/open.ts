@@ -23,6 +23,7 @@ import { FIRST_ADMINISTRATOR, PrimaryAccounts } from './accounts/accounts.js'
 import { Audit } from './accounts/audit.js'
 import { PackageAudit } from './accounts/audit-packages.js'
 import { BreachedPasswords } from './accounts/breached.js'
+import { PasswordHashes } from './accounts/password.js'
 import { Syslog } from './accounts/syslog.js'
 import { WorkloadExchange } from './ci/exchange.js'
 import { TrustRules } from './ci/rules.js'
@@ -60,13 +61,15 @@ export interface AccessControlParts {
   storage: PrimaryStorage
   /** How identity providers are reached. */
   outside: UpstreamClientOptions
+  /** scrypt's N for new password hashes. undefined: the default. */
+  passwordCost: number | undefined
   log: Logger
   life: Lifetime
 }
 
 export async function openAccessControl(
   settings: PrimarySettings,
-  { storage, declared, outside, log, life }: AccessControlParts,
+  { storage, declared, outside, passwordCost, log, life }: AccessControlParts,
 ): Promise<AccessControl> {
   const { pool, ledger, state, keysDir, sealingKey } = storage
   const audit = auditTrail(settings, storage, log, life)
@@ -75,6 +78,7 @@ export async function openAccessControl(
     declared,
     ledger,
     metadata: state,
+    hashes: new PasswordHashes(passwordCost),
     checkWithProviders: (user, password) => providers.password(user, password),
     exchange: (token, { id, origin, remote }) => exchange.exchange({ token, origin, remote, requestId: id }),
     key: await credentialKey(join(keysDir, 'accounts.key')),

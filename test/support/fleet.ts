@@ -13,7 +13,8 @@ import { newDatabase } from './shared-postgres.js'
 export const ADMIN_PASSWORD = 'a password of the tests, 2026'
 const VERSION = '0.0.0-test'
 const LOGS = heard === undefined ? {} : { logTo: heard }
-const PROGRAM = { root: packageRoot(), version: VERSION, ...LOGS }
+/** A password is hashed in 3 ms instead of 80. Primaries in processes of their own (processes.ts) pay the real price. */
+const PROGRAM = { root: packageRoot(), version: VERSION, passwordCost: 1024, ...LOGS }
 
 export interface TestFleet {
   dir: string
