@@ -11,12 +11,10 @@ const root = packageRoot()
 const counted = join(root, 'coverage', 'tmp')
 const program = join(root, 'dist', 'program')
 
-/** What a Node process needs in its environment to be counted. `isContinued`: adds to what an earlier run has counted. */
-export function countCoverage({ isContinued }: { isContinued: boolean }): NodeJS.ProcessEnv {
+/** Prepares the folder into which coverage-preload.ts writes. `isContinued`: keeps what an earlier run has counted. */
+export function prepareCoverage({ isContinued }: { isContinued: boolean }): void {
   if (!isContinued) rmSync(counted, { recursive: true, force: true })
   mkdirSync(counted, { recursive: true })
-  const preload = new URL('./coverage-preload.js', import.meta.url).href
-  return { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${preload}`.trim() }
 }
 
 /** The command that reports the coverage. It ends with 1 when too few lines are covered. */

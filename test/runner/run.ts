@@ -13,7 +13,7 @@ import { packageRoot } from '../../deploy/root.js'
 import { endingSignals } from '../../deploy/signals.js'
 import { startSharedPostgres } from '../support/shared-postgres.js'
 import { changesSince, testsOf } from './changed.js'
-import { countCoverage, coverageReport } from './coverage.js'
+import { coverageReport, prepareCoverage } from './coverage.js'
 import { isWithoutLeaks, keepLogs } from './leaks.js'
 import { isLong } from './long.js'
 import { runFiles } from './processes.js'
@@ -24,6 +24,8 @@ const MOST_LISTED = 10
 /** These tests need a Docker engine or a cluster, and run only when their folder is named: see .ci/platforms. */
 const PLATFORMS = 'platforms/'
 const COMPILER = 'node_modules/typescript/bin/tsc'
+/** Every Node process of a whole run loads these modules first. */
+const PRELOADS = ['./late-optimizing.js', './coverage-preload.js']
 const root = packageRoot()
 const print = (text: string): void => void process.stdout.write(`${text}\n`)
 
@@ -104,11 +106,12 @@ async function run(): Promise<boolean> {
 async function runTests(): Promise<FileReport[]> {
   const postgres = await startSharedPostgres()
   const isContinued = isRest
+  if (isWhole) prepareCoverage({ isContinued })
   const env = {
     ...process.env,
     NODE_ENV: 'test',
     ...postgres.environment,
-    ...(isWhole ? { ...keepLogs({ isContinued }), ...countCoverage({ isContinued }) } : {}),
+    ...(isWhole ? { ...keepLogs({ isContinued }), NODE_OPTIONS: withPreloads() } : {}),
   }
   const reports: FileReport[] = []
   const tenths = (): number => Math.floor((10 * reports.length) / files.length)
@@ -122,6 +125,11 @@ async function runTests(): Promise<FileReport[]> {
   await runFiles(files, { env, stop: stop.signal, onEnd })
   await postgres.close()
   return reports
+}
+
+function withPreloads(): string {
+  const imports = PRELOADS.map((name) => `--import=${new URL(name, import.meta.url).href}`)
+  return [process.env.NODE_OPTIONS ?? '', ...imports].join(' ').trim()
 }
 
 /** Prints what a reader has to act on: failures whole, skipped tests by their reasons, and the files that cost most. */
