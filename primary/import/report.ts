@@ -3,7 +3,7 @@
  * for moving back.
  */
 import { z } from 'zod'
-import { cursorAt, placeOf } from '../../protocol/api/page.js'
+import { cursorAt, firstPage, placeOf } from '../../protocol/api/page.js'
 import type { importReport, publishedSince } from '../../protocol/api/shapes/imports.js'
 import { isIndexSet } from '../../protocol/format/index-set.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
@@ -33,14 +33,14 @@ export async function reportOf(
        and state in ('done', 'failed', 'refused', 'gone', 'kept') order by repository, turn limit $4`,
     [[...sources.keys()], ...(after === undefined ? ['', ''] : placeOf(after, place)), limit + 1],
   )
-  const last = rows.length > limit ? rows[limit - 1] : undefined
-  const items = rows.slice(0, limit).map(({ repository: id, path, state, reason }) => {
+  const page = firstPage(rows, limit, (last) => cursorAt([last.repository, last.turn]))
+  const items = page.items.map(({ repository: id, path, state, reason }) => {
     const repository = sources.get(id) ?? ''
     const outcome = state === 'done' ? 'marked' : state === 'gone' || state === 'kept' ? 'kept' : 'failed'
     const retry = command`cairn import retry -- ${name} ${repository} ${path}`
     return { repository, path, outcome, reason, retry: outcome === 'failed' ? retry : null } as const
   })
-  return { items, next: last ? cursorAt([last.repository, last.turn]) : null }
+  return { items, next: page.next }
 }
 
 /** In the order of their publication. Indexes that Cairn makes are left out. */
@@ -58,11 +58,11 @@ export async function publishedHere(
        and value not like '%"removedAt":%' and coalesce(position($4 in body), 0) = 0 order by since, name limit $5`,
     [journals.map(({ head }) => head.scope), ...from, markInLog(), limit + 1],
   )
-  const last = rows.length > limit ? rows[limit - 1] : undefined
-  const items = rows.slice(0, limit).flatMap(({ scope, value, at }) => {
+  const page = firstPage(rows, limit, (last) => cursorAt([Number(last.since), last.name]))
+  const items = page.items.flatMap(({ scope, value, at }) => {
     const { path, package: name, version } = JSON.parse(value) as FileRecord
     const repository = metadata.scope(scope)?.key ?? ''
     return isIndexSet(name) ? [] : [{ repository, path, package: name, version, at: at.toISOString() }]
   })
-  return { items, next: last ? cursorAt([Number(last.since), last.name]) : null, since: began.at }
+  return { items, next: page.next, since: began.at }
 }

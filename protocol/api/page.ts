@@ -31,6 +31,17 @@ export function pageOf<T extends z.ZodType>(item: T) {
   return z.object({ items: z.array(item), next: z.string().nullable() })
 }
 
+/** Returns the first page of entries that may be shown. The caller reads at least one entry more than `limit`, if there is one. */
+export function firstPage<T>(
+  entries: readonly T[],
+  limit: number,
+  cursorOf: (last: T) => string,
+): { items: T[]; next: string | null } {
+  const items = entries.slice(0, limit)
+  const last = items.at(-1)
+  return { items, next: entries.length > items.length && last !== undefined ? cursorOf(last) : null }
+}
+
 /** Returns a page of a sorted list that is in memory. */
 export function pageFrom<T>(
   all: readonly T[],
@@ -39,9 +50,7 @@ export function pageFrom<T>(
 ): { items: T[]; next: string | null } {
   const { after: cursor } = query
   const rest = cursor === undefined ? all : all.filter((entry) => key(entry) > cursor)
-  const items = rest.slice(0, query.limit)
-  const last = items.at(-1)
-  return { items, next: rest.length > items.length && last !== undefined ? key(last) : null }
+  return firstPage(rest, query.limit, key)
 }
 
 /** `after` of a list whose entries are numbered, the newest first. */
@@ -62,9 +71,7 @@ export async function numberedPage<T extends { id: string | number }, Q extends 
   query: Q,
   read: (query: Q) => Promise<T[]>,
 ): Promise<{ items: T[]; next: string | null }> {
-  const found = await read({ ...query, limit: query.limit + 1 })
-  const items = found.slice(0, query.limit)
-  return { items, next: found.length > items.length ? String(items.at(-1)?.id) : null }
+  return firstPage(await read({ ...query, limit: query.limit + 1 }), query.limit, ({ id }) => String(id))
 }
 
 /** The cursor of a list that is sorted by several values: those of the last entry that was shown. */

@@ -318,6 +318,24 @@ describe('build records', () => {
     assert.deepEqual([cutOff.code, /The build was not recorded: /.test(cutOff.err)], [5, true])
   })
 
+  it('pages the builds that have a version as an input, with cursors that name only visible builds', async () => {
+    await publish(tokens.ci, 'own', 'popular')
+    const inputs = [{ repository: 'own', package: 'popular', version: '1.0.0' }]
+    const own: string[] = []
+    for (let number = 0; number < 12; number++) {
+      const body = { name: 'user', number: String(number), inputs }
+      own.unshift(((await (await report(tokens.eve, body)).json()) as { id: string }).id)
+      await report(tokens.ci, body)
+    }
+    const page = async (query: string) => {
+      const { used_by, next, has_more } = await ofVersion('own', 'popular', `1.0.0${query}`, tokens.eve)
+      return [used_by.map(({ id }) => id), next, has_more]
+    }
+    assert.deepEqual(await page(''), [own.slice(0, 10), own[9], true])
+    assert.deepEqual(await page(`&after=${own[9]}`), [own.slice(10), null, false])
+    assert.deepEqual(await page('&limit=12'), [own, null, false])
+  })
+
   it('bounds the size, number and age of records, and keeps those whose outputs exist', async (t) => {
     const pool = new pg.Pool({ connectionString: databaseUrl })
     t.after(() => pool.end())

@@ -86,7 +86,7 @@ export async function buildsOfVersion(context: PageContext, version: PackageVers
     builds.length > 0 && html`<section><h2>${title}</h2><ul class="links">${builds.map(line)}</ul>${more}</section>`
   return [
     section('Built by', found.built_by),
-    section('Used by builds', found.used_by, found.has_more && html`<p><a href="${all}">More</a></p>`),
+    section('Used by builds', found.used_by, found.next !== null && html`<p><a href="${all}">More</a></p>`),
   ]
 }
 

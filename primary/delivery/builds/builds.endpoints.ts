@@ -171,13 +171,17 @@ function versionEndpoint(parts: BuildEndpointParts): ApiEndpoint {
     name: 'version_builds.list',
     method: 'GET',
     path: `${API}/repositories/{key}/version/builds`,
-    summary: 'Names the builds that have a version as an output, and the newest of those that have it as an input',
+    summary: 'Names the builds that have a version as an output, and lists those that have it as an input',
     access: { repository: 'see' },
-    query: z.strictObject({ package: packageName, version: z.string().max(512).default('') }),
+    query: numberedQuery.extend({
+      package: packageName,
+      version: z.string().max(512).default(''),
+      limit: limit.default(BUILDS_OF_VERSION),
+    }),
     reply: versionBuildsShape,
     handle: async ({ repository, principal, query }) => {
       // Every version page calls this endpoint, so it must be cheap while there are no builds.
-      if (await parts.builds.table.isEmpty()) return { built_by: [], used_by: [], has_more: false }
+      if (await parts.builds.table.isEmpty()) return { built_by: [], used_by: [], next: null, has_more: false }
       refuseStale(parts.gate, repository)
       const view = CatalogueView.ofStored(parts, repository, principal)
       const canonical = (name: string) => view.format?.grammar?.name?.(name) ?? name
@@ -195,11 +199,12 @@ function versionEndpoint(parts: BuildEndpointParts): ApiEndpoint {
       const inputs = (await reader.inputsNaming([key])).filter(isThis).map(({ id }) => id)
       const ids = outputs.filter(isThis).map(({ build }) => build)
       const builders = await reader.builds({ ids, limit: BUILDS_OF_VERSION })
-      const users = await reader.builds({ inputs, limit: BUILDS_OF_VERSION + 1 })
+      const users = await numberedPage(query, (page) => reader.builds({ inputs, after: page.after, limit: page.limit }))
       return {
         built_by: builders.map((build) => reader.buildJson(build)),
-        used_by: users.slice(0, BUILDS_OF_VERSION).map((build) => reader.buildJson(build)),
-        has_more: users.length > BUILDS_OF_VERSION,
+        used_by: users.items.map((build) => reader.buildJson(build)),
+        next: users.next,
+        has_more: users.next !== null,
       }
     },
   })

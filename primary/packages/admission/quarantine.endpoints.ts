@@ -10,7 +10,7 @@ import { isWorkload } from '../../../protocol/access/ownership.js'
 import { requireAccess } from '../../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { withFormerRoute } from '../../../protocol/api/former-names.js'
-import { after, cursorAt, limit, placeOf } from '../../../protocol/api/page.js'
+import { after, cursorAt, firstPage, limit, placeOf } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
 import { decidedShape, type quarantinedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'
@@ -94,10 +94,10 @@ function listEndpoint({ pool, admission }: QuarantineParts): ApiEndpoint {
       const { format } = admission.contextOf(repository)
       const which = { scope: repository.scope, state: query.state }
       const found = await listUnderReview(pool, which, { after: { package: name, version }, limit: query.limit + 1 })
-      const last = found.length > query.limit ? found[query.limit - 1] : undefined
+      const { items, next } = firstPage(found, query.limit, (last) => cursorAt([last.package, last.version]))
       return {
-        items: found.slice(0, query.limit).map((one) => quarantinedJson(format, one)),
-        next: last ? cursorAt([last.package, last.version]) : null,
+        items: items.map((one) => quarantinedJson(format, one)),
+        next,
         total: await countUnderReview(pool, which),
       }
     },

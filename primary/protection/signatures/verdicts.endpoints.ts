@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { refuseStale } from '../../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { noPackage } from '../../../protocol/api/packages.js'
-import { after, cursorAt, limit, packageName, placeOf } from '../../../protocol/api/page.js'
+import { after, cursorAt, firstPage, limit, packageName, placeOf } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
 import {
   signaturePolicyShape,
@@ -104,10 +104,10 @@ function listEndpoint({ pool, jobs }: VerdictEndpointParts): ApiEndpoint {
       const isVerifying = await hasJob(jobs, repository)
       const page = { state: query.state, after: { package: name, version }, limit: query.limit + 1 }
       const found = await tables.verdicts(repository.scope, page)
-      const last = found.length > query.limit ? found[query.limit - 1] : undefined
+      const { items, next } = firstPage(found, query.limit, (last) => cursorAt([last.package, last.version]))
       return {
-        items: found.slice(0, query.limit).map(verdictJson),
-        next: last ? cursorAt([last.package, last.version]) : null,
+        items: items.map(verdictJson),
+        next,
         counts: { verified: 0, missing: 0, failed: 0, ...Object.fromEntries(await tables.counts(repository.scope)) },
         is_verifying: isVerifying,
       }

@@ -1,4 +1,7 @@
-/** The answer to "who uses this?" for one principal. Everything in it has passed the gate. */
+/**
+ * The answer to "who uses this?" for one principal. Everything in it has passed the gate. It has no cursor, because its lists follow from
+ * each other: dependents, builds and downloaders are looked for among the versions that were found, so a second page would miss some.
+ */
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'

@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import { z } from 'zod'
-import { cursorAt, placeOf } from '../../../protocol/api/page.js'
+import { cursorAt, firstPage, placeOf } from '../../../protocol/api/page.js'
 import { newestFirst } from '../../../protocol/catalogue/newest.js'
 import { needsOf } from '../../../protocol/catalogue/reader.js'
 import type { RetainablePackage, RetainableVersion } from '../../../protocol/format/retainable.js'
@@ -130,7 +130,9 @@ export class UsageReports {
              where scope = $1 ${after === undefined ? '' : `and (${follows})`} order by ${by} limit $2`,
       values: [scope, limit + 1, ...(after === undefined ? [] : placeOf<unknown[]>(after, PLACES[order]))],
     })
-    const rows = found.rows.slice(0, limit)
+    const { items: rows, next } = firstPage(found.rows, limit, (last) =>
+      cursorAt([order === 'largest' ? Number(last.bytes) : (last.used_at?.toISOString() ?? null), last.package]),
+    )
     const { parts } = formats.find(({ name }) => name === format) ?? {}
     const names = rows.flatMap((row) =>
       (parts?.namesOf(row.package) ?? [row.package]).map((recorded) => [row.package, recorded] as const),
@@ -161,12 +163,7 @@ export class UsageReports {
       ownBytes: ownBytes.get(row.package) ?? 0,
       usedAt: row.used_at?.toISOString(),
     }))
-    const last = items.at(-1)
-    if (!last || found.rows.length === rows.length) return { items, next: null }
-    return {
-      items,
-      next: cursorAt([order === 'largest' ? last.bytes : (last.usedAt ?? null), last.package]),
-    }
+    return { items, next }
   }
 
   /** The versions of a package in a local repository, newest first. `after`: the last version of the page before. */
@@ -182,12 +179,12 @@ export class UsageReports {
     const labelled = found.versions.map((version) => ({ version, label: labelOf(version, format) }))
     const sorted = newestFirst(labelled, format?.grammar)
     const start = after === undefined ? 0 : sorted.findIndex(({ version }) => version.record.version === after) + 1
-    const page = sorted.slice(start, start + limit)
+    const { items, next } = firstPage(sorted.slice(start), limit, ({ version }) => version.record.version)
     return {
       items: await Promise.all(
-        page.map(({ version, label }) => this.#versionUse(record, found, version, { label, seen })),
+        items.map(({ version, label }) => this.#versionUse(record, found, version, { label, seen })),
       ),
-      next: start + limit < sorted.length ? (page.at(-1)?.version.record.version ?? null) : null,
+      next,
     }
   }
 

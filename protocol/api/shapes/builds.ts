@@ -114,7 +114,8 @@ export const buildOutputList = pageOf(buildOutputShape)
 export const versionBuildsShape = z.object({
   built_by: z.array(buildShape),
   used_by: z.array(buildShape).meta({ description: 'The newest first' }),
-  has_more: z.boolean(),
+  next: z.string().nullable().meta({ description: 'The `after` of the next page of `used_by`' }),
+  has_more: z.boolean().meta({ description: 'Whether `next` is set' }),
 })
 
 export const usingBuildShape = buildShape.extend(
