@@ -303,6 +303,7 @@ async function compose(
   const lockReporter = new LockReporter({
     node: self.node,
     link,
+    reached: (position, timeoutMs) => replica.reached(position, timeoutMs),
     metadata: state,
     formats,
     open: (record, principal) => registry.repository(record, principal),

@@ -121,7 +121,7 @@ describe('cairn prefetch and cairn ready', missing(NPM.client), () => {
     assert.match(out, /^Not from a registry: from-git \(git\+ssh:/m)
   })
 
-  it('one named node, or all of them, are reached through the primary with a token for this purpose', async () => {
+  it('one named node, or all of them, are asked through the primary', async () => {
     const admin = { url: fleet.primaryUrl, token: fleet.admin.replace('Bearer ', '') }
     await publish('later', '1.0.0')
     for (const node of [0, 1]) await until(async () => (await fetch(`${at(node, 'all')}later`)).status === 200)
@@ -146,6 +146,46 @@ describe('cairn prefetch and cairn ready', missing(NPM.client), () => {
     )
     assert.equal((await run(['ready', ...later, '--node', 'nowhere'], admin)).code, 3)
     assert.equal((await run(['ready', ...later, '--all'])).code, 4)
+  })
+
+  it('a node that is asked through the primary gives the same answer as when it is asked itself', async () => {
+    const admin = { url: fleet.primaryUrl, token: fleet.admin.replace('Bearer ', '') }
+    await publish('fresh', '1.0.0')
+    const fresh = { 'node_modules/fresh': { version: '1.0.0' } }
+    await writeLock('fresh.json', fresh)
+    const flags = ['--as', 'package-lock.json', '--repository', 'own']
+    const fetched = await run(['prefetch', 'fresh.json', ...flags, '--node', 'node-1'], admin)
+    assert.match(fetched.out, /^node-1 holds 100 % \(1 of 1 versions\); fetched 1 file /)
+
+    const absent = Array.from({ length: 450 }, (_, i) => [`node_modules/absent-${i}`, { version: '1.0.0' }])
+    const altered = { version: '1.2.3', integrity: `sha512-${Buffer.alloc(64).toString('base64')}` }
+    await writeLock('many.json', { ...Object.fromEntries(absent), ...fresh, 'node_modules/ours': altered })
+    const summary = ({ code, out }: Said) => ({
+      code,
+      lines: out
+        .replace(/^\S+ holds/m, 'holds')
+        .split('\n')
+        .sort(),
+    })
+    const itself = await run(['ready', 'many.json', ...flags])
+    assert.deepEqual([itself.code, /\(1 of 452 versions\)/.test(itself.out)], [7, true])
+    assert.deepEqual(summary(await run(['ready', 'many.json', ...flags, '--node', 'node-1'], admin)), summary(itself))
+  })
+
+  it('only administrators and auditors can ask a node through the primary, and only a node that exists', async () => {
+    const { items } = (await fleet.api('GET', '/api/v1/edge-nodes')) as { items: { id: string }[] }
+    const ask = async (key: string, node: string | undefined, authorization?: string) => {
+      const reply = await fetch(`${fleet.primaryUrl}/api/v1/repositories/${key}/lock-surveys/node`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', ...(authorization && { authorization }) },
+        body: JSON.stringify({ node, items: [] }),
+      })
+      await reply.text()
+      return reply.status
+    }
+    const id = items[0]?.id
+    assert.deepEqual([await ask('all', id, fleet.admin), await ask('all', id)], [200, 401])
+    assert.deepEqual([await ask('all', 'nobody', fleet.admin), await ask('files', id, fleet.admin)], [404, 400])
   })
 
   it('a user without read access learns nothing about a repository', async () => {

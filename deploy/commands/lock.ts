@@ -5,9 +5,8 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { LockedVersionState } from '../../protocol/lock-files/holding.js'
 import { type LockedVersion, versionKey } from '../../protocol/lock-files/lock-file.js'
 import { isWhole, type LockVerdict, sentenceOf, verdictOf } from '../../protocol/lock-files/verdict.js'
-import { record } from '../client.js'
+import { type Client, record } from '../client.js'
 import { loadClientFormats } from '../format-modules/setting.js'
-import { type FleetNode, type NodeAway, withNodes } from '../lock/fleet.js'
 import { Holder } from '../lock/holder.js'
 import { readLockFile } from '../lock/lock-file.js'
 import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'
@@ -28,6 +27,12 @@ interface Holding {
   fetchedBytes: number
 }
 type Judged = LockVerdict & Omit<Holding, 'found'> & { name: string }
+
+interface NodeAway {
+  name: string
+  /** undefined: the primary says that it is not online. */
+  reason: string | undefined
+}
 
 /** Failed versions are tried again, since an upstream may have limited the rate of requests. */
 const PASSES = 3
@@ -79,18 +84,43 @@ async function judge(
   const options = { format: String(format), name: flags.as, platform }
   const { locked, elsewhere, unchecked } = await readLockFile(resolve(terminal.folder, file), options)
   const ignored = unchecked.map((entry) => ({ ...entry, files: [] }))
-  const use = async (member: FleetNode): Promise<Judged> => {
-    const { found, ...done } = await of(new Holder(member.name, member.client, { repository, platform }), locked)
-    return { name: member.name, ...verdictOf([...ignored, ...found], flags.any === true), ...done }
+  const use = async (name: string, node?: string): Promise<Judged> => {
+    const { found, ...done } = await of(new Holder(name, client, { repository, platform, node }), locked)
+    return { name, ...verdictOf([...ignored, ...found], flags.any === true), ...done }
   }
   const isOne = flags.node === undefined && !flags.all
   const { results, away } = isOne
-    ? { results: [await use({ name: client.url, client })], away: [] }
-    : await withNodes(client, flags.node, use)
+    ? { results: [await use(client.url)], away: [] }
+    : await judgeNodes(client, flags.node, use)
   print(terminal, flags, { holders: results, elsewhere, away: away.map(({ name }) => name) }, () =>
     [...results.map(inWords), ...elsewhere.map((one) => `Not from a registry: ${one}`)].join('\n'),
   )
   throwIncomplete(results, away)
+}
+
+/** `only`: name or id of one node, whose error is thrown. undefined: all nodes, one after another. */
+async function judgeNodes(
+  primary: Client,
+  only: string | undefined,
+  use: (name: string, id: string) => Promise<Judged>,
+): Promise<{ results: Judged[]; away: NodeAway[] }> {
+  const nodes = (await primary.all('/api/v1/edge-nodes?limit=1000')).filter(({ status }) => status !== 'revoked')
+  const wanted = nodes.filter(({ id, name }) => only === undefined || id === only || name === only)
+  if (wanted.length === 0)
+    throw new RegistryError('missing', only === undefined ? 'There are no nodes' : `There is no node ${only}`)
+  const results: Judged[] = []
+  const away: NodeAway[] = []
+  for (const node of wanted) {
+    const name = String(node.name)
+    try {
+      if (node.status === 'online') results.push(await use(name, String(node.id)))
+      else away.push({ name, reason: undefined })
+    } catch (error) {
+      if (only !== undefined || !(error instanceof RegistryError)) throw error
+      away.push({ name, reason: error.message })
+    }
+  }
+  return { results, away }
 }
 
 /** Fetches the versions, and then asks what is held, since the cache may have had no space for everything. */

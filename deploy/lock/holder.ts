@@ -1,13 +1,16 @@
-/** Asks a primary or a node which files of a lock file it holds, in pages that respect its limits. */
+/** Asks a primary or a node which files of a lock file it holds, in pages that respect its limits. The primary can pass the question on to a node. */
 import { RegistryError } from '../../protocol/errors.js'
 import type { FileAvailability, LockedFileState, LockedVersionState } from '../../protocol/lock-files/holding.js'
 import type { LockedVersion } from '../../protocol/lock-files/lock-file.js'
-import { bodyBytes, type Client, record } from '../client.js'
+import { MAX_NAMED } from '../../protocol/wire/lock-survey.js'
+import { bodyBytes, type Client, printable, record } from '../client.js'
 
 /** Sent with each request, besides the versions. */
 export interface LockContext {
   repository: string
   platform: string | undefined
+  /** Id of the node that the primary is to ask. undefined: the registry itself answers. */
+  node: string | undefined
 }
 
 const MAX_VERSIONS = 500
@@ -28,6 +31,10 @@ export class Holder {
   /** Which files the registry could serve without the network. */
   async ready(locked: readonly LockedVersion[]): Promise<LockedVersionState[]> {
     const all: LockedVersionState[] = []
+    if (this.#about.node !== undefined) {
+      for await (const found of this.#survey(locked, false)) all.push(found)
+      return all
+    }
     for (const page of pagesOf(locked)) {
       const { items } = record(await this.#client.json('POST', this.#path('ready'), this.#body(page)))
       all.push(...(Array.isArray(items) ? items.map(foundIn) : []))
@@ -37,12 +44,26 @@ export class Holder {
 
   /** Makes the registry fetch the files that it lacks. Yields each version when it is done. */
   async *prefetch(locked: readonly LockedVersion[]): AsyncGenerator<LockedVersionState, void, undefined> {
-    for (const page of pagesOf(locked)) {
-      const reply = await this.#client.raw('POST', this.#path('prefetch'), {
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify(this.#body(page)),
-      })
-      for await (const line of linesOf(reply)) if (line !== '') yield foundIn(JSON.parse(line))
+    if (this.#about.node !== undefined) yield* this.#survey(locked, true)
+    else for (const page of pagesOf(locked)) yield* this.#stream('prefetch', this.#body(page))
+  }
+
+  async *#survey(
+    locked: readonly LockedVersion[],
+    fetch: boolean,
+  ): AsyncGenerator<LockedVersionState, void, undefined> {
+    for (const page of pagesOf(locked, MAX_NAMED))
+      yield* this.#stream('lock-surveys/node', { ...this.#body(page), node: this.#about.node, fetch })
+  }
+
+  async *#stream(verb: string, body: object): AsyncGenerator<LockedVersionState, void, undefined> {
+    const headers = { 'content-type': 'application/json' }
+    const reply = await this.#client.raw('POST', this.#path(verb), { headers, body: JSON.stringify(body) })
+    for await (const line of linesOf(reply)) {
+      if (line === '') continue
+      const said = record(JSON.parse(line))
+      if (typeof said.problem === 'string') throw new RegistryError('unavailable', printable(said.problem))
+      yield foundIn(said)
     }
   }
 
@@ -50,19 +71,19 @@ export class Holder {
     return `/api/v1/repositories/${encodeURIComponent(this.#about.repository)}/${verb}`
   }
 
-  #body(items: LockedVersion[]): unknown {
+  #body(items: LockedVersion[]): object {
     const { platform } = this.#about
     return { items, ...(platform === undefined ? {} : { platform }) }
   }
 }
 
 /** Divides the versions into pages that fit into one request. */
-export function* pagesOf(locked: readonly LockedVersion[]): Iterable<LockedVersion[]> {
+export function* pagesOf(locked: readonly LockedVersion[], most = MAX_VERSIONS): Iterable<LockedVersion[]> {
   let page: LockedVersion[] = []
   let characters = 0
   for (const one of locked) {
     const { length } = JSON.stringify(one)
-    if (page.length >= MAX_VERSIONS || (page.length > 0 && characters + length > MAX_CHARACTERS)) {
+    if (page.length >= most || (page.length > 0 && characters + length > MAX_CHARACTERS)) {
       yield page
       page = []
       characters = 0

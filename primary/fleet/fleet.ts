@@ -44,7 +44,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import type { IndexProgress } from '../../protocol/serving/index-progress.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
 import { decodeHoldings, MAX_ANSWER_BYTES } from '../../protocol/wire/holdings.js'
-import { type LockQuestion, lockReportShape } from '../../protocol/wire/lock-survey.js'
+import { type LockQuestion, lockReportShape, MAX_REPORT_BYTES } from '../../protocol/wire/lock-survey.js'
 import { decodeRangeAsk } from '../../protocol/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/wire/swarm.js'
 import { MOST_WANTED_LEAVES } from '../../protocol/wire/wanted.js'
@@ -176,9 +176,12 @@ export class Fleet {
         return this.#holdings(node, argument, query.get('site') ?? undefined, request)
       case 'GET locks':
         return json(this.#lockQuestion(node, argument, sees))
-      case 'PUT locks':
-        this.#options.lockSurveys.report(node.id, argument, await readJson(request, lockReportShape, MAX_BODY_BYTES))
+      case 'PUT locks': {
+        const { lockSurveys } = this.#options
+        const limit = lockSurveys.isFollowed(argument) ? MAX_REPORT_BYTES : MAX_BODY_BYTES
+        lockSurveys.report(node.id, argument, await readJson(request, lockReportShape, limit))
         return json({})
+      }
       case 'GET listing':
         return this.#upstreams.listing(query, sees)
       case 'GET silence':

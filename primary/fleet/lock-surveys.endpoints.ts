@@ -3,14 +3,16 @@ import { z } from 'zod'
 import type { Gate } from '../../protocol/access/gate.js'
 import { accessRefused } from '../../protocol/access/refusal.js'
 import { type ApiEndpoint, endpoint } from '../../protocol/api/endpoint.js'
+import { jsonLinesReply, lockBody, lockSupportOf } from '../../protocol/api/locks.js'
 import { API } from '../../protocol/api/reads.js'
 import { surveyList, surveyShape } from '../../protocol/api/shapes/lock-surveys.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { type LockSurveyParts, surveyLocks } from '../../protocol/lock-files/survey.js'
-import type { Principal } from '../../protocol/ports.js'
+import type { Metadata, Principal } from '../../protocol/ports.js'
 import { clientOf } from '../../protocol/reading/reader.js'
 import { matchesAny } from '../../protocol/runtime/glob.js'
 import { MAX_NAMED } from '../../protocol/wire/lock-survey.js'
+import { LockAnswer } from './lock-answer.js'
 import { lockFileQuery, readLockFile } from './lock-file.reader.js'
 import type { LockSurvey, LockSurveys, SurveyedPlace } from './lock-surveys.js'
 import type { Nodes } from './nodes.js'
@@ -22,6 +24,7 @@ const PRIMARY = 'primary'
 const SILENT_MS = 15_000
 
 export interface LockSurveyEndpointsParts extends LockSurveyParts {
+  metadata: Pick<Metadata, 'repository' | 'access' | 'head'>
   gate: Gate
   nodes: Pick<Nodes, 'list'>
   lockSurveys: LockSurveys
@@ -70,6 +73,36 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
       },
     }),
     endpoint({
+      name: 'lock_surveys.ask_node',
+      method: 'POST',
+      path: `${API}/repositories/{key}/lock-surveys/node`,
+      summary:
+        'Asks one node which files it stores. Sends a line of JSON for each version, and one with `problem` if the node fails',
+      access: { repository: 'read' },
+      asks: true,
+      body: lockBody.extend({
+        items: lockBody.shape.items.max(MAX_NAMED),
+        node: z.string().max(64).meta({ description: 'Id of the node' }),
+        fetch: z.boolean().default(false).meta({ description: 'Whether the node fetches what it lacks' }),
+      }),
+      reply: 'raw',
+      handle: async ({ repository, principal, request, body }) => {
+        requireAuditor(principal)
+        lockSupportOf(parts.formats, repository)
+        const node = (await nodesWith(parts, repository.key)).find(({ id }) => id === body.node)
+        if (!node) throw new RegistryError('missing', `The node is not online, or may not store ${repository.key}`)
+        const question = {
+          repository: repository.key,
+          user: principal.name,
+          locked: body.items,
+          platform: body.platform,
+          isFetching: body.fetch,
+          position: parts.metadata.head,
+        }
+        return jsonLinesReply(orProblem(lockSurveys.follow(new LockAnswer(node.id, question, nowMs), request.signal)))
+      },
+    }),
+    endpoint({
       name: 'lock_surveys.list',
       method: 'GET',
       path: `${API}/lock-surveys`,
@@ -109,18 +142,34 @@ export function lockSurveyEndpoints(parts: LockSurveyEndpointsParts): ApiEndpoin
   ]
 }
 
-/** Online nodes that may hold the repository, and the primary. */
-async function placesOf(
+/** The status was sent before the node failed, so the last line says why. */
+async function* orProblem(states: AsyncIterable<object>): AsyncGenerator<object, void, undefined> {
+  try {
+    yield* states
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    yield { problem: error.message }
+  }
+}
+
+/** The online nodes that may store the repository. */
+async function nodesWith(
   { nodes }: Pick<LockSurveyEndpointsParts, 'nodes'>,
+  repository: string,
+): Promise<SurveyedPlace[]> {
+  return (await nodes.list())
+    .filter(({ state, repositories }) => state === 'online' && matchesAny(repositories, repository))
+    .map(({ id, name, heartbeat }) => ({ id, name: name || id, site: heartbeat?.site }))
+}
+
+async function placesOf(
+  parts: Pick<LockSurveyEndpointsParts, 'nodes'>,
   repository: string,
   place: string | undefined,
 ): Promise<SurveyedPlace[]> {
-  const online = (await nodes.list()).filter(({ state, repositories }) => {
-    return state === 'online' && matchesAny(repositories, repository)
-  })
   const all: SurveyedPlace[] = [
     { id: PRIMARY, name: PRIMARY, site: undefined },
-    ...online.map(({ id, name, heartbeat }) => ({ id, name: name || id, site: heartbeat?.site })),
+    ...(await nodesWith(parts, repository)),
   ]
   const chosen =
     place === undefined ? all : all.filter(({ id, name, site }) => [id, name, site].some((one) => one === place))

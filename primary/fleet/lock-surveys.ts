@@ -1,11 +1,14 @@
 /**
  * Surveys about lock files: each asks some machines how much of one lock file they hold, or makes them fetch it, and collects their
  * reports. A node that never reports runs an older release, or is not connected. Only the newest surveys are kept, in memory.
+ * This is the only way in which a node is asked on behalf of somebody at the primary, so no node needs an address that others can reach.
  */
 import { randomUUID } from 'node:crypto'
 import { RegistryError } from '../../protocol/errors.js'
+import type { LockedVersionState } from '../../protocol/lock-files/holding.js'
 import type { UncheckedEntry } from '../../protocol/lock-files/lock-file.js'
 import type { LockNotice, LockQuestion, LockReport } from '../../protocol/wire/lock-survey.js'
+import type { LockAnswer } from './lock-answer.js'
 
 type NotifyNode = (notice: LockNotice) => void
 
@@ -34,6 +37,7 @@ const KEPT = 20
 export class LockSurveys {
   readonly #nodes = new Set<NotifyNode>()
   readonly #kept = new Map<string, LockSurvey>()
+  readonly #awaited = new Map<string, LockAnswer>()
 
   /** Adds a connected node. Returns the function that removes it. */
   listen(tell: NotifyNode): () => void {
@@ -46,9 +50,23 @@ export class LockSurveys {
     this.#kept.set(survey.id, survey)
     const [oldest] = this.#kept.keys()
     if (this.#kept.size > KEPT && oldest !== undefined) this.#kept.delete(oldest)
-    const notice = { id: survey.id, nodes: survey.places.map(({ id }) => id) }
-    for (const tell of this.#nodes) tell(notice)
+    this.#notify({ id: survey.id, nodes: survey.places.map(({ id }) => id) })
     return survey
+  }
+
+  /** Surveys one node for a client that waits. The survey is not listed, and ends when the client leaves. */
+  async *follow(answer: LockAnswer, signal: AbortSignal): AsyncGenerator<LockedVersionState, void, undefined> {
+    const id = randomUUID()
+    this.#awaited.set(id, answer)
+    try {
+      yield* answer.states(() => this.#notify({ id, nodes: [answer.node] }), signal)
+    } finally {
+      this.#awaited.delete(id)
+    }
+  }
+
+  isFollowed(id: string): boolean {
+    return this.#awaited.has(id)
   }
 
   /** The newest comes first. */
@@ -65,6 +83,8 @@ export class LockSurveys {
 
   /** The question, for one of the nodes that are asked. Throws `missing`. */
   questionFor(node: string, id: string): LockQuestion {
+    const answer = this.#awaited.get(id)
+    if (answer?.node === node) return answer.takeQuestion()
     const { places, question } = this.get(id)
     if (places.some((place) => place.id === node)) return question
     throw new RegistryError('missing', 'This node is not asked')
@@ -72,6 +92,12 @@ export class LockSurveys {
 
   report(node: string, id: string, report: LockReport): void {
     this.questionFor(node, id)
-    this.get(id).reports.set(node, report)
+    const answer = this.#awaited.get(id)
+    if (answer) answer.report(report)
+    else this.get(id).reports.set(node, { ...report, states: undefined })
+  }
+
+  #notify(notice: LockNotice): void {
+    for (const tell of this.#nodes) tell(notice)
   }
 }

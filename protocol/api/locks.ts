@@ -6,6 +6,7 @@ import { z } from 'zod'
 import type { Blobs } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
+import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
 import {
   fetchLockedFiles,
@@ -13,11 +14,12 @@ import {
   type LockedVersionState,
   type LockFileContext,
 } from '../lock-files/holding.js'
-import { type LockedVersion, parsePlatform } from '../lock-files/lock-file.js'
+import { type LockedVersion, type LockSupport, parsePlatform } from '../lock-files/lock-file.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
+import { withPauses } from '../runtime/pauses.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 
 export interface LocksOptions {
@@ -95,11 +97,7 @@ export function lockEndpoints(options: LocksOptions): ApiEndpoint[] {
       asks: true,
       body: lockBody,
       reply: 'raw',
-      handle: async (ask) => ({
-        status: 200,
-        headers: { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' },
-        body: lines(run(holdingOf(options, ask), ask.body.items, fetchLockedFiles)),
-      }),
+      handle: async (ask) => jsonLinesReply(run(holdingOf(options, ask), ask.body.items, fetchLockedFiles)),
     }),
   ]
 }
@@ -116,13 +114,16 @@ export function holdingOf(
   { formats, open, blobs }: LocksOptions,
   { repository, principal, body, request }: LockRequest,
 ): LockFileContext {
-  const lock = formats.find(({ name }) => name === repository.format)?.lock
-  if (!lock)
-    throw new RegistryError('invalid', `There are no lock files of the format ${repository.format}`, {
-      code: 'no_lock_files',
-    })
+  const lock = lockSupportOf(formats, repository)
   const platform = body.platform === undefined ? undefined : parsePlatform(body.platform)
   return { repository: open(repository, principal), lock, platform, blobs, signal: request.signal }
+}
+
+/** Throws `invalid` if the repository's format has no lock files. */
+export function lockSupportOf(formats: readonly Format[], { format }: RepositoryRecord): LockSupport {
+  const lock = formats.find(({ name }) => name === format)?.lock
+  if (lock) return lock
+  throw new RegistryError('invalid', `There are no lock files of the format ${format}`, { code: 'no_lock_files' })
 }
 
 /** Yields results in the order in which they complete. Starts nothing new after the client has disconnected. */
@@ -158,26 +159,14 @@ export async function* run<F>(
 }
 
 /** Sends an empty line now and then, so that nobody mistakes the long silence during a large file for a broken connection. */
-async function* lines(
-  found: AsyncGenerator<LockedVersionState, void, undefined>,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  try {
-    for (let next = found.next(); ; ) {
-      const result = await orSilence(next)
-      if (result?.done) return
-      yield Buffer.from(result ? `${JSON.stringify(result.value)}\n` : '\n')
-      if (result) next = found.next()
-    }
-  } finally {
-    await found.return()
+export function jsonLinesReply(values: AsyncGenerator<object, void, undefined>): Reply {
+  async function* lines(): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const value of withPauses(values, SILENCE_MS))
+      yield Buffer.from(value ? `${JSON.stringify(value)}\n` : '\n')
   }
-}
-
-/** undefined: no result yet. */
-function orSilence<T>(promise: Promise<T>): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined
-  const silence = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), SILENCE_MS)
-  })
-  return Promise.race([promise, silence]).finally(() => clearTimeout(timer))
+  return {
+    status: 200,
+    headers: { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' },
+    body: lines(),
+  }
 }

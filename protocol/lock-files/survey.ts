@@ -1,11 +1,12 @@
 /** Counts how much of a lock file this machine holds, or fetches it, and reports the progress. */
-import { run } from '../api/locks.js'
+import { lockSupportOf, run } from '../api/locks.js'
 import type { Blobs } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import type { Format } from '../format.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
+import { withPauses } from '../runtime/pauses.js'
 import { type LockQuestion, type LockReport, MAX_NAMED } from '../wire/lock-survey.js'
 import { fetchLockedFiles, findHeldFiles, type LockedVersionState } from './holding.js'
 import { parsePlatform } from './lock-file.js'
@@ -21,16 +22,15 @@ export interface LockSurveyParts {
 const REPORT_MS = 1_000
 const REASON_CHARACTERS = 300
 
-/** Yields reports from time to time, and a complete one at the end. Throws a `RegistryError` if it cannot look. */
+/** Yields a report every second or two, even during a large file, and a complete one at the end. Throws a `RegistryError` if it cannot look. */
 export async function* surveyLocks(
   { metadata, formats, open, blobs }: LockSurveyParts,
-  { repository: key, user: name, platform, isFetching, locked }: LockQuestion,
+  { repository: key, user: name, platform, isFetching, withStates, locked }: LockQuestion,
   signal: AbortSignal,
 ): AsyncGenerator<LockReport, void, undefined> {
   const record = metadata.repository(key)
   if (!record) throw new RegistryError('missing', `There is no repository ${key} here`)
-  const lock = formats.find((format) => format.name === record.format)?.lock
-  if (!lock) throw new RegistryError('invalid', `There are no lock files of the format ${record.format}`)
+  const lock = lockSupportOf(formats, record)
   const repository = open(record, { name, user: metadata.access('user', name), token: undefined })
   const context = {
     lock,
@@ -40,14 +40,20 @@ export async function* surveyLocks(
     repository: isFetching ? repository : repository.held(),
   }
   const report: LockReport = { done: 0, held: 0, fetchedBytes: 0, missing: [], isComplete: false }
+  const states: LockedVersionState[] = []
+  const progress = (): LockReport => (withStates ? { ...report, states: states.splice(0) } : report)
   let reportedMs = performance.now()
-  for await (const found of run(context, locked, isFetching ? fetchLockedFiles : findHeldFiles)) {
-    add(report, found)
+  for await (const found of withPauses(
+    run(context, locked, isFetching ? fetchLockedFiles : findHeldFiles),
+    REPORT_MS,
+  )) {
+    if (found) add(report, found)
+    if (found && withStates) states.push(found)
     if (performance.now() - reportedMs < REPORT_MS) continue
     reportedMs = performance.now()
-    yield report
+    yield progress()
   }
-  yield { ...report, isComplete: true }
+  yield { ...progress(), isComplete: true }
 }
 
 function add(report: LockReport, found: LockedVersionState): void {

@@ -8,6 +8,8 @@ const text = z.string().min(1).max(1024)
 const MAX_LOCKED = 200_000
 /** Versions that one report names as missing. */
 export const MAX_NAMED = 200
+/** The size of the `states` in all reports about one question. */
+export const MAX_REPORT_BYTES = 16 * 1024 * 1024
 
 const noticeShape = z.object({
   locks: z.object({ id: z.string().regex(/^[A-Za-z0-9-]{1,64}$/), nodes: z.array(z.string().max(64)).max(10_000) }),
@@ -27,6 +29,10 @@ export const lockQuestionShape = z.object({
   platform: z.string().max(64).optional(),
   /** Fetch what is missing. */
   isFetching: z.boolean(),
+  /** Whether the reports are to carry `states`. */
+  withStates: z.boolean().optional(),
+  /** The head of the log when the question was asked. The node catches up before it looks. */
+  position: z.object({ epoch: z.number(), number: z.number() }).optional(),
   locked: z
     .array(
       z.object({
@@ -39,6 +45,20 @@ export const lockQuestionShape = z.object({
 })
 export type LockQuestion = z.infer<typeof lockQuestionShape>
 
+const versionStateShape = z.object({
+  package: z.string(),
+  version: z.string(),
+  files: z.array(
+    z.object({
+      name: z.string(),
+      state: z.enum(['held', 'fetched', 'missing', 'differs']),
+      size: z.number().exactOptional(),
+      reason: z.string().exactOptional(),
+    }),
+  ),
+  reason: z.string().exactOptional(),
+})
+
 export const lockReportShape = z.object({
   /** Number of versions that were checked so far. */
   done: z.number().int().nonnegative(),
@@ -46,6 +66,8 @@ export const lockReportShape = z.object({
   fetchedBytes: z.number().nonnegative(),
   /** The first of the missing versions. */
   missing: z.array(z.object({ package: z.string(), version: z.string(), reason: z.string() })).max(MAX_NAMED),
+  /** The versions that were checked since the last report. Nodes of an earlier version never send them. */
+  states: z.array(versionStateShape).optional(),
   isComplete: z.boolean(),
   /** Why the node could not look. */
   problem: z.string().max(1000).optional(),

@@ -56,6 +56,7 @@ function attempts({ ids }: Estate): Record<string, Attempt | string> {
     'export.create': ['export', {}],
     'sbom.detach': 'It demands the right to delete the file.',
     'lock_surveys.create': 'It is for auditors.',
+    'lock_surveys.ask_node': 'It is for auditors.',
     'locks.ready': 'It only reads.',
     'places.find': 'It only reads.',
     'locks.prove': 'It only reads.',

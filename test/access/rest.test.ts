@@ -62,6 +62,7 @@ const ASKS: Record<string, Asks> = {
   'locks.ready': { repository: 'read' },
   'locks.prefetch': { repository: 'read' },
   'locks.prove': { repository: 'read' },
+  'lock_surveys.ask_node': { repository: 'read' },
   'lock_surveys.create': { repository: 'read' },
   'grants.of_repository': { repository: 'audit' },
   'access.who': { repository: 'audit' },
