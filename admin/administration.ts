@@ -110,7 +110,7 @@ export async function submitForm(
   visitor: Visitor,
   frame: PageReplies,
 ): Promise<Reply> {
-  if (new URLSearchParams(request.query).has(EFFECT)) return tellEffect(visit, request, visitor)
+  if (new URLSearchParams(request.query).has(EFFECT)) return replyWithEffect(visit, request, visitor)
   let failed: RefusedForm | undefined
   try {
     const done = await handleFileForm(request, visit.page.maxFormBytes, (form, file) => {
@@ -139,7 +139,7 @@ export async function submitForm(
 }
 
 /** What the form would do if it were sent now. */
-async function tellEffect(
+async function replyWithEffect(
   { source, page }: PageVisit<ConsoleSiteSource>,
   request: HttpRequest,
   visitor: Visitor,

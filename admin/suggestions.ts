@@ -13,7 +13,7 @@ import { api, queryOf, type RestReader } from './rest.js'
 
 export const SUGGESTIONS = '/admin/suggestions'
 
-/** What has names that people type. */
+/** The kinds of things whose names people type into forms. */
 export type NameKind =
   | 'user'
   | 'group'

@@ -33,7 +33,7 @@ export interface Repository {
   tags(name: string): Promise<Record<string, string>>
   /** The version that a tag names. */
   tag(name: string, tag: string): Promise<string | undefined>
-  /** A file whose bytes are held here or can be fetched. */
+  /** A file whose bytes are stored here or can be fetched. */
   file(path: string): Promise<FileRecord | undefined>
   /** Like `file`, but returns a file that is still arriving without waiting for its end. */
   fileOrArrival?(path: string): Promise<FileRecord | Arrival | undefined>

@@ -5,7 +5,7 @@ import type { BuildFact, BuildFacts } from '../../protocol/records/workload.js'
 type Variables = Readonly<Record<string, string | undefined>>
 /** Joins values and text. undefined: one of the values is missing. */
 type Joined = (parts: TemplateStringsArray, ...values: (string | undefined)[]) => string | undefined
-/** `url` must be the same in all jobs of a run, since it tells the run from others. */
+/** `url` must be the same in all jobs of a run, since it identifies the run. */
 type CiRun = Partial<Record<BuildFact | 'job', string | undefined>>
 
 const all: Joined = (parts, ...values) => (values.every(Boolean) ? String.raw({ raw: parts }, ...values) : undefined)

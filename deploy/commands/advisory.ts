@@ -61,7 +61,7 @@ export function advisoryCommand(terminal: Terminal): Command {
     importCommand(terminal),
     clientCommand('update', 'update all sources that have a URL now').action(async (flags: ClientFlags) => {
       const client = await connect(flags, terminal)
-      await tellUpdate(
+      await printUpdate(
         client,
         record(await client.json('POST', '/api/v1/jobs', { kind: 'advisories' })).id,
         flags,
@@ -104,11 +104,11 @@ function addCommand(terminal: Terminal): Command {
     .action(async (name: string, url: string, flags: ClientFlags) => {
       const client = await connect(flags, terminal)
       const { job } = record(await client.json('PUT', `${SOURCES}/${encodeURIComponent(name)}`, { url }))
-      await tellUpdate(client, job, flags, terminal)
+      await printUpdate(client, job, flags, terminal)
     })
 }
 
-async function tellUpdate(client: Client, id: unknown, flags: ClientFlags, terminal: Terminal): Promise<void> {
+async function printUpdate(client: Client, id: unknown, flags: ClientFlags, terminal: Terminal): Promise<void> {
   const job = await awaitJob(client, String(id), terminal)
   const lines = records(job.log).map(({ line }) => printable(String(line)))
   print(terminal, flags, job.result, () => lines.join('\n') || 'No source has a URL')

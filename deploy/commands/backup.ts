@@ -3,7 +3,7 @@ import { Command, Option } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
 import { claim, runningOn } from '../claim.js'
 import { EXIT } from '../exit-code.js'
-import { print, size, type Terminal, table } from '../terminal.js'
+import { counted, print, size, type Terminal, table } from '../terminal.js'
 import { programVersion } from '../version.js'
 import { keysFor, progress, settingsOf, withBackups } from './backup-place.js'
 import { addSettings, wholeNumber } from './options.js'
@@ -117,7 +117,7 @@ async function create(
       const { count, bytes } = (await vault.backup(id)).manifest.blobs
       print(terminal, flags, { ...made, keys, blobs: hasBlobs ? { count, bytes, added } : null }, () =>
         [
-          `${isFull ? 'Full' : 'Incremental'} backup ${id}: ${changes} changes; ${added} new blobs, ${size(addedBytes)} read.`,
+          `${isFull ? 'Full' : 'Incremental'} backup ${id}: ${counted(changes, 'change')}; ${counted(added, 'new blob')}, ${size(addedBytes)} read.`,
           ...(own ? [`The key is in ${vault.place}, too: keep that folder as safe as the primary.`] : []),
           ...(harmless > 0 ? [leftOutSentence(harmless)] : []),
           ...(lost.length > 0
@@ -209,6 +209,7 @@ async function prune(folder: string | undefined, flags: Flags, terminal: Termina
     terminal,
     flags,
     report,
-    () => `${removed.length} backups and ${files} files removed, ${kept.length} backups kept`,
+    () =>
+      `${counted(removed.length, 'backup')} and ${counted(files, 'file')} removed, ${counted(kept.length, 'backup')} kept`,
   )
 }

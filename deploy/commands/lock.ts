@@ -123,7 +123,7 @@ async function judgeNodes(
   return { results, away }
 }
 
-/** Fetches the versions, and then asks what is held, since the cache may have had no space for everything. */
+/** Fetches the versions, and then asks what is stored, since the cache may have had no space for everything. */
 async function prefetch(
   holder: Holder,
   locked: readonly LockedVersion[],

@@ -1,4 +1,4 @@
-/** `cairn notify …`: has people, groups and channels told when something happens. */
+/** `cairn notify …`: subscribes people, groups and channels to events. */
 import type { Command } from 'commander'
 import { CHATS, TOPIC_NAMES } from '../../primary/integrations/messages/subscription.js'
 import { ask, type Fields, readLine, type Terminal } from '../terminal.js'

@@ -81,7 +81,7 @@ export async function restore(
   })
 }
 
-/** Whoever restores the wrong moment can go back with this backup. Returns its id. */
+/** Makes a backup first, so that a restore to the wrong moment can be undone. Returns its id. */
 async function backUpFirst(
   vault: Vault,
   settings: PrimarySettings,

@@ -76,7 +76,7 @@ function checkFields(typed: Fields, upload: UploadGuide): void {
   throw usageError(`There is no field "${unknown}" here; ${known.length > 0 ? `there is ${known.join(', ')}` : 'none'}`)
 }
 
-/** The registry lists first the endings of files that tell something about others. */
+/** Sorts the files by the registry's list of extensions, which begins with those of files that describe others. */
 function inOrder(files: readonly string[], upload: UploadGuide): string[] {
   const rank = (file: string) => upload?.endings.findIndex((ending) => file.endsWith(ending)) ?? 0
   return [...files].sort((a, b) => rank(a) - rank(b))

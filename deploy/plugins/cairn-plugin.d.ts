@@ -136,7 +136,10 @@ export interface Host {
       path: string,
     ): Promise<{ entries: { path: string; size: number; isFile: boolean }[]; isComplete: boolean } | undefined>
   }
-  /** Needs `release`. Releases a version if it is held, and has no other files than `files`. Pass it the `data` of `version.held`. */
+  /**
+   * Needs the right `release`. Approves a version if it is quarantined and has no other files than `files`. Pass it the `data` of
+   * `version.held`.
+   */
   release(version: {
     repository: string
     package?: string

@@ -4,7 +4,7 @@
 export const manifest = {
   name: 'held-ticket',
   version: '1.0.0',
-  description: 'Opens an issue at GitHub, Gitea or Forgejo for each held version, and closes it after the review',
+  description: 'Opens an issue at GitHub, Gitea or Forgejo for each quarantined version, and closes it after the review',
   events: ['version.held', 'version.released', 'version.rejected'],
   may: ['store'],
   settings: {

@@ -4,7 +4,7 @@
 export const manifest = {
   name: 'licence-gate',
   version: '1.0.0',
-  description: 'Refuses versions whose licence is not allowed, and holds those that name none',
+  description: 'Refuses versions whose licence is not allowed, and quarantines those that name none',
   settings: {
     allowed: {
       type: 'list',

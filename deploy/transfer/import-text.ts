@@ -1,7 +1,7 @@
 /** What `cairn import` prints. */
 import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { printable } from '../client.js'
-import { size, table } from '../terminal.js'
+import { counted, size, table } from '../terminal.js'
 
 export function surveyText({ survey }: ImportStatus, file: string): string {
   if (!survey) return ''
@@ -16,7 +16,7 @@ export function surveyText({ survey }: ImportStatus, file: string): string {
   ])
   const lines = [
     ...repositories.flatMap(({ from, notes: own }) => own.map((note) => `${from}: ${note}`)),
-    `${product}: ${files} files, ${size(bytes)}, about ${duration(seconds)}.`,
+    `${product}: ${counted(files, 'file')}, ${size(bytes)}, about ${duration(seconds)}.`,
     ...notes,
     `Nothing was written here. The plan is in ${file}. Edit it if you like, then: cairn import apply ${file}`,
   ]
@@ -39,7 +39,7 @@ export function statusText(status: ImportStatus): string {
     ...secrets.map(({ key, upstream_url: url }) => `${key} still needs its secret for ${url}: apply the plan again`),
     ...(last?.notes ?? []),
     last &&
-      `Round ${last.round} took ${duration(last.seconds)}: ${last.files} files copied or changed, ${size(last.bytes)}, ${last.removed} removed, ${last.failed} failed`,
+      `Round ${last.round} took ${duration(last.seconds)}: ${counted(last.files, 'file')} copied or changed, ${size(last.bytes)}, ${last.removed} removed, ${last.failed} failed`,
     state === 'copying' || state === 'planning'
       ? progressLine(status)
       : `${name}: ${state}${error ? `: ${error}` : ''}`,

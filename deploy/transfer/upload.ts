@@ -14,7 +14,7 @@ export type PublishedFile = ReturnType<typeof publishedShape.parse>
 const PART_BYTES = 16 * 1024 * 1024
 const MAX_REPLY_BYTES = 1024 * 1024
 
-/** `fields` tell what the file itself does not, such as its path. */
+/** `fields` supply the facts that the file itself lacks, such as its path. */
 export async function uploadFile(
   client: Client,
   repository: string,

@@ -35,7 +35,7 @@ export async function retainable(
     versions.push({
       record: keep(record),
       tags: relations.tags(version),
-      // Whoever pulls the image for one platform by its digest uses the index, too, without ever asking for it.
+      // A client that pulls the image for one platform by its digest uses the index, too, without ever asking for it.
       get alsoUsed() {
         return [...relations.neededBy(version)].map((digest) => manifestPath(name, digest))
       },

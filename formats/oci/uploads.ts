@@ -77,7 +77,7 @@ async function mountedFrom(call: ImageCall, digest: string, from: string): Promi
   try {
     return await call.elsewhere(key, blobPath(name, digest))?.file(blobPath(name, digest))
   } catch (error) {
-    // The client has the bytes of a layer that is held there, and uploads them.
+    // The layer is quarantined there. The client has its bytes, and uploads them instead.
     if (isReviewRefusal(error)) return undefined
     throw error
   }

@@ -101,7 +101,7 @@ async function packedReply(list: Buffer, headers: Record<string, string>): Promi
   return { status: 200, headers: { ...headers, ...digests }, body: list }
 }
 
-/** Throws the error again unless it says that the list cannot be had for the time being, and gems are held here. */
+/** Throws the error again unless the list is only temporarily unavailable and gems are stored here. */
 async function listStored(repository: Repository, path: string, error: unknown): Promise<FoundList> {
   const isCutOff = error instanceof RegistryError && error.kind === 'unavailable'
   const list = isCutOff ? await recordedList(repository.held(), path) : undefined

@@ -243,7 +243,7 @@ function noRoom(path: string): RegistryError {
   return new RegistryError('unavailable', `The cache has no room for ${path}`)
 }
 
-/** The primary passes on the files of a held version only after its release. */
+/** The primary passes on the files of a quarantined version only after its approval. */
 function filesOf(change: Change): PackageFile[] {
   if (change.kind === 'hold') return [change.file]
   if (change.kind === 'withdraw') return change.freed ?? []

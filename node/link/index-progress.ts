@@ -118,7 +118,7 @@ export class LinkIndexProgress implements IndexProgress {
       )
       return (await reached(position, patienceMs)) && listed
     } catch (error) {
-      // A primary of the previous release does not know the question. Its next index arrives with the log.
+      // A primary of the previous version does not know the question. Its next index arrives with the log.
       return error instanceof RegistryError && error.kind === 'missing'
     }
   }

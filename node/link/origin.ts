@@ -46,7 +46,7 @@ export class LinkOrigin implements RepositoryOrigin {
     return !this.#parts.link.reachable
   }
 
-  /** A primary of the previous release does not know the question, so its upstreams are waited for. */
+  /** A primary of the previous version does not know the question, so its upstreams are waited for. */
   async isSilent({ scope }: RepositoryRecord, name: string): Promise<boolean> {
     try {
       const reply = await this.#get(`silence?${new URLSearchParams({ scope, package: name })}`)

@@ -31,10 +31,10 @@ export interface LogTrustOptions {
   timers?: Timers
 }
 
-/** The log as it is held here. */
+/** The log as it is stored here. */
 export interface StoredTree {
   head: Position
-  /** Root over the first `number` entries; undefined if fewer are held, or some of them are damaged. */
+  /** Root over the first `number` entries; undefined if fewer are stored, or some of them are damaged. */
   rootAt(number: number): Promise<Uint8Array | undefined>
 }
 
@@ -216,7 +216,7 @@ export class LogTrust {
     }
   }
 
-  /** Throws if the log that the epoch continues is not the one that is held here. */
+  /** Throws if the log that the epoch continues is not the one that is stored here. */
   async #refuseOther({ checkpoint }: EpochBeginning, held: StoredTree): Promise<void> {
     if ((await contradictsStored(checkpoint, held)) === undefined) return
     const sentence = `Epoch ${checkpoint.epoch} goes on from another log than the one that is held here`

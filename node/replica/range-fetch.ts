@@ -192,7 +192,7 @@ function pieceAt(at: number, end: number): number {
   return Math.min(count, end - at)
 }
 
-/** Returns undefined if nothing is held. */
+/** Returns undefined if nothing is stored. */
 function gaps(held: readonly (LogItem | undefined)[], start: number): [number, number][] | undefined {
   if (held.every((item) => item === undefined)) return undefined
   const found: [number, number][] = []

@@ -44,7 +44,7 @@ interface TrustedLog {
   learnRecovery(record: RecoveryRecord): Promise<void>
 }
 
-/** New entries that were proved to follow those that are held. */
+/** New entries that were proved to follow those that are stored. */
 export interface ProvedEntries {
   items: readonly LogItem[]
   /** One leaf hash per item. */

@@ -197,7 +197,7 @@ export class Replica {
   }
 
   /**
-   * Appends entries that are proved to belong to the log that the primary signed with `note`, as far as they follow those that are held.
+   * Appends entries that are proved to belong to the log that the primary signed with `note`, as far as they follow those that are stored.
    * A group of changes that goes on after the range is left out.
    * `within`: a checkpoint in the middle, which is kept for peers that ask later. Throws `corrupt` like `receive`.
    */
@@ -223,7 +223,7 @@ export class Replica {
     })
   }
 
-  /** Restores entries that were damaged or lost here. They must be of the epoch that is held. */
+  /** Restores entries that were damaged or lost here. They must be of the epoch that is stored. */
   repair(range: ProvedRange, epoch: number): Promise<void> {
     return this.#turn.run(async () => {
       // Entries that were taken back meanwhile are not restored.
@@ -232,7 +232,7 @@ export class Replica {
     })
   }
 
-  /** Root of the log that is held. */
+  /** Root of the log that is stored. */
   get root(): Uint8Array {
     return this.#records.frontier.root()
   }

@@ -11,7 +11,7 @@ interface NodeStart {
 
 /** A start that has been silent for this long has ended. */
 const GONE_MS = 60_000
-/** Most starts that are remembered for a node, so that one that invents ids uses no memory. */
+/** The maximum number of starts that are remembered for a node, so that a node that invents ids cannot exhaust the memory. */
 const MOST_STARTS = 8
 
 export class CloneDetector {

@@ -10,7 +10,7 @@ export interface BlobCopies {
 }
 
 const DEADLINE_MS = 3_000
-/** Nodes of earlier releases ignore `digests`, and report all blobs whose digests begin with this many zero bits: hardly any. */
+/** Nodes of earlier versions ignore `digests`, and report all blobs whose digests begin with this many zero bits: hardly any. */
 export const ONLY_NAMED = 48
 
 /** Throws `throttled`. */

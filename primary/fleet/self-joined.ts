@@ -41,7 +41,7 @@ const GONE_MS = 3_600_000
 export class SelfJoinedNodes {
   readonly #options: SelfJoinedOptions
   readonly #turn = new SerialQueue()
-  /** Silence counts from here at the earliest, since no node could report while there was no primary. */
+  /** A node's silence is counted from this time at the earliest, since no node could report while there was no primary. */
   readonly #startedMs: number
 
   constructor(options: SelfJoinedOptions) {

@@ -126,7 +126,7 @@ export async function standBy(
   }
 }
 
-/** Only an active primary migrates the database, since the one that runs may be of an earlier release. */
+/** Only an active primary migrates the database, since the one that runs may be of an earlier version. */
 async function prepareDatabase(pool: ReturnType<typeof openPool>, migrations: string): Promise<void> {
   const { rows } = await pool.query<{ known: boolean }>("select to_regclass('active_primary') is not null as known")
   await (rows[0]?.known ? refuseNewer(pool, migrations) : migrate(pool, migrations))

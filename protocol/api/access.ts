@@ -33,7 +33,7 @@ export function accessEndpoints(metadata: Metadata, gate: Gate): ApiEndpoint[] {
       name: 'access.who',
       method: 'GET',
       path: '/api/v1/repositories/{key}/access',
-      summary: 'Who may do something in a repository, and why; the user anonymous is everybody',
+      summary: 'Lists who may do something in a repository, and why. The user anonymous stands for everybody',
       access: { repository: 'audit' },
       query: pageQuery.extend({ action: actions.default('read'), path }),
       reply: whoList,

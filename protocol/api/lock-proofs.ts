@@ -74,7 +74,7 @@ export function lockProofEndpoint(options: LocksOptions & { prover: Prover }, sc
       cosigned: z.boolean().optional().meta({ description: 'Proofs are to lead to what witnesses cosigned' }),
       length: number
         .optional()
-        .meta({ description: 'Of the checkpoint that proofs are to lead to; default the newest' }),
+        .meta({ description: 'The log length of the checkpoint that the proofs must lead to. Default: the newest' }),
     }),
     reply: lockProofsShape,
     handle: async (ask) => {

@@ -58,7 +58,8 @@ export function proofEndpoints(options: ProofOptions): ApiEndpoint[] {
       name: 'log.consistency',
       method: 'GET',
       path: `${API}/log/consistency`,
-      summary: 'That a log of this length is how the one of the newest checkpoint begins (RFC 9162, section 2.1.4)',
+      summary:
+        'Proves that the log of the newest checkpoint begins with the log of this length (RFC 9162, section 2.1.4)',
       access: 'anyone',
       query: z.object({ from: length, to: length.optional() }),
       reply: z.object({ checkpoint: z.string(), proof: z.base64().meta({ description: 'Hashes of 32 bytes' }) }),
@@ -68,7 +69,8 @@ export function proofEndpoints(options: ProofOptions): ApiEndpoint[] {
       name: 'proofs.get',
       method: 'GET',
       path: `${API}/repositories/{key}/proof/{path*}`,
-      summary: 'That the primary published this file: its change, and the way from there to a signed checkpoint',
+      summary:
+        'Proves that the primary published this file: its change, and the path from there to a signed checkpoint',
       access: { repository: 'read' },
       reply: proofShape,
       handle: async ({ repository, principal, params: { path } }) => {

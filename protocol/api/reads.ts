@@ -188,7 +188,7 @@ function otherReads(reads: ReadOptions): ApiEndpoint[] {
       name: 'auth.me',
       method: 'GET',
       path: `${API}/auth/me`,
-      summary: 'Who you are, as the registry sees it',
+      summary: 'Shows the account as which the registry sees you',
       access: 'anyone',
       reply: z.object({
         username: z.string(),

@@ -57,10 +57,10 @@ export const ruleFields = withFormerSchemas(
         .meta({ description: 'Names (globs) that are never looked up at an upstream: "@acme/*", "com.acme*"' }),
       merged_names: z.array(glob).max(MAX_RULES).meta({
         description:
-          'Of virtual repositories: names (globs) of which all members show their versions, local and remote',
+          'For virtual repositories: names (globs) for which all members show their versions, local and remote',
       }),
       quarantine_new_versions: z.boolean().meta({
-        description: 'Of local and remote repositories: nobody can download a new version until it is approved',
+        description: 'For local and remote repositories: nobody can download a new version until it is approved',
       }),
     })
     .partial().shape,

@@ -41,7 +41,7 @@ export const addressFields = {
 
 export const mergeRemoteMembers = z.boolean().optional().meta({
   description:
-    'Of virtual repositories: all remote members show their versions of a name that no local member has. Default: only for Maven',
+    'For virtual repositories: all remote members show their versions of a name that no local member has. Default: only for Maven',
 })
 
 export const repositoryShape = z
@@ -55,9 +55,9 @@ export const repositoryShape = z
       .optional()
       .meta({ description: 'Key of the repository that it is a read-only snapshot of' }),
     is_public: z.boolean(),
-    project: z.string().optional().meta({ description: 'That it belongs to, where it belongs to one' }),
+    project: z.string().optional().meta({ description: 'The project of the repository, if it has one' }),
     allow_redeploy: z.boolean().meta({ description: 'May a path be given other bytes' }),
-    immutable_tags: z.array(z.string()).optional().meta({ description: 'Of local repositories that have some' }),
+    immutable_tags: z.array(z.string()).optional().meta({ description: 'Only for local repositories that have some' }),
     quota_bytes: z.number().nullable(),
     used_bytes: z.number().nullable().meta({ description: 'Null where it is not known: in lists, and at nodes' }),
     upstream_url: z.string().nullable().meta({ description: 'Shown to those who administer or audit the repository' }),
@@ -66,7 +66,7 @@ export const repositoryShape = z
       .number()
       .nullable()
       .optional()
-      .meta({ description: 'Of remote repositories only; null: a minute' }),
+      .meta({ description: 'Only for remote repositories; null: a minute' }),
     max_staleness_seconds: z.number().nullable().optional().meta({
       description:
         'A node that has had no news of the primary for longer refuses what is in here (503); null: it never does',
@@ -137,7 +137,7 @@ export const removedList = pageOf(removedShape)
 export const formatShape = z
   .object({
     name: z.string(),
-    title: z.string().meta({ description: 'As people call it' }),
+    title: z.string().meta({ description: 'The name that people use for it' }),
     versioning: z.enum(['none', 'tags', 'numbers', 'prereleases']).meta({
       description:
         'What names a version: nothing (plain files), tags (images), numbers, or numbers like 1.0.0-pr.1, too',
@@ -196,7 +196,7 @@ export const userShape = z
     is_admin: z.boolean(),
     is_disabled: z.boolean(),
     groups: z.array(z.string()),
-    project: z.string().optional().meta({ description: 'That owns it: only service accounts have one' }),
+    project: z.string().optional().meta({ description: 'The project that owns a service account' }),
     created_at: time,
   })
   .meta({ id: 'User' })

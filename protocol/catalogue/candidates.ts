@@ -102,7 +102,7 @@ export class PackageSearch {
     }
   }
 
-  /** Whether the catalogue alone tells if the packages that a principal may see whole are found. */
+  /** Whether the catalogue alone can decide which packages match, among those that the principal may see completely. */
   get isAboutPackages(): boolean {
     const { version, file } = this.#question.query
     return version === undefined && file === undefined

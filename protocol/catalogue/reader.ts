@@ -9,7 +9,7 @@ import type { VersionRefusal } from '../rules/reason.js'
 import { clearestTag, newestOf } from './newest.js'
 
 export interface ShownVersion {
-  /** What people call the version. */
+  /** The version's display name. */
   label: string
   record: VersionRecord
   tags: readonly string[]

@@ -17,7 +17,7 @@ export interface RetainableVersion {
 }
 
 export interface LabelledVersion extends RetainableVersion {
-  /** What people call the version. */
+  /** The version's display name. */
   label: string
 }
 

@@ -185,12 +185,12 @@ export class OriginChecks {
   /** undefined: the origin has problems, so clients with cached data do not wait. */
   #soon(key: string, inquiry: OriginInquiry): Promise<void> | undefined {
     const flight = this.#flight(key, inquiry)
-    flight.soon ??= this.#patiently(key, flight)
+    flight.soon ??= this.#waitBriefly(key, flight)
     return this.#isInTrouble ? undefined : flight.soon
   }
 
   /** Waits only for a limited time. A failure is recorded in the check, so the client learns that its data is stale. */
-  #patiently(key: string, flight: Flight): Promise<void> {
+  #waitBriefly(key: string, flight: Flight): Promise<void> {
     const { patienceMs = PATIENCE_MS } = this.#options
     return new Promise((resolve) => {
       const giveUp = () => {

@@ -29,7 +29,7 @@ export function verdictOf(found: readonly LockedVersionState[], any: boolean): L
   return { versions, held, percent, missing }
 }
 
-/** Whether the version is held completely. */
+/** Whether the version is stored completely. */
 export function isWhole(found: LockedVersionState, any: boolean): boolean {
   return missingIn(found, any).length === 0
 }

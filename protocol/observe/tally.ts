@@ -4,7 +4,7 @@ export interface DownloadCount {
   path: string
   /** 0: clients only made sure that their copy is the current one. */
   count: number
-  /** Only while that is recorded. */
+  /** Set only while the registry records who downloads. */
   by?: Downloader | undefined
 }
 

@@ -34,7 +34,7 @@ export interface VersionReview {
   reasons: ReviewReason[]
   /** ISO 8601: when the version got this state. */
   since: string
-  /** The account that published the held version, or that decided about it. */
+  /** The account that published the quarantined version, or that decided about it. */
   by: string
   /** The files that nobody could download yet. A file of an upstream is recorded only here until it is admitted. */
   arrived: RecordedFile[]

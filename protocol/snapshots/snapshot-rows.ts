@@ -66,8 +66,8 @@ export class SnapshotRows {
   }
 
   /**
-   * Returns a function that tells whether one of the present snapshots keeps a blob. Very rarely it says so of another blob. Throws if a
-   * snapshot cannot be read, because nothing may be deleted then.
+   * Returns a function that says whether one of the present snapshots keeps a blob. It has very rare false positives. Throws if a snapshot
+   * cannot be read, because nothing may be deleted then.
    */
   async keeper(): Promise<(digest: Digest) => boolean> {
     const all = this.all()

@@ -201,7 +201,9 @@ class PackageRestore {
       return []
     }
     for (const path of await this.#fetchBytes(filesOfReview(version)))
-      this.#options.onRefused(`${label(version)} is held, and neither the backup nor a node has the earlier ${path}`)
+      this.#options.onRefused(
+        `${label(version)} is quarantined, and neither the backup nor a node has the earlier ${path}`,
+      )
     if (isSame) return [{ kind: 'restore', package: name, version: version.version }, ...amended]
     return [{ kind: 'publish', manifest: marked(version) }]
   }

@@ -39,7 +39,7 @@ export interface MergedListsParts {
 export interface MergePlan {
   /** Identifies the contents of the lists that are made here, by path. */
   inputs: Record<string, string>
-  /** What the upstreams add as it is. */
+  /** The upstreams' lists, which are added unchanged. */
   upstreams: UpstreamSet[]
   store(): Promise<StoredList[]>
 }

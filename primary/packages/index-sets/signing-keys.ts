@@ -53,7 +53,7 @@ export class PostgresSigningKeys implements SigningKeys {
     let found = await this.#read(scope)
     if (!found) {
       const fresh = await SigningKey.create(userIdOf(record), createdAt, type)
-      // Whoever inserts first decides.
+      // The first insert wins.
       await this.#pool.query('insert into signing_key (scope, sealed) values ($1, $2) on conflict do nothing', [
         scope,
         this.#seal(scope, fresh),

@@ -46,7 +46,7 @@ export interface PublishedFile {
   published: PublishedName[]
   /** Why the version is quarantined; undefined: it is not. */
   quarantineReason: string | undefined
-  /** What the file tells about others that are uploaded with it. */
+  /** Field values that this file supplies for other files in the same upload. */
   companions: { prefix: string; fields: Record<string, string> } | undefined
 }
 

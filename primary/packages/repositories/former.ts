@@ -1,6 +1,6 @@
 /**
- * What a repository was before it was removed, or before its contents are copied. Rights belong to a key, contents to a repository; so
- * whoever brings contents back under a key must see to it that nobody can read them who could not before.
+ * Describes a repository as it was before it was removed, or before its contents are copied. Rights belong to a key, but contents belong to
+ * a repository. Code that restores contents under a key must therefore ensure that nobody gains read access to them.
  */
 import { randomUUID } from 'node:crypto'
 import type pg from 'pg'

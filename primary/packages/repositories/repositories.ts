@@ -125,8 +125,8 @@ export class Repositories {
   }
 
   /**
-   * Creates a repository with the settings that another one had, and no packages. Nobody can read it who could not read that one. Projects
-   * and members that do not exist are left out, and so are retention rules, which would soon remove old versions that are being restored.
+   * Creates an empty repository with the settings that another one had. Only those who could read the other one can read it. Projects and
+   * members that do not exist are left out, and so are retention rules, which would soon remove old versions that are being restored.
    */
   recreate(former: FormerRepository, key: string, by: string): Promise<RepositoryRecord> {
     return this.#turn.run(async () => {

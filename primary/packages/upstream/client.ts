@@ -102,7 +102,7 @@ export class UpstreamClient {
   async get(address: URL, options: UpstreamGetOptions = {}): Promise<UpstreamReply> {
     let url = address
     for (let hops = 0; hops <= MAX_REDIRECTS; hops++) {
-      const reply = await this.#patiently(url, address, options)
+      const reply = await this.#withRetries(url, address, options)
       if (!REDIRECTS.has(reply.status)) return reply
       reply.cancel()
       if (options.body && !REDIRECTS_OF_POST.has(reply.status))
@@ -135,7 +135,7 @@ export class UpstreamClient {
     await this.#egress.close()
   }
 
-  async #patiently(url: URL, first: URL, options: UpstreamGetOptions): Promise<UpstreamReply> {
+  async #withRetries(url: URL, first: URL, options: UpstreamGetOptions): Promise<UpstreamReply> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#once(url, first, options)

@@ -57,7 +57,7 @@ export class UpstreamFiles {
     this.#parts = parts
   }
 
-  /** undefined: the upstream has no such file, or the one that is held is still current. */
+  /** undefined: the upstream has no such file, or the one that is stored is still current. */
   async fetch(repository: RepositoryRecord, wanted: OriginFileRequest): Promise<Arrival | undefined> {
     const isConditional = wanted.held && !wanted.isReplaced
     const found = isConditional ? await this.#revalidate(repository, wanted) : await this.#request(repository, wanted)

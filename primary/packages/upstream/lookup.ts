@@ -1,6 +1,6 @@
 /**
  * Looks up one reference of a package (a version or a tag) at an upstream. The document behind it is stored byte for byte, checked by its
- * format, and published in the remote repository together with the tag. A document that is held already is requested conditionally; if it
+ * format, and published in the remote repository together with the tag. A document that is stored already is requested conditionally; if it
  * is unchanged, there is no entry in the log.
  */
 
@@ -69,7 +69,7 @@ export async function lookUp(looking: ReferenceLookup, parts: LookupParts): Prom
   return { known: held !== undefined, stale: false, ageSeconds: 0 }
 }
 
-/** Asks by HEAD whether a tag still leads to the version that is held. False as well for an upstream that does not say. */
+/** Asks by HEAD whether a tag still leads to the version that is stored. False as well for an upstream that does not say. */
 async function isUnchanged({ lookup, name, reference, get }: ReferenceLookup, held: string): Promise<boolean> {
   const [question] = lookup.versionIn ? lookup.ask(name, reference) : []
   if (!question) return false

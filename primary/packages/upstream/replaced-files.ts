@@ -1,5 +1,5 @@
 /**
- * Compares an upstream's new index with the files that are held, and notes those that it describes with other sums
+ * Compares an upstream's new index with the files that are stored, and notes those that it describes with other sums
  * (protocol/kinds/replaced.ts). The note is committed before the index, so no client gets the new index and then the old file.
  */
 

@@ -43,7 +43,7 @@ export class PasswordLinks {
     return { user, ticket: await this.#ticket(user, untilMs), expiresAt: new Date(untilMs).toISOString() }
   }
 
-  /** Links for the imported people whose password did not come along. */
+  /** Creates links for the imported people whose password could not be imported. */
   async createForImported(days: number): Promise<PasswordLink[]> {
     const links: PasswordLink[] = []
     for (const { name, disabled, imported } of this.#directory.all('user')) {

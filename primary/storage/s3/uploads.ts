@@ -24,7 +24,7 @@ export interface BucketUploadsParts {
   table: UploadTable
   nowMs: () => number
   run: <T>(work: () => Promise<T>) => Promise<T>
-  /** Names complete objects, and ends their upload. False: the same bytes are held already, and the objects are not needed. */
+  /** Names complete objects, and ends their upload. False: the same bytes are stored already, and the objects are not needed. */
   record: (hashed: HashedBlob, object: string, parts: number[]) => Promise<boolean>
   write: (body: AsyncIterable<Uint8Array>, options: WriteOptions) => Promise<StoredBlob>
 }

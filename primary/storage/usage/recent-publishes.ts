@@ -131,7 +131,7 @@ function taggedBy({ name, sub, value }: RecordedRow, format: Format | undefined)
   return { package: name, version, path: `${format?.grammar?.path?.(name) ?? name}/`, at: '' }
 }
 
-/** What was removed and brought back, or restored from a backup, is no publish. */
+/** A version that was removed and brought back, or restored from a backup, does not count as a publish. */
 function publishedBy({ since, value }: RecordedRow, { createdAt }: RepositoryRecord): RecordedPublish | undefined {
   const file = JSON.parse(value) as FileRecord & { removedAt?: string }
   const { package: name, version, path, publishedAt: at, number } = file

@@ -27,7 +27,7 @@ export interface UsageEndpointsParts {
   jobs: Pick<Jobs, 'list'>
 }
 
-/** The repositories that somebody may see; undefined: all. Sums of bytes must not tell what others hold. */
+/** The repositories that a principal may see; undefined: all. Totals must not reveal what other repositories store. */
 export function seenBy(
   principal: Principal,
   { metadata, gate }: Pick<UsageEndpointsParts, 'metadata' | 'gate'>,

@@ -12,7 +12,7 @@ export const sourceShape = z
     holder: z
       .enum(['administrator', 'everybody', 'user', 'group', 'token'])
       .optional()
-      .meta({ description: 'As what the user has it' }),
+      .meta({ description: 'The capacity in which the user has this right' }),
     grant: z.string().nullable().meta({ description: 'Its id' }),
     project: z.string().nullable(),
     role: z.string().nullable(),
@@ -33,8 +33,10 @@ export const whoShape = z
 export const whatShape = z
   .object({
     repository: z.string(),
-    actions: z.array(actions).meta({ description: 'That are allowed; without a path in the question, on all paths' }),
-    partly: z.array(actions).meta({ description: 'That are allowed on some paths' }),
+    actions: z
+      .array(actions)
+      .meta({ description: 'The actions that are allowed on the given path, or on all paths if none was given' }),
+    partly: z.array(actions).meta({ description: 'The actions that are allowed on some paths' }),
     sources: z.array(sourceShape),
   })
   .meta({ id: 'WhatOneMay' })

@@ -9,7 +9,7 @@ export const trafficList = z.object({
       .object({
         hour: time.meta({ description: 'The beginning of the hour' }),
         part: z.enum(['primary', 'node']).meta({ description: 'The kind of machine that answered the clients' }),
-        source: z.enum(TRAFFIC_SOURCES).meta({ description: 'As in the X-Cairn-Source header' }),
+        source: z.enum(TRAFFIC_SOURCES).meta({ description: 'The value of the X-Cairn-Source header' }),
         files: z.number(),
         bytes: z.number(),
       })

@@ -127,7 +127,8 @@ export const advisoryPolicyShape = z
         'Globs for your own packages. In local repositories, a malware advisory about all versions of such a name is about a namesake',
     }),
     releases: z.record(z.string().max(128), z.array(z.string().min(1).max(128)).min(1).max(20)).meta({
-      description: 'By repository: the releases of a distribution that it holds, such as Debian:12 or Ubuntu:24.04*',
+      description:
+        'For each repository, the releases of a distribution that it contains, such as Debian:12 or Ubuntu:24.04*',
     }),
   })
   .meta({ id: 'AdvisoryPolicy' })

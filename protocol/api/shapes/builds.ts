@@ -89,7 +89,7 @@ export const buildShape = z
     exit_code: z
       .int()
       .nullable()
-      .meta({ description: 'Of the last step that failed, else 0. null: none was reported' }),
+      .meta({ description: 'The exit code of the last step that failed, else 0. null: none was reported' }),
     outputs: z.array(version).meta({ description: 'The first of its output versions' }),
     output_versions: z.int(),
   })
@@ -99,7 +99,10 @@ export const buildDetailsShape = buildShape.extend({
   steps: z.array(
     z.object({ name: fact, started_at: time.nullable(), ended_at: time.nullable(), exit_code: z.int().nullable() }),
   ),
-  left_out: z.int().nullable().meta({ description: 'As in the reply to a report. null: you may not know' }),
+  left_out: z
+    .int()
+    .nullable()
+    .meta({ description: 'The same number as in the reply to a report. null: you may not see it' }),
 })
 
 export const buildInputShape = version.extend({ path: fact, sha256: fact })

@@ -27,7 +27,7 @@ export const memberShape = z
     stale: z
       .boolean()
       .meta({ description: 'It should have been looked at again, and the upstream could not be asked' }),
-    files: z.number().nullable().meta({ description: 'Of the version' }),
+    files: z.number().nullable().meta({ description: 'The number of files of the version' }),
     files_held: z.number().nullable().meta({ description: 'Those whose bytes are on this machine' }),
   })
   .meta({ id: 'ExplanationOfMember' })
@@ -46,7 +46,7 @@ export const explanationShape = z
       .extend({ version: z.string() })
       .nullable()
       .meta({ description: 'The newest version, if no version was named, and rules refuse the newest one alone' }),
-    members: z.array(memberShape).meta({ description: 'That you may see, in order' }),
+    members: z.array(memberShape).meta({ description: 'The members that you may see, in order' }),
     settings_changed_at: time
       .nullable()
       .meta({ description: 'When the repository whose rule decides was last configured; null if no rule decides' }),

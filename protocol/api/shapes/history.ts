@@ -31,7 +31,7 @@ export const historyEntryShape = z
     repository: z.string().meta({ description: 'Where it happened; for a virtual repository, this may be a member' }),
     versions: z.array(z.object({ version: z.string(), id: z.string(), is_listed: z.boolean() })).meta({
       description:
-        'As people know them, and as they are recorded. A block may concern several. Removed ones are not listed',
+        'The versions, with their display names and their recorded names. A block may concern several. Removed ones are not listed',
     }),
     tag: z.string().nullable(),
     reason: z

@@ -20,7 +20,9 @@ const layers = z.array(z.object({ digest: z.string(), size: z.number(), media_ty
 
 export const factsShape = z
   .object({
-    name: text.meta({ description: 'As its author wrote it, if the package is recorded under another spelling' }),
+    name: text.meta({
+      description: 'The name as its author wrote it, if the package is recorded under another spelling',
+    }),
     description: text,
     licence: text,
     keywords: z.array(z.string()),
@@ -88,8 +90,8 @@ export const packageShape = z
 
 export const versionRowShape = z
   .object({
-    version: z.string().meta({ description: 'As people write it, such as 1.2.3' }),
-    id: z.string().meta({ description: 'As it is recorded. For images, this is the digest' }),
+    version: z.string().meta({ description: 'The version as people write it, such as 1.2.3' }),
+    id: z.string().meta({ description: 'The version as it is recorded. For images, this is the digest' }),
     tags,
     published_at: time.nullable(),
     bytes,

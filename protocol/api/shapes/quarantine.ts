@@ -6,12 +6,14 @@ import { time } from '../shapes.js'
 export const quarantinedShape = z
   .object({
     package: z.string(),
-    version: z.string().meta({ description: 'As recorded: a digest for images and charts, a revision for Conan' }),
+    version: z
+      .string()
+      .meta({ description: 'The version as it is recorded: a digest for images and charts, a revision for Conan' }),
     label: z.string().meta({ description: 'The package and version as people know them' }),
     state: z.enum(['held', 'rejected']).meta({ description: '`held`: quarantined' }),
     reasons: z.array(z.object({ validator: z.string().nullable(), reason: z.string() })),
     since: time,
-    by: z.string().meta({ description: 'Who published it, or who rejected it' }),
+    by: z.string().meta({ description: 'The account that published it, or that rejected it' }),
     tags: z.array(z.string()).meta({ description: 'Tags that name it when it is approved' }),
     files: z.array(z.object({ path: z.string(), size: z.number(), sha256: z.string(), is_new: z.boolean() })),
     fingerprint: z.string().meta({ description: 'Changes when the version gets other files' }),

@@ -20,7 +20,7 @@ export const ruleShape = z
     untagged: z.boolean().optional().meta({ description: 'Only versions that no tag names, such as old images' }),
     keep_newest: z.number().int().min(0).max(1_000_000).default(1).meta({
       description:
-        'That many of the highest versions of each package stay, of those published last, and of those tagged last. Not for plain files',
+        'Each package keeps this many of its highest versions, of those published last, and of those tagged last. Not for plain files',
     }),
     keep_days: days.optional().meta({ description: 'Versions that were published or tagged within this time stay' }),
     keep_downloaded_days: days.optional().meta({ description: 'Versions that were downloaded within this time stay' }),
