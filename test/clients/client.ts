@@ -142,6 +142,8 @@ function environment(home: string): NodeJS.ProcessEnv {
     RUSTUP_HOME: process.env.RUSTUP_HOME ?? join(homedir(), '.rustup'),
     // Compiled packages are found by their content, so that the standard library is compiled once for all tests.
     GOCACHE: process.env.GOCACHE ?? join(homedir(), '.cache', 'go-build'),
+    // A virtual machine with so short a life gains nothing from the optimising compiler.
+    MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
     LANG: 'C.UTF-8',
     NO_COLOR: '1',
     // npm also reads settings next to its own installation.
