@@ -28,7 +28,7 @@ const HERE = 'every-feature'
 const QUICK_TESTS: Record<string, string> = {
   backups: HERE,
   'backups/rescue': 'primary/rescue',
-  'database/log': 'node/snapshots',
+  'database/log': 'node/baselines',
   'delivery/builds': HERE,
   'delivery/releases': HERE,
   fleet: 'whole-path',
