@@ -27,7 +27,7 @@ export async function removeSurplus(repository: Repository, by: Principal, rule:
       const decisive = rule.decidedBy?.(name) ?? name
       const last = (await repository.package(decisive))?.last ?? 0
       const steps = await rule.surplus(name, target)
-      if (steps.length === 0 || (await hasHeldVersion(repository, decisive))) continue
+      if (steps.length === 0 || (await hasQuarantinedVersion(repository, decisive))) continue
       try {
         await target.commit(steps, by, { package: decisive, last })
       } catch (error) {
@@ -39,7 +39,7 @@ export async function removeSurplus(repository: Repository, by: Principal, rule:
   }
 }
 
-async function hasHeldVersion(repository: Repository, name: string): Promise<boolean> {
+async function hasQuarantinedVersion(repository: Repository, name: string): Promise<boolean> {
   if (!hasReviews(repository.record)) return false
   for await (const { review } of repository.versions(name)) if (review?.state === 'held') return true
   return false

@@ -18,7 +18,8 @@ export const quarantinedShape = z
     files: z.array(z.object({ path: z.string(), size: z.number(), sha256: z.string(), is_new: z.boolean() })),
     fingerprint: z.string().meta({ description: 'Changes when the version gets other files' }),
   })
-  .meta({ id: 'StoredVersion' })
+  // Clients that are generated from OpenAPI know the schema by this name.
+  .meta({ id: 'HeldVersion' })
 
 export const quarantineList = pageOf(quarantinedShape).extend({
   total: z.number().meta({ description: 'Number of versions in this state, on all pages' }),
