@@ -18,7 +18,7 @@ interface Flags {
 
 export function downgradeCommand(terminal: Terminal): Command {
   const command = new Command('downgrade')
-    .description('take the stopped primary back to the moment before its last upgrade, for the earlier release')
+    .description('take the stopped primary back to the moment before its last upgrade, for the earlier version')
     .option('--recovery-key-file <file>', 'recovery key of the registry, so that nodes follow')
     .option('--dry-run', 'only list what was published since; the primary may run')
     .option('--json', 'print JSON')
@@ -65,6 +65,6 @@ function planText({ at, changes, published, nodes }: DowngradePlan, isDryRun: bo
           'The registry had no recovery key, so nodes must be joined again, and other primaries need empty data folders.',
         ]
       : []),
-    ...(isDryRun ? [] : ['Start the earlier release now.']),
+    ...(isDryRun ? [] : ['Start the earlier version now.']),
   ].join('\n')
 }

@@ -98,7 +98,7 @@ export async function restoreFromVault(
     throw new RegistryError(
       'invalid',
       backup.copy
-        ? 'An unencrypted copy of an earlier release is restored as a whole, into an empty folder'
+        ? 'An unencrypted copy of an earlier version is restored as a whole, into an empty folder'
         : 'Nodes take changes back only for the recovery key of the registry: name it with --recovery-key-file',
       { code: 'usage' },
     )

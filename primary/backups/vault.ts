@@ -31,7 +31,7 @@ export interface VaultBackup {
   /** Such as `20261222T143000Z-1234`: the time and the position in the log. */
   id: string
   manifest: VaultManifest
-  /** The backup is an unencrypted copy of an earlier release. */
+  /** The backup is an unencrypted copy of an earlier version. */
   copy?: EarlierCopy
 }
 

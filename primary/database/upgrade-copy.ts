@@ -24,7 +24,7 @@ export interface UpgradeCopy extends DatabaseShape {
   /** The end of the log. */
   epoch: number
   number: number
-  /** The migrations of the release that made the copy. */
+  /** The migrations of the version that made the copy. */
   target: string[]
 }
 
@@ -38,7 +38,7 @@ export function copyBeforeUpgrade(declared: DeclaredState, log: Pick<Logger, 'wa
     await client.query('savepoint before_copy')
     try {
       await replaceCopy(client, target, notCopied)
-      log.warn('the database is migrated for this release; `cairn downgrade` leads back')
+      log.warn('the database is migrated for this version; `cairn downgrade` leads back')
     } catch (error) {
       if (!(error instanceof pg.DatabaseError && error.code === NOT_ALLOWED)) throw error
       await client.query('rollback to before_copy')
@@ -50,7 +50,7 @@ export function copyBeforeUpgrade(declared: DeclaredState, log: Pick<Logger, 'wa
 async function replaceCopy(client: pg.ClientBase, target: string[], notCopied: string[]): Promise<void> {
   const shape = await shapeOf(client)
   const applied = new Set(shape.migrations.map(({ name }) => name))
-  // An upgrade that broke off has left tables that no release knows, so its copy stays.
+  // An upgrade that broke off has left tables that no version knows, so its copy stays.
   if ((await readCopy(client))?.target.some((name) => !applied.has(name))) return
   await dropCopy(client)
   await client.query(`create schema ${COPY_SCHEMA}`)

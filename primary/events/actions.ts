@@ -1,6 +1,6 @@
 /**
- * Who did what to a version: the one translation of a change into what a person would name. Events, the audit trail and the history of a
- * package all start from it, and agree on which actions are only a part of another one.
+ * Translates a change into the action that a person would name, such as publishing a version. Events, the audit trail and the history of a
+ * package all start from this translation, and agree on which actions are only a part of another one.
  */
 import { isMark, REVIEW_PATH } from '../../protocol/metadata/review-mark.js'
 import type { Change } from '../../protocol/records/changes.js'

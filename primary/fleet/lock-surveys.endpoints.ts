@@ -20,7 +20,7 @@ import type { Nodes } from './nodes.js'
 /** Nodes read a question of at most 4 MiB. */
 const MAX_QUESTION = 3_500_000
 const PRIMARY = 'primary'
-/** A node that has not reported after this time runs an older release, or is busy. */
+/** A node that has not reported after this time runs an older version, or is busy. */
 const SILENT_MS = 15_000
 
 export interface LockSurveyEndpointsParts extends LockSurveyParts {

@@ -1,6 +1,6 @@
 /**
  * Surveys about lock files: each asks some machines how much of one lock file they hold, or makes them fetch it, and collects their
- * reports. A node that never reports runs an older release, or is not connected. Only the newest surveys are kept, in memory.
+ * reports. A node that never reports runs an older version, or is not connected. Only the newest surveys are kept, in memory.
  * This is the only way in which a node is asked on behalf of somebody at the primary, so no node needs an address that others can reach.
  */
 import { randomUUID } from 'node:crypto'

@@ -98,7 +98,7 @@ describe('a downgrade', () => {
     const tried = await command('downgrade', '--data', settings.data, '--dry-run')
     assert.match(tried.out, /^files +lost\b[\s\S]*would be taken back[\s\S]*nodes must be joined again/m, tried.err)
     const done = await command('downgrade', '--data', settings.data)
-    assert.match(done.out, /Start the earlier release now/, done.err)
+    assert.match(done.out, /Start the earlier version now/, done.err)
     await fleet.primary.start()
     assert.deepEqual([await status(fleet.primary.url, 'old'), await status(fleet.primary.url, 'lost')], [200, 404])
   })

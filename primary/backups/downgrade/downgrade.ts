@@ -1,5 +1,5 @@
 /**
- * Takes a stopped primary back to the moment before its last upgrade, with the tables of the earlier release. Like a restore, it prepares
+ * Takes a stopped primary back to the moment before its last upgrade, with the tables of the earlier version. Like a restore, it prepares
  * them in a schema of their own and switches in one transaction, so an interrupted downgrade has changed nothing.
  */
 

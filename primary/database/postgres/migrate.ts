@@ -2,7 +2,7 @@
  * Migrates the database to this program's schema at the start: the numbered files of migrations/, each in a transaction of its own, by one
  * process at a time, under an advisory lock. A database is refused if its applied migrations are unknown, or known with other contents.
  *
- * Migrations only grow, and a file that was released is never edited. The old program must run on the new schema: expand in one release,
+ * Migrations only grow, and a file that was released is never edited. The old program must run on the new schema: expand in one version,
  * migrate data while both run, and contract in a later one. They change no rows of the growing tables, which a downgrade only cuts back
  * (../upgrade-copy.ts).
  */
