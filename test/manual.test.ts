@@ -12,6 +12,8 @@ import { published } from '../bench/report.js'
 import { KEYS, variableOf } from '../deploy/config/table.js'
 import { program } from '../deploy/program.js'
 import { packageRoot } from '../deploy/root.js'
+import { RESOURCES } from '../protocol/resources/audit.js'
+import { operationOf } from '../protocol/resources/resource.js'
 import { PROMISES } from './simulation/promises.js'
 import { manualScreens } from './support/manual-screens.js'
 
@@ -291,11 +293,13 @@ function cellsOf(line: string): string[] {
 
 /** Below /api/v1, as the sources of the endpoints have them. */
 function restPaths(): string[] {
-  return sources.flatMap((source) => {
+  const described = RESOURCES.flatMap((one) => Object.keys(one.operations).map((name) => operationOf(one, name).path))
+  const written = sources.flatMap((source) => {
     const [, start = ''] = /^const PATH = `\$\{API\}([^`]+)`/m.exec(source) ?? []
     const paths = source.matchAll(/[`'](\$\{API\}|\$\{PATH\}|\/api\/v1)(\/[\w/{}*.-]+)[`']/g)
     return [start, ...[...paths].map(([, base = '', path = '']) => (base.includes('PATH') ? start + path : path))]
   })
+  return [...described, ...written]
 }
 
 function segmentsOf(path: string): string[] {
