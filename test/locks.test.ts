@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { missing, newHome, succeeds } from './clients/client.js'
 import { NPM } from './clients/installers.js'
-import { cairn, type Said } from './deploy/scripted.js'
+import { cairn, type Said, scripted } from './deploy/scripted.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { packed, publishDocument } from './support/npm-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, tagged } from './support/upstream.js'
@@ -170,6 +170,25 @@ describe('cairn prefetch and cairn ready', missing(NPM.client), () => {
     const itself = await run(['ready', 'many.json', ...flags])
     assert.deepEqual([itself.code, /\(1 of 452 versions\)/.test(itself.out)], [7, true])
     assert.deepEqual(summary(await run(['ready', 'many.json', ...flags, '--node', 'node-1'], admin)), summary(itself))
+  })
+
+  it('a primary that is too old to ask its nodes is named as the cause, and no node is called offline', async (t) => {
+    const old = await scripted()
+    t.after(() => old.close())
+    const replies: Record<string, object> = {
+      '/api/v1/repositories/all': { format: 'npm' },
+      '/api/v1/edge-nodes?limit=1000': { items: [{ id: '1', name: 'ship', status: 'online' }] },
+    }
+    old.intercept = ({ url = '' }, reply) => {
+      const unknown = { detail: 'There is nothing at this address', code: 'missing' }
+      reply.writeHead(replies[url] ? 200 : 404).end(JSON.stringify(replies[url] ?? unknown))
+      return true
+    }
+    for (const flags of [['--all'], ['--node', 'ship']]) {
+      const { code, err } = await run(['ready', 'package-lock.json', '--repository', 'all', ...flags], { url: old.url })
+      assert.equal(code, 1)
+      assert.match(err, /^cairn: The primary is too old .* with --url/)
+    }
   })
 
   it('only administrators and auditors can ask a node through the primary, and only a node that exists', async () => {

@@ -7,7 +7,7 @@ import { type LockedVersion, versionKey } from '../../protocol/lock-files/lock-f
 import { isWhole, type LockVerdict, sentenceOf, verdictOf } from '../../protocol/lock-files/verdict.js'
 import { type Client, record } from '../client.js'
 import { loadClientFormats } from '../format-modules/setting.js'
-import { Holder } from '../lock/holder.js'
+import { Holder, PRIMARY_TOO_OLD } from '../lock/holder.js'
 import { readLockFile } from '../lock/lock-file.js'
 import { type ClientFlags, connect, print, size, type Terminal } from '../terminal.js'
 import { clientCommand } from './options.js'
@@ -116,7 +116,7 @@ async function judgeNodes(
       if (node.status === 'online') results.push(await use(name, String(node.id)))
       else away.push({ name, reason: undefined })
     } catch (error) {
-      if (only !== undefined || !(error instanceof RegistryError)) throw error
+      if (only !== undefined || !(error instanceof RegistryError) || error.code === PRIMARY_TOO_OLD) throw error
       away.push({ name, reason: error.message })
     }
   }
