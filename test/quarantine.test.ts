@@ -59,6 +59,7 @@ describe('a repository that quarantines every new version', () => {
     const explained = await json('explain', 'own', 'left@1.0.0')
     assert.deepEqual([explained.rule, explained.reason], ['held', sentence])
     assert.match(await run('quarantine', 'list', 'own'), new RegExp(`^left@1.1.0 .* admin +${WAITS}$`, 'm'))
+    assert.match(await run('who-uses', 'left@1.1.0'), /^left@1.1.0 +own +quarantined /m)
     const page = (await fleet.api('GET', '/api/v1/repositories/own/quarantine?limit=1')) as {
       next: string
       total: number

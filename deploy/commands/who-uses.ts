@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
+import { REFUSAL_WORDS } from '../../protocol/api/shapes/refusal-words.js'
 import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { readText, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
@@ -81,7 +82,11 @@ function usesText(uses: Uses): string {
     items.length > 0 ? table(head, items.map(cells)) : []
   const lists = [
     list(['VERSION', 'REPOSITORY', 'NOW', 'DOWNLOADS', 'SINCE', 'CACHED AT'], uses.held, (one) => [
-      ...[label(one), one.repository, one.refusal?.rule ?? 'served', one.downloads, one.downloaded_since ?? ''],
+      label(one),
+      one.repository,
+      one.refusal ? REFUSAL_WORDS[one.refusal.rule] : 'served',
+      one.downloads,
+      one.downloaded_since ?? '',
       one.nodes?.join(' ') ?? 'not asked',
     ]),
     list(['IMAGE', 'REPOSITORY', 'CONTAINS', 'FOUND IN'], uses.images, (one) => [

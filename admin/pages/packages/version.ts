@@ -1,6 +1,7 @@
 /** One version of a package as REST describes it, and how pages name it and mark its state. */
 import type { z } from 'zod'
 import type { versionList, versionRowShape, versionShape } from '../../../protocol/api/shapes/packages.js'
+import { REFUSAL_WORDS } from '../../../protocol/api/shapes/refusal-words.js'
 import { type Content, type Html, html } from '../../html.js'
 import { moment } from '../../table.js'
 
@@ -27,22 +28,11 @@ export function isImage({ id, facts, parts }: PackageVersion): boolean {
   return isDigest(id) && facts.layers.length + parts.length > 0
 }
 
-const REFUSED = {
-  blocked: 'blocked',
-  cooldown: 'too new',
-  reserved: 'reserved',
-  withdrawn: 'withdrawn',
-  held: 'quarantined',
-  rejected: 'rejected',
-  malware: 'malware',
-  vulnerable: 'vulnerable',
-} as const
-
 /** Crosses out what nobody can get, and says why. */
 export function unlessRefused(refusal: VersionRow['refusal'], name: Content): Html {
   if (refusal === null) return html`${name}`
   const until = refusal.until !== null && html` until ${moment(refusal.until)}`
-  return html`<s>${name}</s> <span class="tag bad">${REFUSED[refusal.rule]}${until}</span> <small>${refusal.reason}</small>`
+  return html`<s>${name}</s> <span class="tag bad">${REFUSAL_WORDS[refusal.rule]}${until}</span> <small>${refusal.reason}</small>`
 }
 
 export interface VersionState {
@@ -55,7 +45,7 @@ export interface VersionState {
 export function stateOf({ refusal, withdrawn, deprecated }: VersionRow): VersionState | undefined {
   if (refusal)
     return {
-      word: REFUSED[refusal.rule],
+      word: REFUSAL_WORDS[refusal.rule],
       tone: refusal.until || refusal.rule === 'held' ? 'wait' : 'bad',
       reason: refusal.reason,
     }
