@@ -55,6 +55,11 @@ async function seen(side: number): Promise<unknown[]> {
   return [...statuses, what]
 }
 
+it('a group name that no URL can address is refused, since the group could never be removed', async () => {
+  for (const name of ['.', '..'])
+    await assert.rejects(fleet.api('POST', '/api/v1/groups', { name }), /no URL can address/)
+})
+
 it('a node decides and explains access as the primary does, even while cut off', async () => {
   const expected = await seen(0)
   assert.deepEqual(expected.slice(0, 3), [200, 403, 404])

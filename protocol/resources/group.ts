@@ -10,6 +10,7 @@ const name = z
   .min(1)
   .max(128)
   .regex(/^[^\p{Cc}/]+$/u, 'a group name has no control characters and no slash')
+  .refine((typed) => typed !== '.' && typed !== '..', 'a group cannot be named "." or "..", which no URL can address')
 const text = z.string().max(4000)
 
 /** The description that groups and roles have. */
