@@ -1,11 +1,25 @@
 /**
- * What the log says about stages and releases (primary/delivery/releases/). These are access records, which nodes store without reading them, so
+ * What the log says about stages and releases (primary/delivery/releases/). Nodes store these records without reading them, so
  * backups, rescues and the signed log cover releases like everything else.
  */
 import type { Digest } from '../records/files.js'
 import type { NoteStep } from '../records/note-step.js'
 import type { VersionKey } from '../records/packages.js'
-import type { StageRecord } from './stage.js'
+
+/** A stage in the log. */
+export interface StageRecord {
+  /** Its name. */
+  id: string
+  /** The stage that releases come from; undefined: this is a first one. */
+  after?: string
+  /** Keys. */
+  repositories: string[]
+  /** Their scopes when they joined, by key, since another repository may get a key. Stages from older versions of Cairn lack them. */
+  scopes?: Record<string, string>
+  /** `storedConditions` (stage.ts) reads them. Their type depends on zod, which the types of `cairn/format` must not need. */
+  conditions: object
+  createdAt: string
+}
 
 export interface ReleaseRecords {
   stage: StageRecord

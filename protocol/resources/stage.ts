@@ -1,9 +1,11 @@
 /** Stages: local repositories, one for each format, that releases enter together, and the conditions for entering. */
+
 import { z } from 'zod'
 import { BLOCKING_SEVERITIES } from '../advisories/records.js'
 import { pageOf } from '../api/page.js'
 import { time } from '../api/time.js'
 import { type ResourceFields, replyFields } from './field.js'
+import type { StageRecord } from './release-records.js'
 import type { ListedResource } from './resource.js'
 import type { StoredForm } from './stored.js'
 
@@ -63,18 +65,9 @@ export type StageConditions = StoredForm<z.output<typeof conditionsShape>>
 
 export const NO_CONDITIONS: StageConditions = { provenance: false, validators: [], approvals: 0 }
 
-/** A stage in the log. */
-export interface StageRecord {
-  /** Its name. */
-  id: string
-  /** The stage that releases come from; undefined: this is a first one. */
-  after?: string
-  /** Keys. */
-  repositories: string[]
-  /** Their scopes when they joined, by key, since another repository may get a key. Stages from older versions of Cairn lack them. */
-  scopes?: Record<string, string>
-  conditions: StageConditions
-  createdAt: string
+/** A record that is older than a condition lacks it, and does not demand it. */
+export function storedConditions(stage: StageRecord): StageConditions {
+  return { ...NO_CONDITIONS, ...stage.conditions }
 }
 
 const shape = z

@@ -2,7 +2,8 @@
 
 import { LRUCache } from 'lru-cache'
 import type { Metadata } from '../../../protocol/ports.js'
-import type { StageRecord } from '../../../protocol/resources/stage.js'
+import type { StageRecord } from '../../../protocol/resources/release-records.js'
+import { storedConditions } from '../../../protocol/resources/stage.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { reasonsOf } from '../../../protocol/rules/review.js'
@@ -41,7 +42,7 @@ export class Conditions {
     versions: readonly CheckedVersion[],
     { isFresh }: { isFresh: boolean },
   ): Promise<CheckedCondition[]> {
-    const { provenance, advisoriesFrom, validators, approvals } = stage.conditions
+    const { provenance, advisoriesFrom, validators, approvals } = storedConditions(stage)
     const validator = async (name: string) => {
       const key = `${stage.id} ${release.name} ${name}`
       const known = isFresh ? undefined : this.#verdicts.get(key)
@@ -113,7 +114,7 @@ export class Conditions {
   }
 
   #approvals(stage: StageRecord, release: Release): CheckedCondition {
-    const { approvals, approvers } = stage.conditions
+    const { approvals, approvers } = storedConditions(stage)
     const names = [...new Set(release.entries.map(({ by }) => by))].filter((name) => {
       const user = this.#parts.metadata.access('user', name)
       return (

@@ -1,8 +1,8 @@
 /** Makes a release out of the versions that somebody names. Nothing is committed here. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
+import type { StageRecord } from '../../../protocol/resources/release-records.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
-import type { StageRecord } from '../../../protocol/resources/stage.js'
 import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { fingerprintOf, releasedVersion } from './contents.js'

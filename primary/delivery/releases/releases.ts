@@ -4,8 +4,7 @@
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { ReleaseEntry } from '../../../protocol/resources/release-records.js'
-import type { StageRecord } from '../../../protocol/resources/stage.js'
+import type { ReleaseEntry, StageRecord } from '../../../protocol/resources/release-records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { CheckedCondition } from './checked.js'
 import type { Conditions } from './conditions.js'

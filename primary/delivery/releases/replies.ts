@@ -1,9 +1,11 @@
 /** Releases as REST shows them. */
+
 import type { z } from 'zod'
 import type { Principal } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { promotionShape, releaseList, releaseShape, rollbackShape } from '../../../protocol/resources/release.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
+import { storedConditions } from '../../../protocol/resources/stage.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import type { RepositoryChange } from './package-change.js'
@@ -60,7 +62,7 @@ export class ReleaseReplies {
         problems,
         may_promote: rights.may(principal, 'write', stage, release.versions),
         may_approve:
-          stage.conditions.approvals > 0 &&
+          storedConditions(stage).approvals > 0 &&
           !rights.whyNoApprover(principal, stage, release) &&
           !hasApproved(principal, stage, release),
       })),

@@ -7,8 +7,9 @@ import { isService } from '../../../protocol/access/rule.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { Action, UserRecord } from '../../../protocol/records/people.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { StageRecord } from '../../../protocol/resources/release-records.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
-import type { StageRecord } from '../../../protocol/resources/stage.js'
+import { storedConditions } from '../../../protocol/resources/stage.js'
 import type { Release } from './history.js'
 import type { Stages } from './stages.js'
 
@@ -85,7 +86,7 @@ export class ReleaseRights {
   /** undefined: the principal may approve the release for the stage. */
   whyNoApprover(principal: Principal, stage: StageRecord, { name, entries, versions }: Release): string | undefined {
     const { user, token } = principal
-    const { approvers } = stage.conditions
+    const { approvers } = storedConditions(stage)
     if (!user || isService(user) || user.imported?.robot)
       return 'Only people can approve a release, not service accounts.'
     if (isWorkload(principal)) return 'Only people can approve a release, not CI jobs.'

@@ -1,8 +1,8 @@
 /** Finds the promotion that a rollback takes back, and plans that for each of its repositories. Nothing is committed here. */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
+import type { StageRecord } from '../../../protocol/resources/release-records.js'
 import { recordsOf } from '../../../protocol/resources/release-records.js'
-import type { StageRecord } from '../../../protocol/resources/stage.js'
 import type { ReleaseContext } from './context.js'
 import type { LoggedEntry, Release, StageStay } from './history.js'
 import { pathsOf } from './rights.js'

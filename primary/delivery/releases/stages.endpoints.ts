@@ -1,8 +1,10 @@
 /** REST endpoints for stages. Everybody who sees a repository of a stage sees the stage, and only administrators change it. */
+
 import type { ApiEndpoint } from '../../../protocol/api/endpoint.js'
 import type { Principal } from '../../../protocol/ports.js'
 import { endpointsOf } from '../../../protocol/resources/endpoints.js'
-import { NO_CONDITIONS, type ShownStage, type StageRecord, stageResource } from '../../../protocol/resources/stage.js'
+import type { StageRecord } from '../../../protocol/resources/release-records.js'
+import { type ShownStage, stageResource, storedConditions } from '../../../protocol/resources/stage.js'
 import { replyFrom } from '../../../protocol/resources/stored.js'
 import type { ReleaseContext } from './context.js'
 import type { OpenReleases } from './open.js'
@@ -45,9 +47,7 @@ async function stageJson(context: ReleaseContext, stage: StageRecord, principal:
   const release = last && (await history.release(last.entry.release))
   return replyFrom(stageResource.shape, {
     ...stage,
-    // A record that is older than a condition lacks it.
-    ...NO_CONDITIONS,
-    ...stage.conditions,
+    ...storedConditions(stage),
     name: stage.id,
     repositories: rights.repositoriesSeen(principal, stage).map(({ key, format }) => ({ key, format })),
     release: release && rights.seesRelease(principal, release) ? release.name : undefined,
