@@ -136,8 +136,8 @@ export interface PublishTarget {
   hasLost(file: StoredBlob): Promise<boolean>
   /** The same target for bodies that may be a blob of the content store: `receive` does not write that blob again. */
   knowing(stored: StoredBlob): PublishTarget
-  /** The same target, which tells the listener why a version that it has committed is quarantined. */
-  withQuarantineListener(onQuarantined: (sentence: string) => void): PublishTarget
+  /** The same target, which tells the listener why a version that it has committed is quarantined. Format modules know this name. */
+  telling(onQuarantined: (sentence: string) => void): PublishTarget
   /** The same target, which shows the steps of each commit to `check` first. Nothing is committed if that throws. */
   checking(check: (steps: readonly Step[]) => Promise<void>): PublishTarget
   /** Starts an upload in several requests, under an id that the caller chooses (at most 64 hexadecimal digits). */

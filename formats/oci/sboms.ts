@@ -30,7 +30,7 @@ const MOST_REFERRERS = 200
 /** Enough for the certificates of a bundle and the beginning of its statement. */
 const BUNDLE_BYTES = 64 * 1024
 
-export const images: ImageSupport = { partsOf, sbomsOf, attach }
+export const images: ImageSupport = { partsOf, billsOf: sbomsOf, attach }
 
 async function partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts> {
   const { blobs, foreign, manifests } = parseManifest(

@@ -7,8 +7,8 @@ import type { ClientRequest } from './bare-file.js'
 export interface ImageSupport {
   /** Throws `invalid`, and `unavailable` if the manifest is not here. */
   partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts>
-  /** The SBOMs that clients have pushed for an image, and for the images of an index. */
-  sbomsOf(repository: Repository, image: VersionRecord): Promise<ReferringSbom[]>
+  /** The SBOMs that clients have pushed for an image, and for the images of an index. Format modules implement it under this name. */
+  billsOf(repository: Repository, image: VersionRecord): Promise<ReferringSbom[]>
   /** The requests with which a client would push an SBOM. The same document leads to the same manifest. */
   attach(image: VersionRecord, document: Uint8Array, kind: SbomKind): ClientRequest[]
 }

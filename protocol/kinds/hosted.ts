@@ -74,7 +74,7 @@ class HostedTarget implements PublishTarget {
     return new HostedTarget(this.record, this.#metadata, this.#parts, stored, this.#onQuarantined, this.#check)
   }
 
-  withQuarantineListener(onQuarantined: (sentence: string) => void): PublishTarget {
+  telling(onQuarantined: (sentence: string) => void): PublishTarget {
     return new HostedTarget(this.record, this.#metadata, this.#parts, this.#known, onQuarantined, this.#check)
   }
 

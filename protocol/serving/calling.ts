@@ -112,7 +112,7 @@ export class RepositoryCall implements RouteCall {
     const { access: gate, metadata, action } = this.#parts
     const checking = guardedTarget({ gate, metadata }, this.principal, knowing, action)
     if (!hasReviews(record)) return checking
-    return checking.withQuarantineListener((sentence) => {
+    return checking.telling((sentence) => {
       this.quarantineNotice = sentence
     })
   }

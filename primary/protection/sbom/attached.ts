@@ -48,7 +48,7 @@ export function idOfSbom({ digest }: { digest: string }): string {
 export async function attachedSboms(view: CatalogueView, version: ShownVersion): Promise<AttachedSbom[]> {
   const images = await view.format?.images?.()
   const found = images
-    ? ((await images.sbomsOf(view.repository.held(), version.record).catch(ignoreRefusal)) ?? [])
+    ? ((await images.billsOf(view.repository.held(), version.record).catch(ignoreRefusal)) ?? [])
     : (await holdersOf(view, version)).flatMap(({ files }) =>
         files.flatMap((file) => {
           const kind = attachedKind(file)
