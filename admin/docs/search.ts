@@ -29,8 +29,9 @@ export function searchManual(pages: readonly SearchablePage[], query: string): M
   const rated = pages.flatMap((page) =>
     page.sections
       .map((section) => {
-        const scores = terms.map((term) => scoreOf(term, page, section)).filter((score) => score > 0)
-        const score = scores.reduce((sum, one) => sum + one, 0) + WEIGHT.phrase * phrasesIn(section.text, terms)
+        const lower = { ...section, heading: section.heading.toLowerCase(), text: section.text.toLowerCase() }
+        const scores = terms.map((term) => scoreOf(term, page.title.toLowerCase(), lower)).filter((score) => score > 0)
+        const score = scores.reduce((sum, one) => sum + one, 0) + WEIGHT.phrase * phrasesIn(lower.text, terms)
         return { page, section, found: scores.length, score }
       })
       .sort((a, b) => b.found - a.found || b.score - a.score)
@@ -62,25 +63,24 @@ function stemOf(word: string): string {
   return stem.length >= 4 ? stem : bare.replace(/(?<=\w{3})s$/, '')
 }
 
-function scoreOf(term: string, { title }: ManualEntry, { heading, anchor, text }: ManualSection): number {
+/** The title and the section are in lower case. */
+function scoreOf(term: string, title: string, { heading, anchor, text }: ManualSection): number {
   const has = (where: string) => matchesOf(term, where).length > 0
   const above = anchor === '' ? WEIGHT.title : WEIGHT.titleAbove
   return (has(title) ? above : 0) + (anchor !== '' && has(heading) ? WEIGHT.heading : 0) + matchesOf(term, text).length
 }
 
 /** How often a term is directly followed by the next one, as in "join token". */
-function phrasesIn(text: string, terms: readonly string[]): number {
-  const lower = text.toLowerCase()
+function phrasesIn(lower: string, terms: readonly string[]): number {
   return terms
     .slice(1)
     .flatMap((next, at) =>
-      matchesOf(terms[at] ?? '', text).filter((start) => lower.startsWith(` ${next}`, lower.indexOf(' ', start))),
+      matchesOf(terms[at] ?? '', lower).filter((start) => lower.startsWith(` ${next}`, lower.indexOf(' ', start))),
     ).length
 }
 
-/** The positions of the first few matches. */
-function matchesOf(term: string, text: string): number[] {
-  const lower = text.toLowerCase()
+/** The positions of the first few matches in a text that is in lower case. */
+function matchesOf(term: string, lower: string): number[] {
   const found: number[] = []
   for (let at = lower.indexOf(term); at >= 0 && found.length < MOST.countedMatches; at = lower.indexOf(term, at + 1))
     if (!/[a-z0-9]/.test(lower[at - 1] ?? '')) found.push(at)
@@ -88,12 +88,13 @@ function matchesOf(term: string, text: string): number[] {
 }
 
 function snippetOf(text: string, terms: readonly string[]): Html {
-  const first = Math.min(...terms.flatMap((term) => matchesOf(term, text)))
+  const lower = text.toLowerCase()
+  const first = Math.min(...terms.flatMap((term) => matchesOf(term, lower)))
   const start = Number.isFinite(first) ? text.lastIndexOf(' ', first - SNIPPET.before) + 1 : 0
   const space = text.indexOf(' ', start + SNIPPET.before + SNIPPET.after)
   const words = text.slice(start, space < 0 ? undefined : space).split(' ')
   const marked = words.map((word) =>
-    terms.some((term) => matchesOf(term, word).length > 0) ? html`<mark>${word}</mark> ` : `${word} `,
+    terms.some((term) => matchesOf(term, word.toLowerCase()).length > 0) ? html`<mark>${word}</mark> ` : `${word} `,
   )
   return html`${start > 0 && '… '}${marked}${space >= 0 && '…'}`
 }

@@ -155,7 +155,7 @@ describe('the manual of a fleet without anonymous access', () => {
   })
   after(() => fleet.close())
 
-  it('is shown without a log-in, and says nothing about the registry', async () => {
+  it('the manual is shown without a log-in, and says nothing about the registry', async () => {
     for (const server of servers)
       for (const path of ['/docs', '/docs/clients/npm', '/docs?q=backup']) {
         const { status, text } = await get(server + path)
@@ -164,7 +164,7 @@ describe('the manual of a fleet without anonymous access', () => {
       }
   })
 
-  it('has only the listed pages, and suggests others for an unknown one', async () => {
+  it('/docs has only the listed pages, and suggests others for an unknown one', async () => {
     for (const path of ['README', '..%2F..%2FREADME', 'clients/..%2FREADME.md'])
       assert.equal((await get(`${fleet.primaryUrl}/docs/${path}`)).status, 404)
     const { status, text } = await get(`${fleet.primaryUrl}/docs/old/webhooks`)
@@ -173,13 +173,13 @@ describe('the manual of a fleet without anonymous access', () => {
     assert.equal((await get(`${fleet.primaryUrl}/docs/clients/npm.md`)).url, `${fleet.primaryUrl}/docs/clients/npm`)
   })
 
-  it('is linked from the pages of the console', async () => {
+  it('the pages of the console link to the manual', async () => {
     const { text } = await get(`${fleet.primaryUrl}/admin/login`)
     assert.match(text, /<a href="\/docs">Manual<\/a>/)
     assert.match(text, /class="help" href="\/docs\/people\/logging-in"/)
   })
 
-  it('is linked from the sentence that a package client prints', async () => {
+  it('the refusal that a package client prints links to the manual', async () => {
     const publish = (readme: string) =>
       put('/repository/web/gate', JSON.stringify(publishDocument({ name: 'gate', version: '1.0.0', readme })))
     await publish('first')
@@ -189,7 +189,7 @@ describe('the manual of a fleet without anonymous access', () => {
     assert.equal(reply.statusText, sentence)
   })
 
-  it('is linked from a field of its own in problem documents, which `cairn` prints', async () => {
+  it('a problem document links to the manual, and `cairn` prints the link', async () => {
     await fleet.api('POST', '/api/v1/repositories', { key: 'small', format: 'generic', quota_bytes: 1 })
     const link = `${fleet.primaryUrl}/docs/repositories/quotas`
     const reply = await put('/repository/small/a.txt', 'too long')
@@ -202,7 +202,7 @@ describe('the manual of a fleet without anonymous access', () => {
     assert.ok(err.endsWith(`\nSee ${link}\n`), err)
   })
 
-  it('is linked from the help of commands, at the configured registry', async () => {
+  it('the help of a command links to the manual at the configured registry', async () => {
     const scene = { folder: fleet.dir, environment: { CAIRN_URL: 'https://cairn.example' } }
     const lastLine = async (...args: string[]) => (await cairn(args, scene)).out.trimEnd().split('\n').at(-1)
     assert.equal(await lastLine('help'), 'Manual: https://cairn.example/docs')
@@ -223,7 +223,7 @@ describe('the manual of a fleet without anonymous access', () => {
     for (const server of servers) await until(async () => (await get(`${server}/docs`, {})).status === 200)
   })
 
-  it('is shown by a node that is cut off, also with credentials that it cannot check', async () => {
+  it('the manual is shown by a node that is cut off, also with credentials that it cannot check', async () => {
     await fleet.stopPrimary()
     const headers = { authorization: `Basic ${btoa('somebody:unknown')}` }
     assert.match((await get(`${fleet.nodeUrls[0]}/docs/nodes/leases`, headers)).text, /<h1 id="leases">/)

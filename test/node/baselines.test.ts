@@ -186,7 +186,7 @@ describe('a node that is far behind', () => {
     assert.equal(await catchUp(other.replica, other.ranges, signal), true)
   })
 
-  it('with access to one repository gets only its part of the baseline', async () => {
+  it('a node with access to one repository gets only its part of the baseline', async () => {
     const sees = (scope: string) => scope === FLEET || scope === open.scope
     const source = primary(sees)
     const { replica, baselines, ranges } = await node(source, { holds: ({ key }) => key === 'open' })

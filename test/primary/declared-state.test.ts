@@ -28,7 +28,7 @@ describe('the declared state', () => {
     return (await database.pool.query({ text: query, rowMode: 'array' })).rows.flat()
   }
 
-  it('has every table in the entry of a feature, and no table that does not exist', async () => {
+  it('features declare every table of the database, and no other', async () => {
     assert.deepEqual([...DECLARED.tables.keys()].sort(), await tablesWith('.*'))
   })
 
