@@ -1,5 +1,6 @@
 /** `cairn safeguards …`: the rules of the whole registry. */
 import type { Command } from 'commander'
+import { UNDATED_CHOICES } from '../../protocol/records/safeguards.js'
 import { fieldTable, type Terminal } from '../terminal.js'
 import { repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
@@ -23,6 +24,11 @@ export function safeguardsCommand(terminal: Terminal): Command {
           parse: repeatable,
         },
         '--no-except': { about: 'remove all exceptions', field: 'exceptions', value: () => [] },
+        '--undated <choice>': {
+          about: 'whether versions without a date from their upstream wait from when they were first seen here',
+          field: 'undated',
+          choices: UNDATED_CHOICES,
+        },
         '--nothing-newer-than <time>':
           'refuse what upstreams published after this day or time (UTC if it names no zone)',
         '--thaw': {

@@ -26,6 +26,8 @@ const DATABASE =
 
 export const upstream: UpstreamProtocol = {
   whereToFind: '“go env GOPROXY” prints it, before the comma',
+  // The time in an .info file is that of a commit, which its author chooses. Few proxies send Last-Modified.
+  isUndated: true,
   listing: {
     ask: (name) => (faultOfModule(name) === undefined ? { path: `${escapeCase(name)}/@v/list` } : undefined),
     parse: parseList,

@@ -23,6 +23,7 @@ export function referrersReference(subject: string): string {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'https:// and the host of the registry, such as https://registry.example',
+  isUndated: true,
   listing: {
     ask: (name) => (isName(name) ? { path: `${name}/tags/list?n=${TAGS_AT_ONCE}` } : undefined),
     parse: async (_, document, asking) => {

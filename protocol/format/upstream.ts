@@ -59,6 +59,8 @@ export interface UpstreamProtocol {
    * any other; a listing, if there is one, only supplies tags.
    */
   lookup?: ReferenceProtocol
+  /** Whether the usual upstreams tell no date that their own server assigned, neither in an index nor for a file. Default: they do. */
+  readonly isUndated?: boolean
   /** Where administrators find the address of the registry that their clients use so far. */
   readonly whereToFind?: string
   /** The name of a document with which this ecosystem's users end an upstream's address. The address itself is the folder of it. */

@@ -3,7 +3,7 @@ import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import { matches } from '../runtime/glob.js'
 import { parseRange, type VersionRange } from './range.js'
-import { labelOf, UNDECIDED, type VersionJudge } from './reason.js'
+import { type JudgedVersion, labelOf, UNDECIDED, type VersionJudge } from './reason.js'
 
 export const DAY_MS = 86_400_000
 
@@ -12,12 +12,11 @@ export function minimumAgeJudge(key: string, days: number, exceptions: readonly 
   return (judged, nowMs) => {
     if (exceptions.some((includes) => includes(judged.version))) return undefined
     if (judged.publishedAt === '') return UNDECIDED
-    const publishedMs = Date.parse(judged.publishedAt)
-    const untilMs = publishedMs + days * DAY_MS
+    if (judged.seenAt !== undefined && judged.undated === 'allow') return undefined
+    const untilMs = startMs(judged) + days * DAY_MS
     if (nowMs >= untilMs) return undefined
-    const [from, until] = [minute(publishedMs), minute(untilMs)]
     const age = days === 1 ? '1 day' : `${days} days`
-    const reason = `${labelOf(judged)} was published at ${from} and may be used from ${until}: ${key} has a minimum age of ${age}`
+    const reason = `${startInWords(judged)} and may be used from ${minute(untilMs)}: ${key} has a minimum age of ${age}`
     return { rule: 'cooldown', reason, untilMs }
   }
 }
@@ -28,9 +27,8 @@ export function freezeJudge(at: string, exceptions: readonly VersionRange[]): Ve
   return (judged) => {
     if (exceptions.some((includes) => includes(judged.version))) return undefined
     if (judged.publishedAt === '') return UNDECIDED
-    const publishedMs = Date.parse(judged.publishedAt)
-    if (publishedMs <= atMs) return undefined
-    const reason = `${labelOf(judged)} was published at ${minute(publishedMs)}, and the registry accepts nothing newer than ${minute(atMs)}`
+    if (startMs(judged) <= atMs) return undefined
+    const reason = `${startInWords(judged)}, and the registry accepts nothing newer than ${minute(atMs)}`
     return { rule: 'cooldown', reason }
   }
 }
@@ -53,6 +51,17 @@ export function exceptionsIn(entries: readonly string[], grammar: Grammar): (nam
 /** Ignores case, because upstreams treat it differently and a name must not evade a rule. */
 export function namesPackage(glob: string, name: string, { name: spelled = (text) => text }: Grammar): boolean {
   return matches(spelled(glob).toLowerCase(), spelled(name).toLowerCase())
+}
+
+function startMs({ seenAt, publishedAt }: JudgedVersion): number {
+  return Date.parse(seenAt ?? publishedAt)
+}
+
+function startInWords(judged: JudgedVersion): string {
+  const [label, start] = [labelOf(judged), minute(startMs(judged))]
+  return judged.seenAt === undefined
+    ? `${label} was published at ${start}`
+    : `${label} has no date from its upstream, was first seen here at ${start}`
 }
 
 function minute(ms: number): string {

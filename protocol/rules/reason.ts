@@ -5,6 +5,7 @@
  */
 import type { PackageFile } from '../records/files.js'
 import type { VersionKey, VersionReview } from '../records/packages.js'
+import type { UndatedChoice } from '../records/safeguards.js'
 
 /** The kinds of rules that can refuse a version. */
 export const REFUSING = [
@@ -31,6 +32,10 @@ export interface VersionRefusal {
 export interface JudgedVersion extends VersionKey {
   /** ISO 8601; '' if it is not known yet. */
   publishedAt: string
+  /** ISO 8601: when it was first seen here. Set only if the upstream's server has told no date, and then the age counts from it. */
+  seenAt?: string | undefined
+  /** The administrator's choice for a version with `seenAt`. Default: `wait`. */
+  undated?: UndatedChoice
   files: readonly PackageFile[]
   meta: string
   review?: VersionReview

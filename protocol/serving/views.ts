@@ -22,6 +22,7 @@ import { joinReasons, type ReasonSource } from '../rules/reason.js'
 import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons } from '../rules/safeguards.js'
+import { withUndated } from '../rules/undated.js'
 import { frozenReasons } from '../snapshots/refusals.js'
 import { isSnapshot } from '../snapshots/snapshot.js'
 
@@ -203,7 +204,7 @@ export class RepositoryViews {
     above: readonly ReasonSource[] = [],
     { withReviews } = ALL_REASONS,
   ): SingleRepository {
-    const { grammar, nowMs, reasons } = this.#options
+    const { metadata, grammar, nowMs, reasons } = this.#options
     const { repository, screened } = this.#open(record)
     const sources = [...above, ...this.#ownReasons(record), ...(reasons?.(record) ?? []), ...this.#safeguardsOf(record)]
     const advisor = this.#options.advisories?.advisor(record)
@@ -211,10 +212,12 @@ export class RepositoryViews {
     if (advisor) sources.unshift(advisor)
     if (sources.length === 0) return repository
     if (withReviews && hasReviews(record)) sources.push(reviewReasons(record.key))
-    const digests = sources.map(({ digest }) => digest).join()
+    const allowsUndated = record.type === 'remote' && metadata.access('safeguards', 'registry')?.undated === 'allow'
+    const joined = allowsUndated ? withUndated(joinReasons(sources), 'allow') : joinReasons(sources)
+    const digests = joined.digest
     const known = screened.get(digests)
     if (known) return known
-    const made = new ScreenedRepository(repository, joinReasons(sources), grammar(record) ?? {}, nowMs)
+    const made = new ScreenedRepository(repository, joined, grammar(record) ?? {}, nowMs)
     screened.set(digests, made)
     return made
   }

@@ -4,6 +4,7 @@ import { firstOf, joinReasons, labelOf, type ReasonSource, type VersionJudge } f
 import { NO_RULES } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons } from '../rules/safeguards.js'
+import { withUndated } from '../rules/undated.js'
 import type { SnapshotRecord } from './snapshot.js'
 
 /** Empty if nothing was refused. */
@@ -12,7 +13,8 @@ export function frozenReasons(record: SnapshotRecord, grammar: Grammar | undefin
   const { rules, safeguards, advised } = snapshot.refusals
   if (!rules && !safeguards && !advised) return []
   const guarding = safeguards && safeguardReasons(safeguards, { ...record, rules: rules ?? NO_RULES }, grammar)
-  const reasons = joinReasons([new RuleSet(key, rules ?? NO_RULES, grammar), ...(guarding ? [guarding] : [])])
+  const joined = joinReasons([new RuleSet(key, rules ?? NO_RULES, grammar), ...(guarding ? [guarding] : [])])
+  const reasons = withUndated(joined, safeguards?.undated ?? 'wait')
   const blocked = new Map(advised)
   const takenMs = Date.parse(createdAt)
 

@@ -9,6 +9,14 @@ import type { AdminPage, FormResult, FormSubmission } from '../page.js'
 import { closed, inWords } from '../repositories/sections.js'
 
 const PATH = '/admin/safeguards'
+const UNDATED = [
+  [
+    'wait',
+    'Wait',
+    'Their age counts from when they were first seen here. A new mirror of images or Go modules refuses them all at first',
+  ],
+  ['allow', 'Allow', 'They are served at once, so the minimum age does not protect you from them'],
+] as const
 
 const safeguards: AdminPage = {
   path: PATH,
@@ -28,6 +36,7 @@ const safeguards: AdminPage = {
           value: now.exceptions.join('\n'),
           hint: 'Your own scopes, such as @acme/*, or name@version; one on each line. They may be newer, too',
         }),
+        fields.radios('undated', 'Versions without a date from their upstream', UNDATED, now.undated),
       ])
     const downloaders = () =>
       forms.form('downloaders', { button: 'Save the time' }, (fields) =>
@@ -43,6 +52,7 @@ const safeguards: AdminPage = {
 ${now.nothing_newer_than === null ? html`<p>Stop new versions from all other registries in one step.</p>` : html`<p class="notice">Nobody gets versions that other registries published after ${moment(now.nothing_newer_than)}.</p>`}
 ${administers && freeze()}</section>
 <section><h2>Minimum age</h2><p>${ageInWords(now.minimum_age_days, now.exceptions)}</p>
+<p>${now.undated === 'allow' ? 'Versions without a date from their upstream are served at once.' : 'Versions without a date from their upstream wait from when they were first seen here.'}</p>
 ${administers && closed('Change the minimum age', age(), forms.wasRefused('age'))}</section>
 <section><h2>Who downloads</h2><p>${downloadersInWords(now.downloader_days)}</p>
 ${administers && closed('Change what is recorded', downloaders(), forms.wasRefused('downloaders'))}</section>`,
@@ -60,6 +70,7 @@ ${administers && closed('Change what is recorded', downloaders(), forms.wasRefus
       change(sent, 'Saved the minimum age.', {
         minimum_age_days: daysOf(sent.form),
         exceptions: linesOf(sent.form, 'exceptions'),
+        undated: filledValue(sent.form, 'undated'),
       }),
     downloaders: (sent) => change(sent, 'Saved what is recorded.', { downloader_days: daysOf(sent.form) }),
   },

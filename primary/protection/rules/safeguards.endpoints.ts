@@ -47,6 +47,7 @@ export function safeguardEndpoints({ metadata, ledger }: SafeguardParts): ApiEnd
             id: 'registry',
             minimumAgeDays: body.minimum_age_days ?? before.minimumAgeDays,
             exceptions: checkedExceptions(body.exceptions ?? before.exceptions),
+            undated: body.undated ?? before.undated ?? 'wait',
             ...(typeof frozenAt === 'string' && { frozenAt: readMoment(frozenAt, 'nothing_newer_than') }),
             downloaderDays: body.downloader_days ?? before.downloaderDays,
           }
@@ -70,10 +71,11 @@ function checkedExceptions(exceptions: string[]): string[] {
   return exceptions
 }
 
-function safeguardsJson({ minimumAgeDays, exceptions, frozenAt, downloaderDays }: SafeguardsRecord) {
+function safeguardsJson({ minimumAgeDays, exceptions, undated = 'wait', frozenAt, downloaderDays }: SafeguardsRecord) {
   return {
     minimum_age_days: minimumAgeDays,
     exceptions,
+    undated,
     nothing_newer_than: frozenAt ?? null,
     downloader_days: downloaderDays,
   }

@@ -1,5 +1,6 @@
 /** The rules of the whole registry in REST. */
 import { z } from 'zod'
+import { UNDATED_CHOICES } from '../../records/safeguards.js'
 
 const days = z.int().min(0).max(3650)
 
@@ -11,6 +12,10 @@ export const safeguardsShape = z
     }),
     exceptions: z.array(z.string().trim().min(1).max(300)).max(1000).meta({
       description: 'Names (globs) or name@version that need not wait, and may be newer than nothing_newer_than',
+    }),
+    undated: z.enum(UNDATED_CHOICES).meta({
+      description:
+        'What every minimum age does with versions for which the upstream tells no date: wait counts from when they were first seen here, allow serves them',
     }),
     nothing_newer_than: z
       .string()

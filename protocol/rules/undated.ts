@@ -1,0 +1,26 @@
+/**
+ * Versions for which the upstream's server tells no date. Their age can only count from when they were first seen here, so a minimum age
+ * would refuse all of them on a new mirror. The administrator chooses whether they wait. A freeze always applies to them.
+ */
+import type { Format } from '../format.js'
+import type { UndatedChoice } from '../records/safeguards.js'
+import type { ReasonSource } from './reason.js'
+
+/** Whether the usual upstreams of a format tell when they got a version. A single upstream may differ either way. */
+export function tellsDates({ upstream }: Pick<Format, 'upstream'>): boolean {
+  return upstream?.isUndated !== true
+}
+
+/** The same reasons, with the choice applied to every minimum age among them. */
+export function withUndated(source: ReasonSource, undated: UndatedChoice): ReasonSource {
+  return {
+    get digest() {
+      return `${source.digest}~${undated}`
+    },
+    about: (name, ageMs) => {
+      const judge = source.about(name, ageMs)
+      return judge && ((judged, nowMs) => judge(judged.seenAt === undefined ? judged : { ...judged, undated }, nowMs))
+    },
+    reserves: (name) => source.reserves?.(name) === true,
+  }
+}
