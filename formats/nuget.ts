@@ -98,7 +98,13 @@ export const nuget: Format = {
 
   withNotice: (reply, line) => ({ ...reply, headers: { ...reply.headers, 'x-nuget-warning': line } }),
   upstream,
-  grammar: { name: idOf, compare: compareVersions, licence: licenceOf },
+  grammar: {
+    name: idOf,
+    compare: compareVersions,
+    // NuGet installs the lowest version that a range includes.
+    pinned: (range) => /^\[?(\d[\w.+-]*)(?:$|[,\]])/.exec(range)?.[1],
+    licence: licenceOf,
+  },
   promotion,
   facts,
   installed,

@@ -27,6 +27,7 @@ import { peopleFeature } from './people/feature.js'
 import { identityFeature } from './people/identity/feature.js'
 import { scimFeature } from './people/scim/feature.js'
 import { advisoriesFeature, advisoryListsFeature } from './protection/advisories/feature.js'
+import { assessmentFeature } from './protection/assessment/feature.js'
 import { rulesFeature } from './protection/rules/feature.js'
 import { sbomFeature } from './protection/sbom/feature.js'
 import { signaturesFeature } from './protection/signatures/feature.js'
@@ -69,6 +70,7 @@ export const FEATURES = new FeatureList<GivenParts>()
   .add(pluginsFeature)
   .add(fleetFeature)
   .add(whoUsesFeature)
+  .add(assessmentFeature)
   .add(sbomFeature)
   .add(releasesFeature)
   .add(retentionFeature)

@@ -127,6 +127,8 @@ export interface Format {
     packageOf(recorded: string): string
     /** All names under which the package is recorded. */
     namesOf(packageName: string): string[]
+    /** The other versions of its package that a version consists of, such as the images of an index. Never throws. Default: none. */
+    within?(version: Pick<Manifest, 'meta'>): readonly string[]
   }
 
   /** Settings by their names in the REST API. */

@@ -51,6 +51,7 @@ const QUICK_TESTS: Record<string, string> = {
   'protection/rules': 'rules',
   'protection/sbom': HERE,
   'protection/signatures': HERE,
+  'protection/assessment': HERE,
   'protection/who-uses': HERE,
   storage: 'every-format',
   'storage/content': 'primary/garbage',

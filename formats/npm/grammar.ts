@@ -12,6 +12,7 @@ import { text } from './notes.js'
 export const grammar: Grammar = {
   compare: compareSemver,
   admits: admitsSemver,
+  installsOptional: true,
   newest: { tag: 'latest', of: highest },
   licence: (meta) => licenceIn(meta === '' ? {} : readEntry(meta)),
 }

@@ -95,7 +95,7 @@ export class Advisor implements ReasonSource {
 
   /** Like `findings`, for a version whose entry has been read before. `least`: less severe advisories are left out. */
   findingsOn(name: string, known: AdvisorySubject, least: Advisory['severity'] = 'unknown'): AdvisoryFinding[] {
-    const { policy, exceptions } = this.#state
+    const { policy } = this.#state
     const subject = this.#placed(known)
     const named = subject.knownAs.flatMap((one) => this.#parts.lists.about(this.format.name, one.package))
     const advisories = new Map(named.map((advisory) => [advisory.id, advisory]))
@@ -104,9 +104,14 @@ export class Advisor implements ReasonSource {
       if (verdict === 'clear' || (this.isOwnName(name) && this.#mayBeNamesake(advisory, subject))) return []
       const isCertain = verdict === 'affected'
       const isSevere = isCertain && isAtLeast(advisory.severity, policy.blockFrom)
-      const exception = isSevere ? exceptions.find((one) => this.#excepts(one, advisory, name)) : undefined
+      const exception = isSevere ? this.exceptionFor(advisory, name) : undefined
       return { advisory, isCertain, blocks: isSevere && !exception, exception }
     })
+  }
+
+  /** The exception that is in force for an advisory in this package, whatever its severity. */
+  exceptionFor(advisory: Advisory, name: string): AdvisoryExceptionRecord | undefined {
+    return this.#state.exceptions.find((one) => this.#excepts(one, advisory, name))
   }
 
   /** Returns the versions that fix the advisory's ranges which contain this version. */

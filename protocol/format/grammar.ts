@@ -16,6 +16,10 @@ export interface Grammar {
   compare?(a: string, b: string): number | undefined
   /** Whether a dependency's requirement lets a version in; undefined: it cannot be told. Default: as in rules/requirement.ts. */
   admits?(requirement: string, version: string): boolean | undefined
+  /** The one version that clients install for a requirement; undefined: they choose among several. Default: as in rules/requirement.ts. */
+  pinned?(requirement: string): string | undefined
+  /** Clients install optional dependencies without being asked to. */
+  readonly installsOptional?: true
   /** The tag that clients take for the newest version, and how to pick the newest of several versions. */
   readonly newest?: { readonly tag: string; of(versions: Iterable<string>): string | undefined }
   /**

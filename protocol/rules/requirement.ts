@@ -29,6 +29,18 @@ export function admits(requirement: string, version: string, grammar: Grammar = 
   return answers.includes(false) ? false : answers.includes(undefined) ? undefined : true
 }
 
+/** Returns the version if the requirement names just one. */
+export function pinnedVersion(requirement: string, grammar: Grammar = {}): string | undefined {
+  const text = requirement.trim()
+  if (grammar.pinned) return grammar.pinned(text)
+  const version = text.replace(/^=+\s*/, '').replace(/^\[([^,]*)\]$/, '$1')
+  if (!/^v?\d[\w.+:~!-]*$/.test(version)) return undefined
+  // Where a format has a notation of its own, a version alone may stand for a range, as in Cargo.
+  const later = version.replace(/^v?(\d+\.\d+\.)\d.*$/, '$1999999')
+  if (!grammar.admits) return version
+  return later !== version && grammar.admits(text, later) === false ? version.replace(/^v/, '') : undefined
+}
+
 /** The comparisons that an interval such as `[1.0, 2.0)` stands for. Unions of intervals lead to a term that is not understood. */
 function intervalIn(text: string): string[] | undefined {
   if (!/^[[(]/.test(text)) return undefined

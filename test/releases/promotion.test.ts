@@ -9,6 +9,7 @@ import { affected, imported, osv, rated } from '../advisories/osv.js'
 import { about, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { publishDocument } from '../support/npm-package.js'
 import { installing, openPluginServer, pluginSource } from '../support/plugin.js'
 import { openReceiver } from '../support/receiver.js'
 import { tar } from '../support/tar-writer.js'
@@ -257,6 +258,12 @@ describe('conditions', () => {
     await imported(staged.fleet, 'test', osv('TEST-2', affected('npm', 'leaky', 'introduced:0'), rated('LOW')))
     assert.match(await admin.refused('release promote npm-v1/leaky@1.0.0'), /\(leaky@1.0.0: TEST-1 \(critical\)\)/)
     await admin.run('release promote npm-v1/leaky@2.0.0')
+    const pinning = publishDocument({ name: 'pinning', version: '1.0.0', dependencies: { leaky: '1.0.0' } })
+    await staged.fleet.api('PUT', '/repository/npm-v1/pinning', pinning)
+    assert.match(
+      await admin.refused('release promote npm-v1/pinning@1.0.0'),
+      /leaky@1.0.0, pinned by pinning@1.0.0: TEST-1/,
+    )
     const until = new Date(Date.now() + 86_400_000).toISOString()
     await staged.fleet.api('POST', '/api/v1/advisory-exceptions', {
       advisory: 'TEST-1',

@@ -1,12 +1,12 @@
 /** Assembles the parts of the release feature. */
 
-import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats } from '../../../formats/index.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { Assess } from '../../protection/assessment/assessment.js'
 import type { SignatureVerdicts } from '../../protection/signatures/verdicts.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { Conditions } from './conditions.js'
@@ -20,6 +20,7 @@ export interface OpenReleasesParts extends Pick<OpenRepositories, 'repositories'
   gate: Gate
   admission: Admission
   signatures: SignatureVerdicts
+  assess: Assess
   lists: AdvisoryLists
   /** Finds the packages in the images that were published so far. */
   readImages: () => Promise<void>
@@ -37,16 +38,14 @@ export function assemble(parts: OpenReleasesParts): Releases {
   const context = new ReleaseContext({ metadata, gate, stages, history, formats, registry, now })
   const validations = new ParallelQueue(VALIDATIONS)
   const conditions = new Conditions({
-    pool,
     metadata,
     rights: context.rights,
-    formats: ecosystemsOf(formats),
+    assess: parts.assess,
     lists,
     readImages,
     admission,
     validations,
     signatures,
-    nowMs: Date.now,
   })
   return new Releases({ context, conditions, metadata, rows, ledger, indexer, admission, validations })
 }

@@ -1,7 +1,7 @@
 /** Finds the versions that are asked about, the versions that need or contain one of them, and the lock files that name one. */
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { admits } from '../../../protocol/rules/requirement.js'
+import { admits, pinnedVersion } from '../../../protocol/rules/requirement.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { type DependencyRelation, type DependencyRow, occurrencesOf } from './dependency-table.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
@@ -108,9 +108,8 @@ function requirementJudge(seen: readonly { affected: AffectedPackage; wanted: st
     const all = versions.slice(0, MOST_TRIED).map((version) => admits(requirement, version, affected.format.grammar))
     if (all.includes(true)) return true
     // A requirement that names one version is judged as that version.
-    const pinned = requirement.replace(/^=+\s*/, '')
-    if (/^v?\d[\w.+-]*$/.test(pinned) && isPinned(requirement, pinned, affected))
-      return isAffected(affected, { wanted: pinned })
+    const pinned = pinnedVersion(requirement, affected.format.grammar)
+    if (pinned !== undefined) return isAffected(affected, { wanted: pinned })
     const isExcluded = affected.extent === 'named' && versions.length <= MOST_TRIED && !all.includes(undefined)
     return isExcluded ? undefined : false
   }
@@ -119,11 +118,4 @@ function requirementJudge(seen: readonly { affected: AffectedPackage; wanted: st
     if (!answers.has(key)) answers.set(key, judge(affected, wanted))
     return answers.get(key)
   }
-}
-
-/** Where a format has a notation of its own, a version alone may stand for a range, as in Cargo. */
-function isPinned(requirement: string, version: string, { format }: AffectedPackage): boolean {
-  const { admits: own } = format.grammar ?? {}
-  const later = version.replace(/^(\d+\.\d+\.)\d.*$/, '$1999999')
-  return !own || (later !== version && own(requirement, later) === false)
 }
