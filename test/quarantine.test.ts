@@ -1,6 +1,7 @@
 /** Quarantined versions as people use them: by command, by REST, at the console and with webhooks, at a primary with a node. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { reviewQueueShape } from '../protocol/api/shapes/quarantine.js'
 import { cairn } from './deploy/scripted.js'
 import { consoleSession } from './support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from './support/fleet.js'
@@ -139,6 +140,46 @@ describe('a repository that quarantines every new version', () => {
     assert.equal(await hasTab(), false)
     await publish('left', '3.0.0')
     assert.match((await visitor.get('/browse/own/package/left')).text, /3\.0\.0.*quarantined/)
+  })
+
+  it('one list has the quarantined versions of all repositories, for those who may decide about them', async () => {
+    await run('repo', 'create', 'second', '--format', 'generic', '--quarantine')
+    for (const name of ['a', 'b']) await fleet.api('PUT', `/api/v1/repositories/second/artifacts/${name}`, 'text')
+    const first = reviewQueueShape.parse(await fleet.api('GET', '/api/v1/quarantine?limit=2'))
+    const rest = reviewQueueShape.parse(await fleet.api('GET', `/api/v1/quarantine?after=${first.next}`))
+    assert.deepEqual(
+      [...first.items, ...rest.items].map(({ repository, label }) => `${repository} ${label}`),
+      ['own left@3.0.0', 'second a', 'second b'],
+    )
+    assert.deepEqual(
+      [first.total, first.repositories],
+      [
+        3,
+        [
+          { key: 'own', total: 1 },
+          { key: 'second', total: 2 },
+        ],
+      ],
+    )
+    const scopes = ['admin:second', 'audit:second', 'read:own', 'audit:own']
+    const { value: token } = (await fleet.api('POST', '/api/v1/auth/tokens', { name: 'reviewer', scopes })) as {
+      value: string
+    }
+    const reply = await fetch(`${fleet.primaryUrl}/api/v1/quarantine`, {
+      headers: { authorization: `Bearer ${token}` },
+    })
+    assert.deepEqual(reviewQueueShape.parse(await reply.json()).repositories, [{ key: 'second', total: 2 }])
+  })
+
+  it('the home page marks quarantined versions, and the history invents no reason for an approval', async () => {
+    const visitor = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const { text } = await visitor.get('/')
+    assert.match(text, /left<\/a> 3\.0\.0 <span class="tag wait">quarantined/)
+    assert.match(text, /right<\/a> 1\.0\.0 <small>/)
+    const { items } = (await fleet.api('GET', '/api/v1/repositories/own/package/history?package=left')) as {
+      items: { action: string; reason: string | null }[]
+    }
+    assert.equal(items.find(({ action }) => action === 'released')?.reason, null)
   })
 
   it('holding and leases exclude each other', async () => {

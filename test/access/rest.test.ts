@@ -90,6 +90,7 @@ const ASKS: Record<string, Asks> = {
   'provider_tokens.list': 'administrator',
   // Users see their own data, administrators that of others; the handlers check that.
   'export.create': 'authenticated',
+  'quarantine.queue': 'authenticated',
   'access.what': 'authenticated',
   'safeguards.get': 'authenticated',
   'stages.list': 'authenticated',

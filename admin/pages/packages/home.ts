@@ -19,6 +19,11 @@ const [SHOWN_POPULAR, SHOWN_NEW, SHOWN_REPOSITORIES] = [5, 8, 8]
 /** The number of repositories that are read in order to choose those that are shown. */
 const READ_REPOSITORIES = '200'
 
+const REVIEWS = {
+  held: html`<span class="tag wait">quarantined</span> `,
+  rejected: html`<span class="tag bad">rejected</span> `,
+}
+
 export const homePages: readonly AdminPage[] = [
   {
     path: '/',
@@ -61,9 +66,9 @@ function newSection(
   { nowMs, signOf }: LiveContext,
 ): LivePart {
   const lines = items.map(
-    ({ repository, format, package: name, title, version, published_by: by, published_at: at }) => {
+    ({ repository, format, package: name, title, version, published_by: by, published_at: at, review }) => {
       const link = html`<a href="${address.package(repository, name, version)}">${title}</a>`
-      return html`<li>${signOf(format)}<p>${link} ${version} <small>${by !== null && `by ${by} `}in ${repository}</small></p><small>${ago(at, nowMs)}</small></li>`
+      return html`<li>${signOf(format)}<p>${link} ${version} ${review && REVIEWS[review]}<small>${by !== null && `by ${by} `}in ${repository}</small></p><small>${ago(at, nowMs)}</small></li>`
     },
   )
   const content = lines.length > 0 && html`<section><h2>New</h2><ul class="rows">${lines}</ul></section>`

@@ -20,6 +20,7 @@ export type ReviewedVersion = VersionRecord & { review: VersionReview }
 export interface ReviewDecision {
   /** Name of the principal. */
   by: string
+  /** Empty if none was given. */
   reason: string
   /** The decision counts only if the version still has this `fingerprintOf`. */
   fingerprint?: string | undefined
@@ -125,7 +126,9 @@ function decided(
   state: 'released' | 'rejected',
   { by, reason }: ReviewDecision,
 ): VersionReview {
-  return { state, reasons: [{ reason: oneLine(reason) }], since: now(), by, arrived, tags, needs, parts }
+  // Clients are told a reason for a rejection in any case.
+  const reasons = state === 'released' && reason === '' ? [] : [{ reason: oneLine(reason) }]
+  return { state, reasons, since: now(), by, arrived, tags, needs, parts }
 }
 
 async function current(

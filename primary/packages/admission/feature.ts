@@ -9,6 +9,7 @@ import type { PrimaryStorage } from '../../storage/open.js'
 import { Admission } from './admission.js'
 import { quarantineEndpoints } from './quarantine.endpoints.js'
 import { quarantinedBlobs } from './review-blobs.js'
+import { reviewQueueEndpoint } from './review-queue.js'
 
 interface AdmissionFeatureParts extends ProcessParts {
   storage: PrimaryStorage
@@ -29,6 +30,6 @@ export const admissionFeature = feature({
       onError: (error) => log.warn(errorFields(error), 'a repository was not prepared for its validators'),
     }),
   }),
-  endpoints: [quarantineEndpoints],
+  endpoints: [quarantineEndpoints, reviewQueueEndpoint],
   state: { blobs: quarantinedBlobs },
 })

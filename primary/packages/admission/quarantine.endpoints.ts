@@ -12,27 +12,25 @@ import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { withFormerRoute } from '../../../protocol/api/former-names.js'
 import { after, cursorAt, firstPage, limit, placeOf } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
-import { decidedShape, type quarantinedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
+import { decidedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { Format } from '../../../protocol/format.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import { hasReviews, wordingOf } from '../../../protocol/rules/review.js'
-import { tagOf } from '../../events/sentence.js'
+import { hasReviews } from '../../../protocol/rules/review.js'
 import type { Admission } from './admission.js'
 import type { AdmissionContext } from './context.js'
 import {
   approve,
   findUnderReview,
-  fingerprintOf,
   notQuarantined,
   type ReviewDecision,
   type ReviewedVersion,
   reject,
 } from './decisions.js'
+import { labelFor, quarantinedJson } from './quarantined-json.js'
 import { countUnderReview, listUnderReview } from './review-list.js'
-import { includesFile, noteOf, shownAs } from './versions.js'
+import { noteOf } from './versions.js'
 
 export interface QuarantineParts {
   pool: Pick<pg.Pool, 'query'>
@@ -152,7 +150,7 @@ function decisionEndpoint({ admission }: QuarantineParts, verb: keyof typeof DEC
         throw new RegistryError('forbidden', 'The token of a CI job cannot decide about quarantined versions')
       const by = principal.name
       const context = admission.contextOf(repository)
-      const given = body.reason ?? `${by} gave no reason`
+      const given = body.reason ?? ''
       const decided: z.input<typeof decidedShape>['decided'] = []
       const failed: (VersionKey & { error: RegistryError })[] = []
       const decideAbout = async ({ fingerprint: seen, ...asked }: NamedVersion) => {
@@ -191,34 +189,6 @@ async function requireUnderReview(context: AdmissionContext, asked: VersionKey):
   const found = await findUnderReview(context, asked)
   if (found.length === 0) throw notQuarantined(context, asked)
   return found
-}
-
-function quarantinedJson(format: Format, reviewed: ReviewedVersion): z.input<typeof quarantinedShape> {
-  const { state, reasons, since, by, tags = [], arrived } = reviewed.review
-  return {
-    package: reviewed.package,
-    version: reviewed.version,
-    label: labelFor(format, reviewed),
-    state: state === 'rejected' ? 'rejected' : 'held',
-    reasons: reasons.map(({ validator = null, reason: said }) => ({ validator, reason: wordingOf(said) })),
-    since,
-    by,
-    tags,
-    files: noteOf(format, reviewed, reviewed.review).files.map((file) => ({
-      path: file.path,
-      size: file.size,
-      sha256: file.digest,
-      is_new: includesFile(arrived, file),
-    })),
-    fingerprint: fingerprintOf(reviewed),
-  }
-}
-
-function labelFor(format: Format, reviewed: ReviewedVersion): string {
-  // The revisions of one version are told apart by their recorded names.
-  const shown = format.grammar?.release?.(reviewed.package) ? reviewed : shownAs(format, reviewed)
-  const tag = tagOf({ version: shown.version, tags: reviewed.review.tags })
-  return tag === undefined ? labelOf(shown) : `${shown.package}:${tag}`
 }
 
 /** The reverse of `labelFor`. Names can contain '@' and ':' themselves, so each reading is tried. */

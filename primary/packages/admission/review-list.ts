@@ -11,8 +11,9 @@ export interface ReviewQuery {
 }
 
 /** The same expressions as in the index `record_review`. */
-const IN_STATE = `kind = 'version' and until is null and value like '%"review":{"state":%' and value not like '%"removedAt":%'
-  and scope = $1 and substring(value from '"review":\\{"state":"([a-z]+)"') = $2`
+const REVIEWED = `kind = 'version' and until is null and value like '%"review":{"state":%' and value not like '%"removedAt":%'`
+const STATE = `substring(value from '"review":\\{"state":"([a-z]+)"')`
+const IN_STATE = `${REVIEWED} and scope = $1 and ${STATE} = $2`
 
 /** In the order of name and version. */
 export async function listUnderReview(
@@ -30,4 +31,17 @@ export async function listUnderReview(
 export async function countUnderReview(pool: Pick<pg.Pool, 'query'>, { scope, state }: ReviewQuery): Promise<number> {
   const { rows } = await pool.query<{ count: string }>(`select count(*) from record where ${IN_STATE}`, [scope, state])
   return Number(rows[0]?.count ?? 0)
+}
+
+/** By scope. A scope without quarantined versions is left out. */
+export async function countQuarantined(
+  pool: Pick<pg.Pool, 'query'>,
+  scopes: readonly string[],
+): Promise<Map<string, number>> {
+  if (scopes.length === 0) return new Map()
+  const { rows } = await pool.query<{ scope: string; count: string }>(
+    `select scope, count(*) from record where ${REVIEWED} and scope = any($1) and ${STATE} = 'held' group by scope`,
+    [scopes],
+  )
+  return new Map(rows.map(({ scope, count }) => [scope, Number(count)]))
 }

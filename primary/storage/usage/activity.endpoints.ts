@@ -41,6 +41,7 @@ export function activityEndpoints(parts: ActivityEndpointsParts): ApiEndpoint[] 
           version: one.version,
           published_at: one.at,
           published_by: one.by ?? null,
+          ...(one.review && { review: one.review }),
         })),
       }),
     }),

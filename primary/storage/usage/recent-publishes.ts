@@ -11,6 +11,7 @@ import type { Prover } from '../../../protocol/log/prover.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { FileRecord, VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { withholds } from '../../../protocol/rules/review.js'
 
 export interface RecentPublish {
   repository: RepositoryRecord
@@ -22,6 +23,8 @@ export interface RecentPublish {
   at: string
   /** Name of the user. undefined: the log does not tell. */
   by?: string | undefined
+  /** Why nobody can download it. */
+  review?: 'held' | 'rejected' | undefined
 }
 
 export interface RecentPublishesParts {
@@ -153,5 +156,6 @@ async function nameOf(
   const shown = (isDigest && record && (format?.grammar?.version?.(record.meta) ?? clearestTag(tags))) || version
   const author = number === undefined ? undefined : await authorOf?.(number)
   const title = (record && format?.facts?.(record, undefined).name) ?? name
-  return { repository, package: name, title, version: shown, at: author?.at ?? at, by: author?.by }
+  const review = withholds(record?.review) ? (record.review.state === 'rejected' ? 'rejected' : 'held') : undefined
+  return { repository, package: name, title, version: shown, at: author?.at ?? at, by: author?.by, review }
 }

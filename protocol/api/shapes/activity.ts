@@ -28,6 +28,10 @@ export const publishList = z.object({
         version: z.string(),
         published_at: time,
         published_by: z.string().nullable(),
+        review: z
+          .enum(['held', 'rejected'])
+          .optional()
+          .meta({ description: 'Set if the version is quarantined (`held`), or was rejected' }),
       })
       .meta({ id: 'RecentPublish' }),
   ),

@@ -25,6 +25,11 @@ export const quarantineList = pageOf(quarantinedShape).extend({
   total: z.number().meta({ description: 'Number of versions in this state, on all pages' }),
 })
 
+export const reviewQueueShape = pageOf(z.object({ repository: z.string(), ...quarantinedShape.shape })).extend({
+  total: z.number().meta({ description: 'Number of versions on all pages' }),
+  repositories: z.array(z.object({ key: z.string(), total: z.number() })),
+})
+
 export const decidedShape = z
   .object({
     decided: z.array(z.object({ package: z.string(), version: z.string(), label: z.string() })),
