@@ -38,6 +38,8 @@ export interface Proposal {
    */
   returned?: LeasedProposal & { at: string }
   imported?: ImportOrigin
+  /** The proposal is a part of a promotion or a rollback, which alone may write in a sealed stage. */
+  isOfRelease?: true
   /** Called after the commit, with the reason, if a version of the proposal is quarantined. */
   onQuarantined?: ((sentence: string) => void) | undefined
 }

@@ -28,6 +28,8 @@ export const REFUSAL_PAGES: Readonly<Record<string, readonly string[]>> = {
   [SIGNATURES_PAGE]: ['signature_invalid'],
   'repositories/repositories': ['version_taken', 'path_taken', 'revision_taken', 'tag_immutable'],
   'repositories/quotas': ['quota_exceeded'],
+  'repositories/promotion': ['release_conflict', 'stage_skipped'],
+  'repositories/stages': ['conditions_unmet', 'stage_sealed'],
   'repositories/snapshots': ['snapshot_read_only'],
   'people/rights': ['forbidden'],
   'people/paths': ['access'],

@@ -16,7 +16,8 @@ export function stageCommand(terminal: Terminal): Command {
   ])
 }
 
-function says({ name, repositories }: Fields): string {
+function says({ name, repositories, gaps }: Fields): string {
   const keys = records(repositories).map(({ key }) => key)
-  return `${name} has ${keys.join(', ')}`
+  const notes = Array.isArray(gaps) ? gaps.map((gap) => `Gap: ${gap}`) : []
+  return [`${name} has ${keys.join(', ')}`, ...notes].join('\n')
 }

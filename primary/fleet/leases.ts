@@ -10,6 +10,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { Grammar } from '../../protocol/format/grammar.js'
 import { DRIFT_MS } from '../../protocol/leases/lease.js'
 import type { Ledger } from '../../protocol/ledger.js'
+import { refuseSealed } from '../../protocol/metadata/sealed-stage.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { LeaseRecord } from '../../protocol/records/fleet.js'
@@ -185,6 +186,7 @@ export class Leases {
     const record = this.#options.metadata.repository(key)
     if (!record) throw new RegistryError('missing', `There is no repository ${key}`)
     refuseSnapshot(record)
+    refuseSealed(record, this.#options.metadata)
     if (record.type === 'local') return record
     throw new RegistryError('invalid', `${key} is a ${record.type} repository: nothing is published there`)
   }

@@ -7,6 +7,7 @@ import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { Ledger, Proposal } from '../ledger.js'
 import { checkQuota, quotasOf } from '../metadata/conditions.js'
+import { refuseSealed } from '../metadata/sealed-stage.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Position, Step } from '../records/changes.js'
 import type { StoredBlob } from '../records/files.js'
@@ -92,6 +93,7 @@ class HostedTarget implements PublishTarget {
   }
 
   async receive(body: AsyncIterable<Uint8Array>, asked: WriteOptions & { length?: number }): Promise<StoredBlob> {
+    refuseSealed(this.record, this.#metadata)
     const options = { ...asked, limit: Math.min(asked.limit, this.#parts.maxUploadBytes) }
     if ((options.length ?? 0) > options.limit)
       throw new RegistryError('too_large', `Files here have at most ${amount(options.limit)}`)
@@ -122,7 +124,8 @@ class HostedTarget implements PublishTarget {
     return !isCache && size > 0 && !(await blobs.has(digest))
   }
 
-  begin(id: string): Promise<Upload> {
+  async begin(id: string): Promise<Upload> {
+    refuseSealed(this.record, this.#metadata)
     return this.#parts.blobs.begin(id)
   }
 

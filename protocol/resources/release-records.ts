@@ -18,6 +18,8 @@ export interface StageRecord {
   scopes?: Record<string, string>
   /** `storedConditions` (stage.ts) reads them. Their type depends on zod, which the types of `cairn/format` must not need. */
   conditions: object
+  /** Only promotions and rollbacks write in its repositories (metadata/sealed-stage.ts). */
+  sealed?: true
   createdAt: string
 }
 

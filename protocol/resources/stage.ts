@@ -70,12 +70,23 @@ export function storedConditions(stage: StageRecord): StageConditions {
   return { ...NO_CONDITIONS, ...stage.conditions }
 }
 
+export function hasConditions(stage: StageRecord): boolean {
+  const { provenance, advisoriesFrom, validators, approvals } = storedConditions(stage)
+  return provenance || advisoriesFrom !== undefined || validators.length > 0 || approvals > 0
+}
+
+const SEALED = 'Versions enter only by promotion. Nobody can publish there, not even an administrator'
+
 const shape = z
   .object({
     name: z.string(),
     after: z.string().nullable().meta({ description: 'The stage that releases come from' }),
     repositories: z.array(z.object({ key: z.string(), format: z.string() })),
+    sealed: z.boolean().meta({ description: SEALED }),
     ...conditionsShape.shape,
+    gaps: z
+      .array(z.string())
+      .meta({ description: 'The ways in which versions reach its clients without meeting the conditions' }),
     release: z
       .string()
       .nullable()
@@ -106,6 +117,13 @@ export const stageResource = {
       hint: 'All its local repositories, one for each format. Those that only the stage before has are created',
       names: 'repository',
     },
+    sealed: {
+      type: z.boolean().optional(),
+      option: '--sealed',
+      label: 'Sealed',
+      hint: SEALED,
+      empty: 'versions can also be published there directly',
+    },
     ...conditions,
   },
   shape,
@@ -115,6 +133,7 @@ export const stageResource = {
     After: 'after',
     Release: 'release',
     Repositories: ({ repositories }) => repositories.map(({ key }) => key).join(', '),
+    Sealed: ({ sealed }) => (sealed ? 'yes' : 'no'),
     Conditions: conditionsOf,
   },
   access: { read: 'authenticated', change: 'administrator' },

@@ -758,7 +758,11 @@ async function build({ pool }: TestDatabase) {
     builds: over({}) as OpenBuilds,
     whoUses: over({}) as WhoUses,
     retentions: over({}) as Retentions,
-    releases: { load: () => assert.fail('not used here'), keptIn: () => assert.fail('not used here') },
+    releases: {
+      load: () => assert.fail('not used here'),
+      keptIn: () => assert.fail('not used here'),
+      awaitingApproval: () => assert.fail('not used here'),
+    },
     webhooks: over({}) as Webhooks,
     plugins: over({}) as OpenPlugins,
     subscriptions: () => assert.fail('not used here'),

@@ -11,6 +11,7 @@ import { isIndexSet } from '../../../protocol/format/index-set.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import { marked, unmarked } from '../../../protocol/metadata/review-mark.js'
 import { rowKey, type Tables } from '../../../protocol/metadata/rows.js'
+import { sealedStageOf } from '../../../protocol/metadata/sealed-stage.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { PackageFile, RecordedFile } from '../../../protocol/records/files.js'
@@ -80,6 +81,7 @@ export async function restoreRepository(
       const { as, key, by, backup, signal } = options
       const existing = parts.metadata.repository(as ?? key)
       if (existing) refuseOther(existing, before, as)
+      refuseSealedTarget({ key: as ?? key, type: before.type }, parts.metadata)
       // If the database has no trace of the repository, nobody knows who should see it by now.
       const { project: _, ...unowned } = before
       const former = (await formerRepository(parts.pool, before)) ?? { record: { ...unowned, public: false }, grants }
@@ -128,6 +130,17 @@ function refuseOther(existing: RestorableRepository, before: RestorableRepositor
     throw new RegistryError(
       'conflict',
       `${key} is public now, and was private then: make it private first, or restore it under a new key, with --as`,
+    )
+}
+
+/** A backup may hold versions that were rolled back or deleted for a reason. */
+function refuseSealedTarget(repository: Pick<RepositoryRecord, 'key' | 'type'>, metadata: Metadata): void {
+  const stage = sealedStageOf(repository, metadata)
+  if (stage)
+    throw new RegistryError(
+      'forbidden',
+      `${repository.key} belongs to the sealed stage ${stage.id}. To restore it, run cairn stage update ${stage.id} --no-sealed first, and seal the stage again afterwards`,
+      { code: 'stage_sealed' },
     )
 }
 

@@ -32,6 +32,7 @@ import {
 } from '../../../protocol/metadata/conditions.js'
 import { requiredRows } from '../../../protocol/metadata/reduce.js'
 import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from '../../../protocol/metadata/rows.js'
+import { refuseIfSealed } from '../../../protocol/metadata/sealed-stage.js'
 import type { MetadataState } from '../../../protocol/metadata/state.js'
 import { type Change, FLEET, type Position, type Step } from '../../../protocol/records/changes.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
@@ -215,7 +216,7 @@ export class PostgresLedger implements Ledger, GroupLedger {
     return this.#isShared && this.#queue.length < WORTHWHILE_BATCH ? delay(GATHER_MS) : setImmediate()
   }
 
-  /** A proposal that changes a repository, a lease or a key ends its batch, since later proposals are judged by the result. */
+  /** A proposal that changes a repository, a lease, a stage or a key ends its batch, since later proposals are judged by the result. */
   #take(): QueuedProposal[] {
     const last = this.#queue.findIndex(
       ({ proposals: [first], kind }) => kind !== 'single' || first?.steps.some(configures),
@@ -334,6 +335,7 @@ export class PostgresLedger implements Ledger, GroupLedger {
     if (!repository && proposal.scope !== FLEET) throw new RegistryError('missing', 'The repository was deleted')
     // The snapshot of a remote repository records the files that it fetches.
     if (repository && repository.type !== 'remote') refuseSnapshot(repository)
+    if (repository) await refuseIfSealed(proposal, repository, this.#state, batch)
     const writes = await batch.add(changes, overwriteRulesOf(proposal, repository))
     const grows = await addedBytes(writes, batch)
     // Changes that a node has acknowledged under a lease are accepted even beyond the quota.
@@ -390,7 +392,9 @@ function keysOf(proposal: Proposal): RowKey[] {
 }
 
 function configures(step: Step): boolean {
-  return step.kind === 'repository' || (step.kind === 'access' && ['lease', 'succession'].includes(step.subject))
+  return (
+    step.kind === 'repository' || (step.kind === 'access' && ['lease', 'stage', 'succession'].includes(step.subject))
+  )
 }
 
 function seal(changes: NumberedChange[]): Committed[] {

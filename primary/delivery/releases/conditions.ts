@@ -14,12 +14,12 @@ import { isAdmitted } from '../../packages/admission/versions.js'
 import type { SignatureVerdicts } from '../../protection/signatures/verdicts.js'
 import { type AdvisoryConditionParts, advisoryCondition } from './advisory-condition.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
-import { hasApproved, type Release } from './history.js'
+import type { Release } from './history.js'
 import type { ReleaseRights } from './rights.js'
 
 export interface ConditionsParts extends AdvisoryConditionParts {
   metadata: Metadata
-  rights: Pick<ReleaseRights, 'couldApprove'>
+  rights: Pick<ReleaseRights, 'approversOf'>
   admission: Pick<Admission, 'panelOf'>
   signatures: Pick<SignatureVerdicts, 'verdictOf'>
   validations: ParallelQueue
@@ -115,12 +115,7 @@ export class Conditions {
 
   #approvals(stage: StageRecord, release: Release): CheckedCondition {
     const { approvals, approvers } = storedConditions(stage)
-    const names = [...new Set(release.entries.map(({ by }) => by))].filter((name) => {
-      const user = this.#parts.metadata.access('user', name)
-      return (
-        user && hasApproved({ name, user }, stage, release) && this.#parts.rights.couldApprove(user, stage, release)
-      )
-    })
+    const names = this.#parts.rights.approversOf(stage, release)
     const sentence = `${names.length} of ${approvals} ${approvals === 1 ? 'approval' : 'approvals'}${approvers === undefined ? '' : ` by the group ${approvers}`}`
     const details = names.map((name) => `${name} approved`)
     return { kind: 'approvals', state: names.length >= approvals ? 'met' : 'unmet', sentence, details }

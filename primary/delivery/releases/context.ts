@@ -7,6 +7,7 @@ import type { ReleaseAction, ReleaseEntry, StageRecord } from '../../../protocol
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { Release, ReleaseHistory } from './history.js'
 import { ReleaseRights } from './rights.js'
+import { gapsOfStage } from './stage-gaps.js'
 import { StageRepository } from './stage-repository.js'
 import { noStage, type Stages } from './stages.js'
 
@@ -43,6 +44,13 @@ export class ReleaseContext {
     const stage = this.stages.get(name)
     if (!this.rights.seesStage(principal, stage)) throw noStage(name)
     return stage
+  }
+
+  /** See stage-gaps.ts. The sentences name only repositories that the principal sees. */
+  gapsOf(stage: StageRecord, principal: Principal): string[] {
+    const { metadata, stages, registry, gate } = this.#parts
+    const membersOf = (virtual: RepositoryRecord) => registry.members(virtual).map(({ record }) => record)
+    return gapsOfStage({ metadata, stages, membersOf, sees: (record) => gate.sees(principal, record) }, stage)
   }
 
   open(records: readonly RepositoryRecord[]): StageRepository[] {

@@ -39,7 +39,7 @@ export class ReleaseGroup {
       { scope: FLEET, by, steps: [{ kind: 'access', subject: 'release', id: entry.id, record: entry }] },
       ...changes.flatMap(({ target: { record }, steps, locks }) => [
         ...locks.map((unchanged) => ({ scope: record.scope, by, steps: [], unchanged })),
-        { scope: record.scope, by, steps },
+        { scope: record.scope, by, steps, isOfRelease: true as const },
       ]),
     ]
   }

@@ -169,12 +169,17 @@ export function placesOf({ entries }: Release): LoggedEntry[] {
   return staysOf(entries).flatMap(({ entry, endedBy }) => (endedBy === undefined ? [entry] : []))
 }
 
-/** Approvals by an earlier user of the same name, or for an earlier stage, do not count. */
+/**
+ * Approvals by an earlier user of the same name, or for an earlier stage, do not count. In a sealed stage, neither do those from before
+ * the release was rolled back there.
+ */
 export function hasApproved(
   { name, user }: Pick<Principal, 'name' | 'user'>,
   stage: StageRecord,
   { entries }: Release,
 ): boolean {
-  const approvals = entries.filter((entry) => entry.id === 'approved' && entry.stage === stage.id && entry.by === name)
+  const own = entries.filter((entry) => entry.stage === stage.id)
+  const lapsed = stage.sealed ? own.findLastIndex(({ id }) => id === 'rolled_back') : -1
+  const approvals = own.slice(lapsed + 1).filter(({ id, by }) => id === 'approved' && by === name)
   return user !== undefined && approvals.some(({ at }) => existedAt(user, at) && existedAt(stage, at))
 }

@@ -1,13 +1,17 @@
 /** Releases and stages of a primary. Their code is loaded when it is first needed. */
+import type { Principal } from '../../../protocol/ports.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { OpenReleasesParts } from './assemble.js'
+import type { AwaitedApproval } from './awaiting.js'
 import type { Releases } from './releases.js'
 
 export interface OpenReleases {
   load: () => Promise<Releases>
   /** Tells which versions of a repository retention rules must leave. */
   keptIn: (repository: RepositoryRecord) => Promise<(version: VersionKey) => boolean>
+  /** The releases that the principal sees and that lack approvals for their next stage, the newest first. */
+  awaitingApproval: (principal: Principal) => Promise<AwaitedApproval[]>
 }
 
 export function openReleases(parts: OpenReleasesParts): OpenReleases {
@@ -18,5 +22,7 @@ export function openReleases(parts: OpenReleasesParts): OpenReleases {
   }
   const keptIn = async (repository: RepositoryRecord) =>
     parts.storage.state.access('release', 'created') ? (await load()).kept.in(repository) : () => false
-  return { load, keptIn }
+  const awaitingApproval = async (principal: Principal) =>
+    parts.storage.state.access('release', 'created') ? (await load()).awaitingApproval(principal) : []
+  return { load, keptIn, awaitingApproval }
 }

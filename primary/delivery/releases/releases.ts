@@ -6,6 +6,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { ReleaseEntry, StageRecord } from '../../../protocol/resources/release-records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import { type AwaitedApproval, awaitedApprovals } from './awaiting.js'
 import type { CheckedCondition } from './checked.js'
 import type { Conditions } from './conditions.js'
 import type { ReleaseContext } from './context.js'
@@ -111,6 +112,10 @@ export class Releases {
         }
       }),
     )
+  }
+
+  awaitingApproval(principal: Principal): Promise<AwaitedApproval[]> {
+    return awaitedApprovals(this.context, principal)
   }
 
   /** Creating the same release again changes nothing. */

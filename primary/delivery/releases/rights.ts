@@ -10,15 +10,15 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { StageRecord } from '../../../protocol/resources/release-records.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
-import type { Release } from './history.js'
+import { hasApproved, type Release } from './history.js'
 import type { Stages } from './stages.js'
 
 export class ReleaseRights {
   readonly #gate: Gate
-  readonly #metadata: Pick<Metadata, 'scope'>
+  readonly #metadata: Pick<Metadata, 'scope' | 'access'>
   readonly #stages: Stages
 
-  constructor(gate: Gate, metadata: Pick<Metadata, 'scope'>, stages: Stages) {
+  constructor(gate: Gate, metadata: Pick<Metadata, 'scope' | 'access'>, stages: Stages) {
     this.#gate = gate
     this.#metadata = metadata
     this.#stages = stages
@@ -76,8 +76,15 @@ export class ReleaseRights {
     )
   }
 
-  /** Whether the user could approve the release for the stage now. An earlier approval counts only as long as this is true. */
-  couldApprove(user: UserRecord, stage: StageRecord, release: Release): boolean {
+  /** The names of the people whose approvals count. An approval counts only as long as its author could give it again. */
+  approversOf(stage: StageRecord, release: Release): string[] {
+    return [...new Set(release.entries.map(({ by }) => by))].filter((name) => {
+      const user = this.#metadata.access('user', name)
+      return user && hasApproved({ name, user }, stage, release) && this.#couldApprove(user, stage, release)
+    })
+  }
+
+  #couldApprove(user: UserRecord, stage: StageRecord, release: Release): boolean {
     const person = { name: user.name, user, token: undefined }
     const sees = this.seesRelease(person, release) && this.seesStage(person, stage)
     return !user.disabled && sees && this.whyNoApprover(person, stage, release) === undefined

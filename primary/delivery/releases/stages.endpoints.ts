@@ -49,6 +49,8 @@ async function stageJson(context: ReleaseContext, stage: StageRecord, principal:
     ...stage,
     ...storedConditions(stage),
     name: stage.id,
+    sealed: stage.sealed === true,
+    gaps: context.gapsOf(stage, principal),
     repositories: rights.repositoriesSeen(principal, stage).map(({ key, format }) => ({ key, format })),
     release: release && rights.seesRelease(principal, release) ? release.name : undefined,
   })

@@ -92,9 +92,14 @@ export class Stages {
 
   async #save(before: StageRecord, changes: StageChanges, by: string): Promise<StageRecord> {
     const { id, createdAt } = before
-    const { after: place, repositories: keys, ...changedConditions } = changes
+    const { after: place, repositories: keys, sealed = before.sealed, ...changedConditions } = changes
     const after = place === undefined ? before.after : (place ?? undefined)
     const previous = after === undefined ? undefined : this.#previous(id, after)
+    if (sealed && !previous)
+      throw new RegistryError(
+        'invalid',
+        `${id} is a first stage, so it cannot be sealed: nothing is promoted to it, and its versions are published there`,
+      )
     const conditions = { ...before.conditions, ...storedChanges(changedConditions) }
     conditions.validators = [...new Set(conditions.validators)]
     const own = keys?.map((key) => this.#free(key, id)) ?? this.repositoriesOf(before)
@@ -106,13 +111,22 @@ export class Stages {
           own.push(await this.#repositoryLike(model, keyIn(id, model.key, previous.id), id, by))
     if (own.length === 0)
       throw new RegistryError('invalid', 'Name the repositories of the stage, or a stage that it follows')
+    if (sealed) for (const record of own) this.#refuseLeased(record)
     // When only the conditions change, a deleted repository stays in the list, so that it rejoins the stage if it is restored.
     const repositories = isRearranged ? own.map(({ key }) => key) : before.repositories
     const scopes = {
       ...(!isRearranged && before.scopes),
       ...Object.fromEntries(own.map(({ key, scope }) => [key, scope])),
     }
-    const record = { id, ...(after === undefined ? {} : { after }), repositories, scopes, conditions, createdAt }
+    const record: StageRecord = {
+      id,
+      ...(after === undefined ? {} : { after }),
+      repositories,
+      scopes,
+      conditions,
+      ...(sealed && { sealed }),
+      createdAt,
+    }
     await this.#commit([{ kind: 'access', subject: 'stage', id, record }], by)
     return record
   }
@@ -121,6 +135,17 @@ export class Stages {
     for (let earlier: string | undefined = after; earlier !== undefined; earlier = this.get(earlier).after)
       if (earlier === name) throw new RegistryError('invalid', `${name} would follow itself`)
     return this.get(after)
+  }
+
+  /** A node with a lease publishes without asking the primary, and its clients get those versions at once. */
+  #refuseLeased({ key, scope }: RepositoryRecord): void {
+    const lease = this.#parts.metadata.accessAll('lease').find((one) => one.scope === scope && !one.closed)
+    if (lease)
+      throw new RegistryError(
+        'conflict',
+        `A node publishes names of ${key}; end lease ${lease.id} before you seal the stage`,
+        { code: 'repository_leased' },
+      )
   }
 
   /** Throws unless the repository can belong to the stage. */

@@ -1,0 +1,54 @@
+/** The releases that wait for a person's approval, as one principal sees them. */
+import type { Principal } from '../../../protocol/ports.js'
+import { storedConditions } from '../../../protocol/resources/stage.js'
+import type { ReleaseContext } from './context.js'
+import { hasApproved } from './history.js'
+import { nextStages } from './promotion.js'
+
+export interface AwaitedApproval {
+  release: string
+  /** The stage that the release is to enter. */
+  stage: string
+  /** When the release came into the stage before. ISO 8601. */
+  since: string
+  approvedBy: string[]
+  /** Number of approvals that the stage demands. */
+  needed: number
+  /** The group whose members may approve; undefined: everybody who may publish in the stage. */
+  approvers: string | undefined
+  /** The principal may approve, and has not done so. */
+  mayApprove: boolean
+}
+
+/** Older releases of a stage are not looked at, since nobody is going to promote them any more. */
+const NEWEST_PER_STAGE = 50
+
+/** The newest come first. A release that was rolled back in the stage waits for nobody. */
+export async function awaitedApprovals(context: ReleaseContext, principal: Principal): Promise<AwaitedApproval[]> {
+  const { stages, history, rights } = context
+  const awaited: AwaitedApproval[] = []
+  for (const stage of stages.all()) {
+    const { approvals: needed, approvers } = storedConditions(stage)
+    if (needed === 0 || stage.after === undefined || !rights.seesStage(principal, stage)) continue
+    const stays = (await history.staysIn(stage.after)).filter(({ endedBy }) => endedBy === undefined)
+    for (const { entry } of stays.slice(-NEWEST_PER_STAGE)) {
+      const release = await history.release(entry.release)
+      if (!release || !rights.seesRelease(principal, release)) continue
+      const isNext = nextStages(context, release).some((next) => next.stage.id === stage.id)
+      const wasThere = release.entries.some(({ id, stage: name }) => id === 'rolled_back' && name === stage.id)
+      const approvedBy = rights.approversOf(stage, release)
+      if (!isNext || wasThere || approvedBy.length >= needed) continue
+      const mayApprove = !rights.whyNoApprover(principal, stage, release) && !hasApproved(principal, stage, release)
+      awaited.push({
+        release: release.name,
+        stage: stage.id,
+        since: entry.at,
+        approvedBy,
+        needed,
+        approvers,
+        mayApprove,
+      })
+    }
+  }
+  return awaited.sort((a, b) => b.since.localeCompare(a.since))
+}
