@@ -12,6 +12,8 @@ export const advisories: AdvisorySupport = {
       const [, source = name, built] = sources.find(Boolean) ?? []
       return [{ package: source, version: built ?? version }]
     },
+    // Ubuntu marks the versions that it has changed.
+    presumed: ['Debian:*'],
     releasesOf: (version) => {
       const [, debian] = /[+~](?:deb|bpo)(\d+)(?:u|\+)\d/.exec(version) ?? []
       if (debian !== undefined) return [`Debian:${debian}`]

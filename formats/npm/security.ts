@@ -1,7 +1,7 @@
 /**
  * Audits, and the keys for verifying registry signatures. A report has the advisories of the upstreams behind the repository, which are not
- * told the names of private packages, and those that the registry knows. When neither can answer, the reply is an error, never an empty
- * report, which clients would take for "no vulnerabilities". `npm install` ignores the error.
+ * told the names of private packages, and those that the registry knows. Unless an upstream or an archive covers npm, a report comes with a
+ * warning, and an empty one is an error, since clients would take it for "no vulnerabilities". `npm install` ignores the error.
  *
  *     POST /-/npm/v1/security/advisories/bulk   {name: [version, …]}                 → {name: [advisory, …]}
  *     POST /-/npm/v1/security/audits[/quick]    {dependencies: {name: {…}, …}, …}    → {advisories, actions, muted, metadata}
@@ -14,7 +14,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { clientOf } from '../../protocol/reading/reader.js'
-import { ofUpstreams } from '../text/audit.js'
+import { AuditAnswers } from '../text/audit.js'
 import { decodedBody, readBody } from '../text/body.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
 import { longJson } from '../text/long-json.js'
@@ -36,20 +36,20 @@ export async function bulkAdvisories(call: RouteCall<unknown>): Promise<Reply> {
     return Buffer.from(`{${told.map((name) => `${JSON.stringify(name)}:${JSON.stringify(versions.get(name))}`)}}`)
   })
   const merged = new Map<string, unknown[]>()
-  for (const answer of answers)
+  for (const answer of answers.reports)
     for (const name of Object.keys(answer)) {
       const advisories = answer[name]
       if (Array.isArray(advisories)) merged.set(name, [...(merged.get(name) ?? []), ...advisories])
       if (pace.isDue) await pace.rest()
     }
-  const audit = call.audit()
+  const { audit } = answers
   if (audit)
     for (const [name, listed] of versions) {
       const told = merged.get(name) ?? []
       const known = await bulkEntries({ audit, request }, name, listed, told)
       if (known.length > 0) merged.set(name, [...told, ...known])
     }
-  return longJson(merged, NO_STORE)
+  return longJson(merged, headersWith(answers.warning(merged.size > 0)))
 }
 
 /** The older API, which receives the whole dependency tree: npm 6, pnpm up to version 10. */
@@ -59,12 +59,17 @@ export async function auditTree(call: RouteCall<unknown>): Promise<Reply> {
   const { names, packages } = await readAuditedTree(tree, undefined, client)
   const path = call.request.path.endsWith('/quick') ? '-/npm/v1/security/audits/quick' : '-/npm/v1/security/audits'
   const answers = await requestReports(call, path, names, (told) => readPublicTree(tree, told, client))
-  const audit = call.audit()
-  const told = answers.flatMap(({ advisories }) => (isObject(advisories) ? Object.values(advisories) : []))
+  const { audit, reports } = answers
+  const told = reports.flatMap(({ advisories }) => (isObject(advisories) ? Object.values(advisories) : []))
   const known = audit ? [await treeReport({ audit, request: call.request }, packages, told)] : []
-  const [first = {}, ...others] = [...answers, ...known]
+  const [first = {}, ...others] = [...reports, ...known]
   if (pace.isDue) await pace.rest()
-  return longJson(others.reduce(mergeReports, first), NO_STORE)
+  const hasFindings = known.some(({ actions }) => Array.isArray(actions) && actions.length > 0)
+  return longJson(others.reduce(mergeReports, first), headersWith(answers.warning(hasFindings)))
+}
+
+function headersWith(warning: string | undefined): Record<string, string> {
+  return warning === undefined ? NO_STORE : { ...NO_STORE, 'npm-notice': warning }
 }
 
 export async function readKeys(call: RouteCall<unknown>): Promise<Reply> {
@@ -73,14 +78,12 @@ export async function readKeys(call: RouteCall<unknown>): Promise<Reply> {
   return json({ keys }, 200, { 'cache-control': 'public, max-age=300' })
 }
 
-/** The reports of the upstreams. Throws `missing` when none offers audits and the registry knows no advisories. */
-async function requestReports(
+function requestReports(
   call: RouteCall<unknown>,
   path: string,
   names: string[],
   body: (told: readonly string[]) => Promise<Uint8Array>,
-): Promise<JsonObject[]> {
-  const audit = call.audit({ isRequested: true })
+): Promise<AuditAnswers<JsonObject>> {
   const asking = call.consult(names, async (ask, told) => {
     const report = await parseAnswer(
       await ask({
@@ -93,16 +96,7 @@ async function requestReports(
       throw new RegistryError('upstream', 'The upstream answered with something that is not an audit report')
     return report
   })
-  const answers = await ofUpstreams(audit, asking)
-  const reports = answers.filter((answer) => answer !== undefined)
-  if (reports.length > 0 || audit) return reports
-  throw new RegistryError(
-    'missing',
-    answers.length === 0
-      ? `${call.repository.key} has no upstream, and this registry knows no advisories: nothing was audited`
-      : `The upstream of ${call.repository.key} offers no audits: nothing was audited`,
-    { code: 'audit_unavailable' },
-  )
+  return AuditAnswers.of(call, asking)
 }
 
 function mergeReports(one: JsonObject, other: JsonObject): JsonObject {

@@ -1,6 +1,7 @@
 /**
  * VulnerabilityInfo: what a restore warns about. It has the vulnerabilities of the upstreams behind the repository, and the advisories that
- * the registry knows. Where neither knows any, the reply is an error, since clients would take an empty list for good news.
+ * the registry knows. Where neither knows any, the reply is an error, since clients would take an empty list for good news. Clients
+ * search the list themselves, so one that may lack vulnerabilities comes with a warning, which they print.
  */
 
 import type { VersionSpan } from '../../protocol/advisories/advisory.js'
@@ -11,7 +12,7 @@ import { pace } from '../../protocol/reading/pace.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import type { AskUpstream } from '../../protocol/serving/upstream-questions.js'
-import { advisoryUrl, CLIENT_SEVERITIES, clientSeverity, isAmong, ofUpstreams } from '../text/audit.js'
+import { AuditAnswers, advisoryUrl, CLIENT_SEVERITIES, clientSeverity, isAmong } from '../text/audit.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { longJson } from '../text/long-json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
@@ -34,7 +35,7 @@ export async function hasVulnerabilities(
   call: Pick<RouteCall<unknown>, 'elsewhere' | 'request' | 'audit'>,
   repository: Repository,
 ): Promise<boolean> {
-  if (call.audit()) return true
+  if (call.audit({ allowsGap: true })) return true
   const { type, members = [] } = repository.record
   for (const key of members) {
     const member = call.elsewhere(key, '')
@@ -54,14 +55,17 @@ export async function hasVulnerabilities(
 
 /** The index names one page, with the vulnerabilities of all upstreams and of the registry. */
 export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<Reply> {
-  const known = await someKnown(call, call.consult([], askPages))
-  const times = [call.audit()?.changedAt, ...known.map((page) => page['@updated'])].map((time) => stringIn(time)).sort()
+  const answers = await AuditAnswers.of(call, call.consult([], askPages))
+  const headers = await headersOf(answers)
+  const times = [answers.audit?.changedAt, ...answers.reports.flat().map((page) => page['@updated'])]
+    .map((time) => stringIn(time))
+    .sort()
   const page = {
     '@name': PAGE,
     '@id': `${call.base}${AT.vulnerabilities}/${PAGE}.json`,
     '@updated': times.at(-1) || '1970-01-01T00:00:00Z',
   }
-  return json([page], 200, NO_STORE)
+  return json([page], 200, headers)
 }
 
 export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Reply> {
@@ -69,17 +73,19 @@ export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Rep
     const pages = await askPages(ask)
     return pages && Promise.all(pages.map(async (page) => parseAnswer(await ask({ path: stringIn(page['@id']) }))))
   })
+  const answers = await AuditAnswers.of(call, asking)
+  const headers = await headersOf(answers)
   const all = new Map<string, unknown[]>()
-  for (const page of await someKnown(call, asking))
+  for (const page of answers.reports.flat())
     for (const [id, vulnerabilities] of Object.entries(isObject(page) ? page : {}))
       if (Array.isArray(vulnerabilities)) all.set(id, [...(all.get(id) ?? []), ...vulnerabilities])
   await addKnown(call, all)
-  return longJson(all, NO_STORE)
+  return longJson(all, headers)
 }
 
 /** Adds the advisories of the registry that the upstreams have not told. */
 async function addKnown(call: RouteCall<unknown>, all: Map<string, unknown[]>): Promise<void> {
-  const audit = call.audit()
+  const audit = call.audit({ allowsGap: true })
   if (!audit) return
   for (const id of await audit.names()) {
     if (pace.isDue) await pace.rest()
@@ -110,13 +116,9 @@ async function askPages(ask: AskUpstream): Promise<JsonObject[] | undefined> {
   return Array.isArray(pages) ? pages.filter(isObject).slice(0, MAX_PAGES) : undefined
 }
 
-/** What the upstreams tell. Throws `missing` if neither they nor the registry know vulnerabilities. */
-async function someKnown<T>(call: RouteCall<unknown>, asking: Promise<(T[] | undefined)[]>): Promise<T[]> {
-  const audit = call.audit()
-  const known = (await ofUpstreams(audit, asking)).filter((answer) => answer !== undefined)
-  if (known.length > 0 || audit) return known.flat()
-  throw new RegistryError(
-    'missing',
-    `No upstream of ${call.repository.key} tells vulnerabilities: nothing was compared`,
-  )
+/** Throws if neither the upstreams nor the registry know vulnerabilities. */
+async function headersOf(answers: AuditAnswers<unknown>): Promise<Record<string, string>> {
+  const names = await answers.audit?.names()
+  const warning = answers.warning(names !== undefined && names.size > 0)
+  return warning === undefined ? NO_STORE : { ...NO_STORE, 'x-nuget-warning': warning }
 }

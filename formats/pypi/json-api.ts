@@ -17,10 +17,12 @@ import { noProject } from './simple.js'
 import { redirectTo } from './simple-form.js'
 import { compareVersions, isPrerelease, normalVersion, parseVersion } from './version.js'
 
+const WITH_GAP = { allowsGap: true }
+
 export async function readProjectJson(call: RouteCall<{ name: string }>): Promise<Reply> {
   const name = normalName(call.params.name)
   if (name !== call.params.name) return redirectTo(call, 2, `pypi/${encodePath(name)}/json`)
-  return call.index(name, `json api ${call.audit()?.stamp}`, () => render(call, name, undefined))
+  return call.index(name, `json api ${call.audit(WITH_GAP)?.stamp}`, () => render(call, name, undefined))
 }
 
 export async function readVersionJson(call: RouteCall<{ name: string; version: string }>): Promise<Reply> {
@@ -28,7 +30,7 @@ export async function readVersionJson(call: RouteCall<{ name: string; version: s
   const version = normalVersion(call.params.version) ?? call.params.version
   if (name !== call.params.name || version !== call.params.version)
     return redirectTo(call, 3, `pypi/${encodePath(`${name}/${version}`)}/json`)
-  return call.index(name, `json api ${call.audit()?.stamp} ${version}`, () => render(call, name, version))
+  return call.index(name, `json api ${call.audit(WITH_GAP)?.stamp} ${version}`, () => render(call, name, version))
 }
 
 /** The newest version that is neither yanked nor a prerelease. If there is none, the newest prerelease, then the newest yanked version. */
@@ -51,7 +53,7 @@ async function render(call: RouteCall<unknown>, name: string, asked: string | un
   const shown = version === undefined ? undefined : versions.get(version)
   if (!entry || !shown) throw noProject(asked === undefined ? name : `${name} ${asked}`, repository)
   const files = (one: VersionRecord) => listDistributions(one).map((file) => jsonFile(file, base))
-  const audit = call.audit()
+  const audit = call.audit(WITH_GAP)
   const document = {
     info: describe(await metadataOf(call, shown), name, shown, base),
     last_serial: entry.last,
@@ -59,7 +61,6 @@ async function render(call: RouteCall<unknown>, name: string, asked: string | un
       ? { releases: Object.fromEntries([...versions].map(([each, one]) => [each, files(one)])) }
       : {}),
     urls: files(shown),
-    // Without advisories there is no list: an empty one would say that somebody had looked.
     vulnerabilities: audit && (await vulnerabilitiesOf(audit, call.request, name, shown.version)),
   }
   const modified = audit && audit.changedAt > entry.modified ? audit.changedAt : entry.modified

@@ -1,6 +1,6 @@
 /**
- * The part of OSV's API that uv and pip-audit use, answered from the advisories that the registry knows. Without any for Python, the reply is
- * an error, since clients would take an empty one for good news.
+ * The part of OSV's API that uv and pip-audit use, answered from the advisories that the registry knows. Unless a source covers Python, a
+ * reply without findings is an error, since clients would take it for good news.
  *
  *     POST /v1/query        {package: {name, ecosystem} | {purl}, version}   → {vulns: [document, …]}
  *     POST /v1/querybatch   {queries: [query, …]}                            → {results: [{vulns: [{id, modified}, …]}, …]}
@@ -14,7 +14,7 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { pace } from '../../protocol/reading/pace.js'
-import { advisoryUrl } from '../text/audit.js'
+import { advisoryUrl, notAuditedError } from '../text/audit.js'
 import { readJson } from '../text/body.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { quoted } from '../text/quoted.js'
@@ -27,7 +27,9 @@ const MAX_QUERIES = 1000
 const NO_STORE = { 'cache-control': 'no-store' }
 
 export async function queryOsv(call: RouteCall<unknown>): Promise<Reply> {
-  const found = await answer(auditOf(call), await readJson(call.request, BODY_LIMIT))
+  const audit = auditOf(call)
+  const found = await answer(audit, await readJson(call.request, BODY_LIMIT))
+  if (audit.gap && found.length === 0) throw notAuditedError(audit)
   return json(listOf(found.map((advisory) => documentOf(advisory, call.request))), 200, NO_STORE)
 }
 
@@ -40,6 +42,7 @@ export async function queryOsvBatch(call: RouteCall<unknown>): Promise<Reply> {
   const results: JsonObject[] = []
   for (const query of queries)
     results.push(listOf((await answer(audit, query)).map(({ id, modified }) => ({ id, modified }))))
+  if (audit.gap && !results.some(({ vulns }) => vulns)) throw notAuditedError(audit)
   return json({ results }, 200, NO_STORE)
 }
 
@@ -50,9 +53,11 @@ export async function readOsvDocument(call: RouteCall<{ id: string }>): Promise<
   return json(documentOf(advisory, call.request), 200, NO_STORE)
 }
 
-/** The field `vulnerabilities` of the JSON API. */
+/** The field `vulnerabilities` of the JSON API. undefined: an empty list would say that somebody had looked. */
 export async function vulnerabilitiesOf(audit: RepositoryAudit, request: HttpRequest, name: string, version: string) {
-  return (await audit.findings(name, version)).map(({ advisory, fixes }) => ({
+  const found = await audit.findings(name, version)
+  if (audit.gap && found.length === 0) return undefined
+  return found.map(({ advisory, fixes }) => ({
     id: advisory.id,
     aliases: advisory.aliases,
     summary: advisory.summary || null,
@@ -65,11 +70,9 @@ export async function vulnerabilitiesOf(audit: RepositoryAudit, request: HttpReq
 }
 
 function auditOf(call: RouteCall<unknown>): RepositoryAudit {
-  const audit = call.audit({ isRequested: true })
+  const audit = call.audit({ allowsGap: true })
   if (audit) return audit
-  throw new RegistryError('missing', 'This registry knows no advisories about Python packages: nothing was audited', {
-    code: 'audit_unavailable',
-  })
+  throw notAuditedError(undefined)
 }
 
 /** A query without a version asks about all of them. */

@@ -21,6 +21,7 @@ import {
   subjectOf,
   verdictOn,
 } from './affects.js'
+import { type AdvisoryCoverage, coverageOf } from './coverage.js'
 import type { AdvisoryLists } from './lists.js'
 import { type AdvisoryExceptionRecord, type AdvisoryPolicyRecord, DEFAULT_POLICY } from './records.js'
 
@@ -112,6 +113,11 @@ export class Advisor implements ReasonSource {
   /** The exception that is in force for an advisory in this package, whatever its severity. */
   exceptionFor(advisory: Advisory, name: string): AdvisoryExceptionRecord | undefined {
     return this.#state.exceptions.find((one) => this.#excepts(one, advisory, name))
+  }
+
+  /** Whether it means anything that `findingsOn` finds nothing. It knows the releases that an administrator has named for the repository. */
+  coverage(subject: AdvisorySubject, least?: Advisory['severity']): AdvisoryCoverage {
+    return coverageOf(this.#parts, this.format, { least, releases: this.#placed(subject).releases })
   }
 
   /** Returns the versions that fix the advisory's ranges which contain this version. */

@@ -9,6 +9,8 @@ export interface Advisory {
   id: string
   /** Other ids of the same problem, such as its CVE. */
   aliases: string[]
+  /** Other ids that lead to it in a search, such as the CVEs that an erratum fixes. An exception for one of them does not cover it. */
+  related?: string[]
   /** One line, written by the advisory's author. */
   summary: string
   severity: Severity
@@ -65,4 +67,8 @@ export function packageKey(format: string, name: string): string {
 /** Ids are compared without regard to case. No id has a space, so no package has the same key. */
 export function idKey(id: string): string {
   return id.toUpperCase()
+}
+
+export function relatedKey(id: string): string {
+  return `~${idKey(id)}`
 }

@@ -8,6 +8,7 @@ import type { Advisor, AdvisoryFinding } from './advisor.js'
 import type { Advisory, AffectedPackage } from './advisory.js'
 import { canonicalName, subjectOf } from './affects.js'
 import type { KnownAdvisories } from './known.js'
+import type { Gap } from './outcome.js'
 
 export interface AuditFinding extends Pick<AdvisoryFinding, 'advisory'> {
   /** What the advisory says about the package. */
@@ -23,26 +24,33 @@ export interface AuditParts {
 }
 
 export class RepositoryAudit {
+  /** Why an empty report would mean nothing; undefined: a source covers the vulnerabilities of the ecosystem. */
+  readonly gap: Gap | undefined
   /** An archive of the ecosystem is known, so an upstream that cannot be asked need not fail the audit. */
   readonly isComplete: boolean
+  /** A source would cover the ecosystem, but its list is stale, or cannot be read on this machine. */
+  readonly isImpaired: boolean
   readonly #advisor: Advisor
   readonly #parts: AuditParts
 
   private constructor(advisor: Advisor, parts: AuditParts) {
     this.#advisor = advisor
     this.#parts = parts
-    this.isComplete = parts.known.lists.coverage(advisor.format.name) === 'archive'
+    const coverage = parts.known.coverage(advisor.format.name)
+    this.gap = coverage.gap
+    this.isComplete = !coverage.gap
+    this.isImpaired = coverage.gap !== undefined && coverage.isFault
   }
 
-  /** undefined: no source covers the format, so that nothing may be reported as free of advisories. */
+  /** undefined: no advisory names a package of the format. */
   static of(record: RepositoryRecord, parts: AuditParts): RepositoryAudit | undefined {
-    const advisor = parts.known.lists.coverage(record.format) === 'none' ? undefined : parts.known.advisor(record)
+    const advisor = parts.known.advisor(record)
     return advisor && new RepositoryAudit(advisor, parts)
   }
 
   /** Changes whenever an answer may have changed, except when the organisation's own packages are added or removed. */
   get stamp(): string {
-    return this.#advisor.digest
+    return this.isComplete ? this.#advisor.digest : `${this.#advisor.digest}-partial`
   }
 
   /** ISO 8601: when the newest list came. */

@@ -2,6 +2,7 @@
 import type { RepositoryRecord } from '../records/repositories.js'
 import { Advisor, type AdvisorParts } from './advisor.js'
 import type { AdvisedFormat } from './affects.js'
+import { type AdvisoryCoverage, type CoverageQuestion, coverageOf } from './coverage.js'
 import type { AdvisoryLists } from './lists.js'
 
 export class KnownAdvisories {
@@ -27,10 +28,17 @@ export class KnownAdvisories {
     return known ?? this.#advisors.get(record)
   }
 
+  /** Says which data the packages of a format are compared with, or why none of them may be called clean. */
+  coverage(format: string, question?: CoverageQuestion): AdvisoryCoverage {
+    return coverageOf(this.#parts, this.#formats.find(({ name }) => name === format) ?? { name: format }, question)
+  }
+
   get #namedFormats(): ReadonlySet<string> {
     const { metadata } = this.#parts
     if (this.#named.configured === metadata.configured) return this.#named.formats
-    const named = metadata.accessAll('advisorySource').flatMap(({ list }) => Object.keys(list?.counts.named ?? {}))
+    const named = metadata
+      .accessAll('advisorySource')
+      .flatMap(({ list, declared }) => Object.keys({ ...list?.counts.named, ...declared }))
     this.#named = { configured: metadata.configured, formats: new Set(named) }
     return this.#named.formats
   }

@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache'
 import type { MetadataState } from '../metadata/state.js'
 import type { Digest } from '../records/files.js'
 import { SerialQueue } from '../runtime/turn.js'
-import { type Advisory, bySeverity, idKey, packageKey } from './advisory.js'
+import { type Advisory, bySeverity, idKey, packageKey, relatedKey } from './advisory.js'
 import type { ImportedList } from './records.js'
 import { AdvisoryTable, BUCKETS, BUCKETS_AT_ONCE, keysIn, unpackRows } from './table.js'
 
@@ -20,17 +20,9 @@ export interface AdvisoryListsParts {
   ending: AbortSignal
 }
 
-/** How completely a format is covered. An `archive` is assumed to contain all advisories of its ecosystem. */
-export type AdvisoryCoverage = 'none' | 'documents' | 'archive'
-
 const RETRY_MS = 2000
 /** Limit for unpacked advisories in memory. */
 const REMEMBERED = 20_000
-
-/** The sources that cover a format according to the log, whether or not this machine can read their lists. */
-export function sourcesCovering(metadata: Pick<MetadataState, 'accessAll'>, format: string) {
-  return metadata.accessAll('advisorySource').filter(({ list }) => list?.counts.exclusive[format])
-}
 
 export class AdvisoryLists {
   /** Grows with each change of the lists in memory. */
@@ -103,19 +95,28 @@ export class AdvisoryLists {
     return lists.flatMap(({ blob, counts }) => (format === undefined || counts.named[format] ? blob.digest : [])).sort()
   }
 
-  /** `none` also while this machine has no list of a source that covers the format. */
-  coverage(format: string): AdvisoryCoverage {
-    const sources = sourcesCovering(this.#parts.metadata, format)
-    if (sources.length === 0 || !sources.every(({ id }) => this.#held.has(id))) return 'none'
-    return sources.some(({ list }) => list?.hasArchive) ? 'archive' : 'documents'
+  /** The list of a source that is in memory, which may be older than the one in the log. */
+  listOf(source: string): ImportedList | undefined {
+    const held = this.#held.get(source)?.list
+    const recorded = this.#parts.metadata.access('advisorySource', source)?.list
+    // An import of the same advisories changes only the record.
+    return held && recorded?.blob.digest === held.blob.digest ? recorded : held
   }
 
   /** The advisories with this id or alias, withdrawn ones included. The one with this id comes first. */
   withId(id: string): Advisory[] {
     const key = idKey(id)
     const has = (advisory: Advisory) => [advisory.id, ...advisory.aliases].some((one) => idKey(one) === key)
-    const found = key.includes(' ') ? [] : this.#find(key, has)
+    const found = /^~| /.test(key) ? [] : this.#find(key, has)
     return found.toSorted((a, b) => Number(idKey(b.id) === key) - Number(idKey(a.id) === key))
+  }
+
+  /** For searches: the advisories of `withId`, followed by those that only refer to the id, such as the errata that fix a CVE. */
+  withAnyId(id: string): Advisory[] {
+    const key = relatedKey(id)
+    const refers = ({ related = [] }: Advisory) => related.some((one) => relatedKey(one) === key)
+    const same = this.withId(id)
+    return [...same, ...this.#find(key, refers).filter((advisory) => !same.some((one) => one.id === advisory.id))]
   }
 
   /** The advisories that name a package and are not withdrawn, the most severe one first. `name`: in its canonical spelling. */

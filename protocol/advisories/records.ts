@@ -19,7 +19,29 @@ export interface AdvisorySourceRecord {
   url?: string
   /** undefined: nothing was imported yet. */
   list?: ImportedList
+  /** ISO 8601: when the list was last found to be the one at the URL. It is renewed once a day. */
+  confirmed?: string
+  /** What an administrator says that the source covers, by ecosystem. */
+  declared?: Record<string, CoveredTopics>
 }
+
+export const COVERED_TOPICS = ['all', 'vulnerabilities', 'malware', 'none'] as const
+
+export type CoveredTopics = (typeof COVERED_TOPICS)[number]
+
+/** A delivery that is taken to have all advisories of an ecosystem. */
+export interface EcosystemArchive {
+  covers: Exclude<CoveredTopics, 'none'>
+  /** ISO 8601: when it was imported. */
+  at: string
+  /** ISO 8601: when its newest advisory was modified. */
+  newest?: string
+  /** The releases of a distribution that it covers, as OSV writes them. Default: all. */
+  releases?: string[]
+}
+
+/** Raise it whenever an import keeps more of a document than before. Sources with a URL are then read again. */
+export const LIST_REVISION = 1
 
 export interface ImportedList {
   /** An `AdvisoryTable`. */
@@ -27,8 +49,12 @@ export interface ImportedList {
   /** ISO 8601: when the list last changed. */
   at: string
   counts: AdvisoryCounts
-  /** Whether an archive was imported, as opposed to single documents. */
+  /** Whether a zip file was imported. Earlier versions of Cairn take that for coverage. */
   hasArchive: boolean
+  /** By ecosystem: the name of a format, or that of a distribution in OSV. Lists of earlier versions of Cairn lack it. */
+  archives?: Record<string, EcosystemArchive>
+  /** The `LIST_REVISION` with which most of the advisories were imported. Default: 0. */
+  revision?: number
 }
 
 export interface AdvisoryCounts {

@@ -4,12 +4,12 @@
  *
  *     table    "cairnad1" | 4096 × end of a bucket | buckets                   numbers have 32 bits, little-endian
  *     bucket   nothing, or: number of hashes | hashes of all keys | rows, deflated
- *     row      key of the id \t keys of aliases and packages, each followed by \t | the advisory in JSON \n
+ *     row      key of the id \t keys of other ids and of packages, each followed by \t | the advisory in JSON \n
  */
 import { deflateSync, inflateSync } from 'node:zlib'
 import { RegistryError } from '../errors.js'
 import { hash32 } from '../runtime/hash32.js'
-import { type Advisory, idKey, packageKey } from './advisory.js'
+import { type Advisory, idKey, packageKey, relatedKey } from './advisory.js'
 
 export const BUCKETS = 4096
 /** Buckets that are worked on before other requests get their turn. */
@@ -77,8 +77,9 @@ export function joinBuckets(buckets: readonly Buffer[]): Buffer {
 /** No key may contain a tab or a line break. */
 export function rowOf(advisory: Advisory): string {
   const ids = [advisory.id, ...advisory.aliases].map(idKey)
+  const related = advisory.related?.map(relatedKey) ?? []
   const packages = advisory.affected.map(({ format, name }) => packageKey(format, name))
-  return [...new Set([...ids, ...packages]), JSON.stringify(advisory)].join('\t')
+  return [...new Set([...ids, ...related, ...packages]), JSON.stringify(advisory)].join('\t')
 }
 
 export function advisoryIn(row: string): Advisory {

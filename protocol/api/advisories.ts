@@ -115,7 +115,7 @@ function versionAdvisoriesEndpoint(parts: AdvisoryReadParts & ViewParts): ApiEnd
         ...advisoryJson(finding.advisory),
         ...findingJson(finding, advisor.fixes(finding.advisory, subject)),
       }))
-      return { is_checked: known.lists.coverage(repository.format) !== 'none', items }
+      return { is_checked: !advisor.coverage(subject).gap, items }
     },
   })
 }

@@ -72,10 +72,11 @@ export interface RouteCall<P = Record<string, string>> {
   /** A file with this digest in any repository of this format where the principal may read it. Only for write routes. */
   copyOf(digest: Digest): Promise<RecordedFile | undefined>
   /**
-   * What advisories say about packages of this format. undefined: no source covers it, or this machine cannot read the list of one, so
-   * nothing may be called free of them. `isRequested`: the client has asked for an audit, so an unreadable list throws `unavailable`.
+   * What advisories say about packages of this format. undefined: no source covers it, or its list is stale or unreadable, so nothing may
+   * be called free of them. `isRequested`: the client has asked for an audit, so such a list throws `unavailable`. `allowsGap`: the caller
+   * wants the findings in any case, and makes no empty report while the audit has a `gap`.
    */
-  audit(options?: { isRequested: boolean }): RepositoryAudit | undefined
+  audit(options?: { isRequested?: boolean; allowsGap?: boolean }): RepositoryAudit | undefined
   /** Searches the packages behind the repository that the client may read. For routes with `lists`. */
   search(search: ClientSearch): Promise<ClientMatches>
   /**

@@ -6,7 +6,6 @@ import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../acc
 import type { Gate } from '../access/gate.js'
 import { requireAccess } from '../access/refusal.js'
 import type { RepositoryAudit } from '../advisories/audit.js'
-import { sourcesCovering } from '../advisories/lists.js'
 import { RegistryError } from '../errors.js'
 import type { ClientMatches, ClientSearch } from '../format/client-search.js'
 import type { ReadableRepository, RenderedIndex, RouteCall } from '../format/route.js'
@@ -177,12 +176,11 @@ export class RepositoryCall implements RouteCall {
     return this.#parts.search(this.#plain, search, { mayRead, signal: this.request.signal })
   }
 
-  audit({ isRequested = false } = {}): RepositoryAudit | undefined {
-    const { name } = this.#format
+  audit({ isRequested = false, allowsGap = false } = {}): RepositoryAudit | undefined {
     const audit = this.#parts.audit()
-    if (audit || !isRequested || sourcesCovering(this.#parts.metadata, name).length === 0) return audit
-    const sentence = `A list of advisories about ${name} packages cannot be read on this machine: nothing was audited`
-    throw new RegistryError('unavailable', sentence, { code: 'audit_unavailable' })
+    if (!audit?.gap || allowsGap) return audit
+    if (!isRequested || !audit.isImpaired) return undefined
+    throw new RegistryError('unavailable', `${audit.gap.reason}: nothing was audited`, { code: 'audit_unavailable' })
   }
 
   consult<T>(names: readonly string[], consult: Consult<T>): Promise<T[]> {

@@ -8,7 +8,7 @@ import { INSTALLERS } from '../clients/installers.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { FORM_TYPE, uploadForm, wheel } from '../support/python-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
-import { affected, archiveOf, imported, osv, publishNpm, rated } from './osv.js'
+import { affected, archiveOf, imported, osv, publishNpm, rated, wholeEcosystems } from './osv.js'
 
 const BULK = '/-/npm/v1/security/advisories/bulk'
 const UV = ofPython('uv')
@@ -18,6 +18,7 @@ const UV = ofPython('uv')
  */
 const AUDITS = { npm: ['audit'], pnpm: ['audit'], 'yarn-berry': ['npm', 'audit', '--no-deprecations'] }
 const ARCHIVE = archiveOf([
+  ...wholeEcosystems('npm', 'PyPI', 'NuGet'),
   osv('TEST-sieve', affected('npm', 'sieve', 'introduced:0 fixed:2.0.0'), { aliases: ['GHSA-0000'], ...rated('HIGH') }),
   osv('MAL-0000-1', affected('npm', 'worm-food', '', { versions: ['1.1.0'] })),
   osv('TEST-snake', affected('PyPI', 'Grass_Snake', 'introduced:2 fixed:2.5 introduced:0 fixed:1.4'), {
@@ -83,6 +84,10 @@ describe('audits', () => {
     const text = await reply.text()
     return reply.ok ? JSON.parse(text) : reply.status
   }
+  const warningOfNuget = async () =>
+    (await fetch(`${fleet.primaryUrl}/repository/nuget-own/v3/vulnerabilities/index.json`)).headers.get(
+      'x-nuget-warning',
+    )
   const query = (version: string) => ({ package: { name: 'grass.snake', ecosystem: 'PyPI' }, version })
 
   it('gives no all-clear for an ecosystem that advisories only mention beside another one', async () => {
@@ -94,17 +99,55 @@ describe('audits', () => {
     )
     assert.equal(await ask(`npm-own${BULK}`, { sieve: ['1.0.0'] }), 404)
     assert.equal(await ask('pypi-own/v1/query', query('1.0')), 404)
-    assert.equal(await ask('nuget-own/v3/vulnerabilities/index.json'), 404)
-    assert.doesNotMatch(JSON.stringify(await ask('nuget-own/v3/index.json')), /Vulnerability/)
+    assert.match((await warningOfNuget()) ?? '', /^No source of advisories covers nuget, so this audit is incomplete/)
     assert.equal((await ask('pypi-own/pypi/grass-snake/1.0/json')).vulnerabilities, undefined)
     await fleet.api('DELETE', '/api/v1/advisory-sources/rust')
+    assert.equal(await ask('nuget-own/v3/vulnerabilities/index.json'), 404)
+    assert.doesNotMatch(JSON.stringify(await ask('nuget-own/v3/index.json')), /Vulnerability/)
   })
+
+  const ECOSYSTEMS = ['npm', 'PyPI', 'NuGet']
+  const notices = (count: number, prefix: string) =>
+    ECOSYSTEMS.flatMap((ecosystem) =>
+      Array.from({ length: count }, (_, at) =>
+        osv(`${prefix}-${ecosystem}-${at}`, affected(ecosystem, `noted-${at}`, 'introduced:0')),
+      ),
+    )
+  for (const [what, file] of Object.entries({
+    'single documents': notices(1, 'MAL'),
+    'a small zip file': archiveOf(notices(3, 'TEST')),
+    'an archive of malware alone': archiveOf(notices(120, 'MAL')),
+  }))
+    it(`reports the findings of ${what}, but never an empty report`, async () => {
+      await imported(fleet, 'notes', file)
+      upstream.answer(BULK, status(404))
+      const tree = (name: string) => ({ name: 'app', dependencies: { [name]: { version: '1.0.0' } } })
+      const noted = { package: { name: 'noted-0', ecosystem: 'PyPI' }, version: '1.0' }
+      for (const kind of ['own', 'far', 'all']) {
+        assert.equal(await ask(`npm-${kind}${BULK}`, { sieve: ['1.0.0'] }), 404)
+        assert.equal(await ask(`npm-${kind}/-/npm/v1/security/audits`, tree('sieve')), 404)
+        assert.equal((await ask(`npm-${kind}/-/npm/v1/security/audits`, tree('noted-0'))).actions.length, 1)
+        const body = JSON.stringify({ sieve: ['1.0.0'], 'noted-0': ['1.0.0'] })
+        const found = await fetch(`${fleet.primaryUrl}/repository/npm-${kind}${BULK}`, { method: 'POST', body })
+        assert.match(found.headers.get('npm-notice') ?? '', /this audit is incomplete/)
+        assert.match(await found.text(), /^{"noted-0":/)
+        assert.equal(await ask(`pypi-${kind}/v1/query`, query('1.0')), 404)
+        assert.equal(await ask(`pypi-${kind}/v1/querybatch`, { queries: [query('1.0')] }), 404)
+        assert.equal((await ask(`pypi-${kind}/v1/query`, noted)).vulns.length, 1)
+        const { results } = await ask(`pypi-${kind}/v1/querybatch`, { queries: [query('1.0'), noted] })
+        assert.equal(results[1].vulns.length, 1)
+      }
+      assert.equal((await ask('pypi-own/pypi/grass-snake/1.0/json')).vulnerabilities, undefined)
+      assert.match((await warningOfNuget()) ?? '', /this audit is incomplete/)
+      assert.ok((await ask('nuget-own/v3/vulnerabilities/all.json'))['noted-0'])
+      await fleet.api('DELETE', '/api/v1/advisory-sources/notes')
+    })
 
   it('single documents do not stand in for an upstream that fails', async () => {
     await imported(fleet, 'notes', osv('TEST-note', affected('npm', 'noted', 'introduced:0')))
     upstream.answer(BULK, bytes(Buffer.from('no report')))
     assert.equal(await ask(`npm-all${BULK}`, { other: ['1.0.0'] }), 502)
-    assert.deepEqual(await ask(`npm-own${BULK}`, { other: ['1.0.0'] }), {})
+    assert.equal((await ask(`npm-all${BULK}`, { noted: ['1.0.0'] })).noted.length, 1)
   })
 
   it("adds the registry's advisories to those of an upstream, and repeats none", async () => {
@@ -191,9 +234,10 @@ describe('audits', () => {
       assert.match(JSON.stringify(await ask('nuget-all/v3/index.json', undefined, node)), /VulnerabilityInfo\/6\.7\.0/)
       const [page] = await ask('nuget-all/v3/vulnerabilities/index.json', undefined, node)
       const url = `${node}/advisories/TEST-moss`
-      assert.deepEqual(await (await fetch(page['@id'])).json(), {
-        'moss.leaf': ['[1.0.0, 1.2.0]', '[3.0.0, 3.0.0]'].map((versions) => ({ severity: 0, url, versions })),
-      })
+      assert.deepEqual(
+        (await ask(page['@id'].split('/repository/')[1], undefined, node))['moss.leaf'],
+        ['[1.0.0, 1.2.0]', '[3.0.0, 3.0.0]'].map((versions) => ({ severity: 0, url, versions })),
+      )
       assert.match(await (await fetch(url)).text(), /Trouble TEST-moss/)
     })
   })

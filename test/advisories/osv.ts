@@ -26,6 +26,16 @@ export function archiveOf(documents: readonly OsvDocument[]): Buffer {
   return zip(documents.map((document) => ({ name: `${document.id}.json`, content: JSON.stringify(document) })))
 }
 
+/** Enough advisories about packages that nobody uses for a file to count as the archive of each ecosystem. */
+export function wholeEcosystems(...ecosystems: string[]): OsvDocument[] {
+  return ecosystems.flatMap((ecosystem) =>
+    Array.from({ length: 101 }, (_, at) => {
+      const id = `${at === 0 ? 'MAL' : 'TEST'}-${ecosystem.replace(/\W/g, '')}-${at}`
+      return osv(id, affected(ecosystem, `unused-${at}`, 'introduced:0'), rated('LOW'))
+    }),
+  )
+}
+
 type Primary = Pick<TestFleet, 'primaryUrl' | 'admin'>
 
 export function upload({ primaryUrl, admin }: Primary, source: string, file: Buffer | object): Promise<Response> {

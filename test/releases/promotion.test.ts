@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { conanOf, plant, publishable } from '../access/flowers.js'
-import { affected, imported, osv, rated } from '../advisories/osv.js'
+import { affected, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
 import { about, digestOf, imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
@@ -255,6 +255,8 @@ describe('conditions', () => {
       'test',
       osv('TEST-1', affected('npm', 'leaky', 'introduced:0 fixed:2.0.0'), rated('CRITICAL')),
     )
+    assert.match(await admin.refused('release promote npm-v1/leaky@2.0.0'), /No source of advisories covers npm/)
+    await imported(staged.fleet, 'test', wholeEcosystems('npm'))
     await imported(staged.fleet, 'test', osv('TEST-2', affected('npm', 'leaky', 'introduced:0'), rated('LOW')))
     assert.match(await admin.refused('release promote npm-v1/leaky@1.0.0'), /\(leaky@1.0.0: TEST-1 \(critical\)\)/)
     await admin.run('release promote npm-v1/leaky@2.0.0')

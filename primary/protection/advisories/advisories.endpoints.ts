@@ -54,7 +54,9 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
           `${SEVERITIES.length - SEVERITIES.indexOf(severity)} ${id}`
         const all = held.filter(({ severity }) => isAtLeast(severity, query.severity))
         all.sort((a, b) => (place(a) < place(b) ? -1 : 1))
-        const covered = parts.formats.filter(({ name }) => parts.advisories.known.lists.coverage(name) !== 'none')
+        const covered = parts.formats.filter(
+          ({ name }) => !parts.advisories.known.coverage(name, { releases: ['*'] }).gap,
+        )
         return { ...pageFrom(all, place, query), total: all.length, formats: covered.map(({ name }) => name) }
       },
     }),

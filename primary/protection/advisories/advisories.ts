@@ -56,6 +56,11 @@ export class Advisories {
     return this.known.lists.withId(id)
   }
 
+  /** For searches: also the advisories that only refer to the id, such as the errata that fix a CVE. Case is ignored. */
+  withAnyId(id: string): Advisory[] {
+    return this.known.lists.withAnyId(id)
+  }
+
   /** Evaluates the advisory for a version, which need not be stored here. The blocking policy is ignored. */
   verdict(advisory: Advisory, format: string, version: AdvisedVersion): AdvisoryVerdict {
     const found = this.#parts.formats.find(({ name }) => name === format)

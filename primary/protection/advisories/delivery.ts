@@ -11,7 +11,8 @@ import { readEntries, unpackOne, type ZipVisitor } from '../../../formats/archiv
 import { readRange } from '../../../formats/archive/zip-range.js'
 import { quoted } from '../../../formats/text/quoted.js'
 import type { AdvisedFormat } from '../../../protocol/advisories/affects.js'
-import { BUCKETS, bucketOf } from '../../../protocol/advisories/table.js'
+import { DeliveryTally } from '../../../protocol/advisories/archives.js'
+import { advisoryIn, BUCKETS, bucketOf } from '../../../protocol/advisories/table.js'
 import { bounded } from '../../../protocol/blobs/bounded.js'
 import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -38,6 +39,7 @@ const PROBLEMS_TOLD = 5
 export class AdvisoryDelivery {
   /** Rows for a table, by bucket. */
   readonly buckets: string[][] = Array.from({ length: BUCKETS }, () => [])
+  readonly tally = new DeliveryTally()
   isArchive = false
   advisories = 0
   /** Advisories that name only packages of other ecosystems. */
@@ -133,6 +135,7 @@ export class AdvisoryDelivery {
     if (this.#characters > MAX_ROWS)
       throw new RegistryError('too_large', 'The archive has too many advisories for one source')
     this.buckets[bucketOf(row)]?.push(row)
+    this.tally.add(advisoryIn(row))
     this.advisories++
   }
 

@@ -31,11 +31,14 @@ export function readOsv(document: unknown, formats: readonly AdvisedFormat[]): A
   // A withdrawal need not repeat the packages.
   if (affected.length === 0 && withdrawn === undefined) return undefined
   const aliases = aliasesOf(document).filter((alias) => alias !== id)
+  const others = new Set([document.upstream, document.related].flatMap(textsIn))
+  const related = [...others].filter((one) => ID.test(one) && one !== id && !aliases.includes(one))
   const isMalware = [id, ...aliases].some((one) => one.startsWith('MAL-'))
   const url = urlOf(document)
   return {
     id,
     aliases,
+    ...(related.length === 0 ? {} : { related }),
     summary: summaryOf(document),
     ...(isMalware ? { severity: 'malware' } : severityOf([document, ...entries].flatMap(ratingsIn))),
     ...(url === undefined ? {} : { url }),

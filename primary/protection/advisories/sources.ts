@@ -2,8 +2,10 @@
  * The sources of advisories, and imports into them. Uploads add to a source. An archive at a URL replaces the source's list, unless parts of
  * it cannot be read or it has lost more than half of it: then the missing advisories stay. Nothing that fails changes a list.
  */
+import { isDeepStrictEqual } from 'node:util'
+import { archivesIn, publishedAt, withArchives } from '../../../protocol/advisories/archives.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import type { AdvisorySourceRecord, ImportedList } from '../../../protocol/advisories/records.js'
+import { type AdvisorySourceRecord, type ImportedList, LIST_REVISION } from '../../../protocol/advisories/records.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
@@ -33,6 +35,8 @@ export interface ImportReport extends Pick<MergedList, 'added' | 'changed' | 're
   read: number
   foreign: number
   unreadable: number
+  /** False: it has less than half of the source's advisories, so it is no new edition of them. */
+  isWhole: boolean
   /** Sentences about what was left out, or kept. */
   problems: string[]
   /** Versions here that have become affected, and how many of them are blocked. */
@@ -46,6 +50,8 @@ export interface ImportReport extends Pick<MergedList, 'added' | 'changed' | 're
 
 const MOST_SOURCES = 100
 const LOCAL_TOLD = 20
+/** Each confirmation is a change in the log, so an unchanged list gets one a day. */
+const CONFIRM_MS = 86_400_000
 
 export class AdvisorySources {
   readonly #parts: AdvisorySourcesParts
@@ -68,6 +74,18 @@ export class AdvisorySources {
   /** Creates a source, or gives it another URL. Its advisories stay until the next update. */
   save(name: string, url: string, by: string): Promise<void> {
     return this.#change(() => this.#commit(name, { ...this.#orNew(name), url }, by))
+  }
+
+  /** Records that a source's list is still the one at its URL, so that nodes can tell a stale list from a quiet one. */
+  async confirm(name: string, by: string): Promise<void> {
+    const now = this.#parts.now()
+    if (Date.parse(now) - Date.parse(this.get(name).confirmed ?? '') < CONFIRM_MS) return
+    await this.#change(() => this.#commit(name, { ...this.get(name), confirmed: now }, by))
+  }
+
+  /** Says what a source covers, in place of Cairn's judgement. It replaces the earlier declaration. Throws `missing`. */
+  declare(name: string, declared: NonNullable<AdvisorySourceRecord['declared']>, by: string): Promise<void> {
+    return this.#change(() => this.#commit(name, { ...this.get(name), declared }, by))
   }
 
   /** Removes a source together with its advisories. Throws `missing`. */
@@ -106,6 +124,7 @@ export class AdvisorySources {
       foreign,
       unreadable,
       problems,
+      isWhole: true,
       added: 0,
       changed: 0,
       removed: 0,
@@ -118,8 +137,8 @@ export class AdvisorySources {
     let matchingSinceMs = 0
     const change = async () => {
       const since = matcher.basis
-      const { added, changed, removed, packages } = await this.#merge(current(), delivery, by)
-      Object.assign(report, { added, changed, removed })
+      const { added, changed, removed, packages, isWhole } = await this.#merge(current(), delivery, by)
+      Object.assign(report, { added, changed, removed, isWhole })
       stopCounting = countInto(report, matcher)
       matchingSinceMs = performance.now()
       return { since, packages }
@@ -128,8 +147,12 @@ export class AdvisorySources {
     return { ...report, matchMs: Math.round(performance.now() - matchingSinceMs) }
   }
 
-  async #merge(source: AdvisorySourceRecord, delivery: AdvisoryDelivery, by: string): Promise<MergedList> {
-    const { lists, now } = this.#parts
+  async #merge(
+    source: AdvisorySourceRecord,
+    delivery: AdvisoryDelivery,
+    by: string,
+  ): Promise<MergedList & { isWhole: boolean }> {
+    const { lists, now, formats } = this.#parts
     const { mergeRows } = await import('./merge.js')
     const { id, url, list } = source
     await lists.refresh()
@@ -141,17 +164,26 @@ export class AdvisorySources {
       )
     const before = table && { table, counts: list.counts }
     const known = before ? before.counts.advisories + before.counts.withdrawn : 0
-    const isSuspect = delivery.unreadable > 0 || delivery.advisories * 2 < known
+    const isWhole = delivery.advisories * 2 >= known
+    const isSuspect = delivery.unreadable > 0 || !isWhole
     if (url !== undefined && before && isSuspect)
       delivery.problems.push('The delivery seems incomplete, so advisories that it lacks were kept')
-    const merged = await mergeRows(before, delivery.buckets, url !== undefined && !isSuspect)
-    const hasArchive = delivery.isArchive || list?.hasArchive === true
-    if (before && merged.added + merged.changed + merged.removed === 0 && hasArchive === list?.hasArchive) return merged
-    const blob = await this.#store(merged.bytes)
-    const imported: ImportedList = { blob, at: now(), counts: merged.counts, hasArchive }
-    await this.#commit(id, { ...source, list: imported }, by, blob)
+    const isReplaced = url !== undefined && !isSuspect
+    const merged = await mergeRows(before, delivery.buckets, isReplaced)
+    const delivered = delivery.tally.archives(now(), url && publishedAt(url, formats))
+    const facts = {
+      hasArchive: delivery.isArchive || list?.hasArchive === true,
+      archives: before && !isReplaced ? withArchives(archivesIn(list), delivered) : delivered,
+      revision: isWhole ? LIST_REVISION : (list?.revision ?? 0),
+    }
+    const isSame = before && merged.added + merged.changed + merged.removed === 0
+    if (isSame && isDeepStrictEqual({ ...list, ...facts }, list)) return { ...merged, isWhole }
+    const blob = isSame ? list.blob : await this.#store(merged.bytes)
+    const imported: ImportedList = { blob, at: isSame ? list.at : now(), counts: merged.counts, ...facts }
+    const confirmed = url !== undefined && isWhole ? { confirmed: now() } : {}
+    await this.#commit(id, { ...source, ...confirmed, list: imported }, by, blob)
     await lists.refresh()
-    return merged
+    return { ...merged, isWhole }
   }
 
   #change(work: () => Promise<void>): Promise<void> {

@@ -5,7 +5,7 @@
 import type pg from 'pg'
 import { z } from 'zod'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import type { AdvisorySourceRecord } from '../../../protocol/advisories/records.js'
+import { type AdvisorySourceRecord, LIST_REVISION } from '../../../protocol/advisories/records.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
@@ -110,20 +110,26 @@ export class SourceUpdates {
     const { id, list } = source
     const url = new URL(source.url)
     const signal = deadline(UPDATE_MS, job.signal)
-    const held = list && last?.list === list.blob.digest && lists.table(id, list.blob.digest) ? last : undefined
+    const isCurrent = list?.revision === LIST_REVISION && lists.table(id, list.blob.digest) !== undefined
+    const held = isCurrent && last?.list === list.blob.digest ? last : undefined
     const reply = await client.get(url, { headers: conditionsOf(held), signal })
     try {
-      if (reply.status === 304 && held) return void (await this.#note(source, held))
+      if (reply.status === 304 && held) {
+        await sources.confirm(id, job.by)
+        return void (await this.#note(source, held))
+      }
       if (reply.status !== 200)
         throw new RegistryError('upstream', `${url.host} answered with the status ${reply.status}`)
       const report = await sources.import(reply.body, job.by, signal, () => {
         if (sources.get(id).url === source.url) return sources.get(id)
         throw new RegistryError('conflict', 'Its URL was changed meanwhile')
       })
+      if (report.isWhole) await sources.confirm(id, job.by)
       await this.#note(source, {
         etag: reply.headers.get('etag') ?? null,
         modified: reply.headers.get('last-modified') ?? null,
-        list: sources.get(id).list?.blob.digest ?? null,
+        // A delivery that seems incomplete must not be confirmed by a 304.
+        list: (report.isWhole && sources.get(id).list?.blob.digest) || null,
         problem: report.problems.length === 0 ? null : problemsOf(report).join('. '),
       })
       return report

@@ -4,7 +4,8 @@
  */
 import { Advisor } from '../../../protocol/advisories/advisor.js'
 import { bySeverity, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
-import { type AdvisoryLists, sourcesCovering } from '../../../protocol/advisories/lists.js'
+import type { AdvisoryCoverage } from '../../../protocol/advisories/coverage.js'
+import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -31,12 +32,11 @@ export async function assess(
   const advisorOf = advisors(parts)
   const all: Assessment[] = []
   for (const [i, version] of versions.entries())
-    all.push(await assessOne(parts, advisorOf, version, found[i] ?? { components: [], gaps: [] }, least))
+    all.push(await assessOne(advisorOf, version, found[i] ?? { components: [], gaps: [] }, least))
   return all
 }
 
 async function assessOne(
-  parts: AssessParts,
   advisorOf: AdvisorOf,
   version: AssessedVersion,
   { components, gaps: unread }: VersionComponents,
@@ -46,10 +46,13 @@ async function assessOne(
   const findings: VersionFinding[] = []
   const excepted: VersionFinding[] = []
   const undecided: Gap[] = []
+  const coverages = new Map<string, AdvisoryCoverage>()
   for (const component of components.filter(({ format }) => format.advisories)) {
     if (pace.isDue) await pace.rest()
     const { format, relation, subject, path, platform, isOptional } = component
     const advisor = advisorOf(version.exceptionsOf ?? version.repository, format)
+    const ecosystem = `${format.name} ${subject.releases}`
+    if (!coverages.has(ecosystem)) coverages.set(ecosystem, advisor.coverage(subject, least))
     for (const { advisory, isCertain } of advisor.findingsOn(component.package, subject)) {
       const isUnrated = advisory.severity === 'unknown' && least !== 'unknown'
       if (!isUnrated && !isAtLeast(advisory.severity, least)) continue
@@ -72,28 +75,17 @@ async function assessOne(
     .map(({ name }) => noSource(`Cairn reads no advisories about the ${name} packages in ${own}`))
   if (components.length === 0 && unread.length === 0)
     unsupported.push(noSource(`${own} has nothing that advisories name`))
-  const uncovered = formats.flatMap((format) => (format.advisories ? coverageGaps(parts, format) : []))
+  const uncovered = [...coverages.values()].flatMap(({ gap }) => gap ?? [])
+  const compared = new Set([...coverages.values()].flatMap((one) => (one.gap ? [] : one.examined)))
   const gaps = [...unread, ...uncovered, ...unsupported, ...undecided]
   const sorted = findings.sort((a, b) => bySeverity(a.advisory, b.advisory))
   const distinct = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
-  return { ...outcomeOf(sorted, distinct, examined(components, own)), excepted, unsupported }
+  return { ...outcomeOf(sorted, distinct, [examined(components, own), ...compared].join('. ')), excepted, unsupported }
 }
 
 function labelIn(component: Component, own: string): string {
   if (component.relation === 'itself') return own
   return `${labelOf(component)}${component.relation === 'pins' ? ', pinned by' : ' in'} ${own}`
-}
-
-function coverageGaps({ lists, metadata }: AssessParts, { name }: Format): Gap[] {
-  if (lists.coverage(name) !== 'none') return []
-  const isUnreadable = sourcesCovering(metadata, name).length > 0
-  return [
-    noSource(
-      isUnreadable
-        ? `A list of advisories about ${name} packages cannot be read`
-        : `No source of advisories covers ${name}`,
-    ),
-  ]
 }
 
 function noSource(reason: string): Gap {

@@ -1,0 +1,35 @@
+/** The archives that OSV publishes, one for each ecosystem. Cairn reads none of them until an administrator adds it as a source. */
+
+export interface AdvisoryRecipe {
+  /** The name that the source gets. */
+  name: string
+  /** As OSV writes it. */
+  ecosystem: string
+  /** The format of its packages. Those of `alpine` are found only in images. */
+  format: string
+  url: string
+}
+
+export const OSV_ARCHIVES = 'https://storage.googleapis.com/osv-vulnerabilities/'
+
+export const ADVISORY_RECIPES: readonly AdvisoryRecipe[] = [
+  recipe('npm', 'npm'),
+  recipe('PyPI', 'pypi'),
+  recipe('Maven', 'maven'),
+  recipe('Go', 'go'),
+  recipe('NuGet', 'nuget'),
+  recipe('RubyGems', 'rubygems'),
+  recipe('Debian', 'debian'),
+  recipe('Ubuntu', 'debian'),
+  recipe('Alpine', 'alpine'),
+  recipe('AlmaLinux', 'rpm'),
+  recipe('Rocky Linux', 'rpm'),
+  recipe('Red Hat', 'rpm'),
+  recipe('SUSE', 'rpm'),
+  recipe('openSUSE', 'rpm'),
+]
+
+function recipe(ecosystem: string, format: string): AdvisoryRecipe {
+  const name = `osv-${ecosystem.toLowerCase().replace(' ', '-')}`
+  return { name, ecosystem, format, url: `${OSV_ARCHIVES}${encodeURIComponent(ecosystem)}/all.zip` }
+}
