@@ -89,8 +89,6 @@ async function heldAdvisories({ rest, query, path, forms, audits, formats }: Pag
     after: after ?? undefined,
   })
   const settings = audits && html` <a href="${ADVISORY_SETTINGS}">Sources and policy</a>`
-  if (page.formats.length === 0)
-    return html`<p class="empty">Nothing is checked: this registry has no source of advisories.${settings}</p>`
   const rows = page.items.map((held) =>
     row(
       html`${advisoryLink(held.id)}${brief(held.summary)}`,
@@ -102,7 +100,7 @@ async function heldAdvisories({ rest, query, path, forms, audits, formats }: Pag
   )
   const found = wanted && (await rest.find(api`/advisories/${wanted}`, advisoryShape))
   const titles = formats.flatMap(({ name, title }) => (page.formats.includes(name) ? title : []))
-  return html`<p>Versions that were published or cached here are checked for ${inWords(titles)}.${settings}</p>
+  return html`<p>${titles.length === 0 ? 'No source of advisories covers a whole ecosystem' : `Versions that were published or cached here are checked for ${inWords(titles)}`}.${settings}</p>
 ${forms.searchForm('Show', query, (fields) => [
   fields.select('severity', 'Severity', FILTERS),
   fields.choose('repository', 'Repository', 'repository'),
