@@ -100,7 +100,7 @@ async function heldAdvisories({ rest, query, path, forms, audits, formats }: Pag
   )
   const found = wanted && (await rest.find(api`/advisories/${wanted}`, advisoryShape))
   const titles = formats.flatMap(({ name, title }) => (page.formats.includes(name) ? title : []))
-  return html`<p>${titles.length === 0 ? 'No source of advisories covers a whole ecosystem' : `Versions that were published or cached here are checked for ${inWords(titles)}`}.${settings}</p>
+  return html`<p>${titles.length === 0 ? 'Nothing is checked completely: no source of advisories covers an ecosystem' : `Versions that were published or cached here are checked for ${inWords(titles)}`}.${settings}</p>
 ${forms.searchForm('Show', query, (fields) => [
   fields.select('severity', 'Severity', FILTERS),
   fields.choose('repository', 'Repository', 'repository'),
