@@ -28,6 +28,7 @@ import { identityFeature } from './people/identity/feature.js'
 import { scimFeature } from './people/scim/feature.js'
 import { advisoriesFeature, advisoryListsFeature } from './protection/advisories/feature.js'
 import { assessmentFeature } from './protection/assessment/feature.js'
+import { inventoryFeature } from './protection/inventory/feature.js'
 import { rulesFeature } from './protection/rules/feature.js'
 import { sbomFeature } from './protection/sbom/feature.js'
 import { signaturesFeature } from './protection/signatures/feature.js'
@@ -59,6 +60,7 @@ export const FEATURES = new FeatureList<GivenParts>()
   .add(upstreamsFeature)
   .add(advisoryListsFeature)
   .add(repositoriesFeature)
+  .add(inventoryFeature)
   .add(signaturesFeature)
   .add(snapshotsFeature)
   .add(rulesFeature)

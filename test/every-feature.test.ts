@@ -48,6 +48,7 @@ const QUICK_TESTS: Record<string, string> = {
   'people/identity': 'primary/oidc',
   'people/scim': 'scim',
   'protection/advisories': HERE,
+  'protection/inventory': HERE,
   'protection/rules': 'rules',
   'protection/sbom': HERE,
   'protection/signatures': HERE,

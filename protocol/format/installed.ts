@@ -11,6 +11,8 @@ export interface InstalledPackage extends VersionKey {
   supplier?: string | undefined
   /** The file does not tell the whole name, so the package has no package URL. */
   isUnidentified?: true
+  /** The SHA-256 of the package's own file, if that does not say for sure which package it is. A repository may know these bytes. */
+  digest?: string
 }
 
 /**

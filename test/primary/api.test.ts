@@ -21,6 +21,7 @@ import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { Audit } from '../../primary/people/accounts/audit.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import type { Advisories } from '../../primary/protection/advisories/advisories.js'
+import type { Inventory } from '../../primary/protection/inventory/inventory.js'
 import type { SignatureVerdicts } from '../../primary/protection/signatures/verdicts.js'
 import type { WhoUses } from '../../primary/protection/who-uses/open.js'
 import { primaryApi, primaryEndpoints } from '../../primary/rest.js'
@@ -757,6 +758,7 @@ async function build({ pool }: TestDatabase) {
     advisories: over({}) as Advisories,
     builds: over({}) as OpenBuilds,
     whoUses: over({}) as WhoUses,
+    inventory: over({}) as Inventory,
     retentions: over({}) as Retentions,
     releases: {
       load: () => assert.fail('not used here'),

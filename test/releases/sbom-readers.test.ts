@@ -1,8 +1,8 @@
 /** What earlier readers have found in layers is not trusted after an upgrade, and an image over its budget is not read again. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
-import { retrySlowImages } from '../../primary/protection/who-uses/images.js'
-import { TOO_SLOW } from '../../primary/protection/who-uses/layer-store.js'
+import { TOO_SLOW } from '../../primary/protection/inventory/layer-store.js'
+import { retrySlowImages } from '../../primary/protection/inventory/queue.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { digestOf, IMAGE } from '../support/oci-registry.js'
@@ -53,7 +53,7 @@ it('takes the contents of a layer from the store, and reads layers and images ag
   await database.pool.query(
     `update layer_contents set readers = ''; delete from ingredient;
      update log_position set notes = (select json_object_agg(scope, '') from json_object_keys(notes) as scope)
-     where follower = 'dependencies'`,
+     where follower = 'inventory'`,
   )
   await fleet.startPrimary()
   await until(async () => (await uses()).images.length === 1)

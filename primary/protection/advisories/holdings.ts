@@ -112,7 +112,11 @@ export class Holdings {
   }
 
   #isVersion(key: VersionKey): boolean {
-    return key.version !== '' && !isIndexSet(key.package) && this.#format.isVersion?.(key) !== false
+    return (
+      (key.version !== '' || this.#format.isPlain === true) &&
+      !isIndexSet(key.package) &&
+      this.#format.isVersion?.(key) !== false
+    )
   }
 }
 

@@ -2,7 +2,7 @@
 import type { InstalledPackage } from '../../../protocol/format/installed.js'
 import { packageUrl } from '../../../protocol/format/purl.js'
 import type { Format } from '../../../protocol/format.js'
-import type { ImageSystem } from '../who-uses/system.js'
+import type { ImageSystem } from '../inventory/system.js'
 import type { SbomComponent } from './sbom.js'
 
 /** `system`: where the package is installed. */

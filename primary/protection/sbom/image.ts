@@ -11,10 +11,11 @@ import type { Format } from '../../../protocol/format.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { Repository } from '../../../protocol/repository.js'
-import { imageBudget, TEXT } from '../who-uses/image-budget.js'
-import { inventoryOf } from '../who-uses/image-inventory.js'
-import type { LayerStore } from '../who-uses/layer-store.js'
-import type { LayerContents } from '../who-uses/layers.js'
+import { imageBudget, TEXT } from '../inventory/image-budget.js'
+import { inventoryOf } from '../inventory/image-inventory.js'
+import type { LayerStore } from '../inventory/layer-store.js'
+import type { LayerContents } from '../inventory/layers.js'
+import { MOST_IMAGES } from '../inventory/version-inventory.js'
 import { identityOf } from './identity.js'
 import type { LargeSbomTurn } from './large-sboms.js'
 import type { SbomComponent } from './sbom.js'
@@ -31,8 +32,6 @@ export interface ImageContentsParts {
   signal: AbortSignal
 }
 
-/** Indexes may list each other many times over. */
-const MOST_IMAGES = 100
 /** Layers with more characters of names and paths than this make a large SBOM. That is about 5,000 packages. */
 const LARGE = 1_500_000
 

@@ -15,7 +15,7 @@ import type { Principal } from '../../../protocol/ports.js'
 import { clientOf } from '../../../protocol/reading/reader.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { BareFilesOptions } from '../../packages/repositories/bare-files.js'
-import type { LayerStore } from '../who-uses/layer-store.js'
+import type { Inventory } from '../inventory/inventory.js'
 import {
   type AttachedSbom,
   attachedSboms,
@@ -34,7 +34,7 @@ import { readAttestedSbom } from './uploaded.reader.js'
 import { type SbomSource, versionSbom } from './version.js'
 
 export interface SbomParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
-  whoUses: { layers: Pick<LayerStore, 'contentsOf'> }
+  inventory: Inventory
   /** The version of Cairn. */
   version: string
 }
@@ -158,14 +158,14 @@ export class SbomReplies {
 }
 
 export function sbomSourceOf(
-  { whoUses, formats }: SbomParts,
+  { inventory, formats }: SbomParts,
   view: CatalogueView,
   { signal }: HttpRequest,
   turn: LargeSbomTurn,
 ): SbomSource {
   const { format } = view
   if (!format) throw formatMissingError(view.repository.record)
-  return { view, format, layers: whoUses.layers, ecosystems: ecosystemsOf(formats), turn, signal }
+  return { view, format, layers: inventory.layers, ecosystems: ecosystemsOf(formats), turn, signal }
 }
 
 /** Replies with an SBOM whose components have all been read, so that its gaps are known in advance. */

@@ -1,10 +1,9 @@
 /**
- * Follows the log, and records for each stored version the package that it is and the dependencies that it declares. Images are queued for
- * images.ts. Each repository is scanned completely once; the tables can be rebuilt at any time.
+ * Follows the log, and records for each stored version the package that it is and the dependencies that it declares.
+ * Each repository is scanned completely once; the tables can be rebuilt at any time.
  */
 
 import type pg from 'pg'
-import { KEPT_LAYERS } from '../../../formats/text/facts.js'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
@@ -18,7 +17,6 @@ import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
 import type { StoredSubject, SubjectKey } from '../advisories/subject-table.js'
 import { addDependencies, type DependencyRow, forgetScopes, forgetVersions, namesOf } from './dependency-table.js'
-import { readersOf } from './layers.js'
 
 export interface DependencyIndexParts extends HoldingsParts {
   pool: pg.Pool
@@ -27,12 +25,10 @@ export interface DependencyIndexParts extends HoldingsParts {
   formats: readonly Format[]
   /** Called with the keys of the packages that were added to the table. */
   onAdded: (keys: string[]) => void
-  /** Called when a repository of images has changed. */
-  onLayers: () => void
   ending: AbortSignal
 }
 
-/** The repositories that were read whole, by scope, each with the readers of packages (`readersOf`) that its images were queued for. */
+/** The repositories that were read whole, by scope. The values are not used. */
 type ReadScopes = Record<string, string>
 
 interface IndexedSource {
@@ -44,10 +40,6 @@ interface IndexedSource {
 interface ReadVersion {
   stored: StoredSubject
   rows: DependencyRow[]
-  /** Digests of its layers. */
-  layers: string[]
-  /** Why the layers will not be read. */
-  problem: string | null
 }
 
 /** Versions that are read at the same time, so that requests still get connections to the database. */
@@ -66,7 +58,7 @@ export class DependencyIndex {
       version: 1,
       gatherMs: GATHER_MS,
       reset: async (transaction) => {
-        await transaction.query('truncate ingredient, unread_image')
+        await transaction.query(`delete from ingredient where kind <> 'contains'`)
         return {}
       },
       update: (progress) => this.#update(progress),
@@ -80,16 +72,15 @@ export class DependencyIndex {
   }
 
   async #update(progress: ProjectionProgress<ReadScopes>): Promise<undefined> {
-    const { metadata, formats, pool, onLayers } = this.#parts
+    const { metadata, pool } = this.#parts
     const gone = Object.keys(progress.notes).filter((scope) => !metadata.scope(scope))
     if (gone.length > 0) {
       await forgetScopes(pool, gone)
       const notes = Object.fromEntries(Object.entries(progress.notes).filter(([scope]) => !gone.includes(scope)))
       await progress.save(progress.number, { notes })
     }
-    const [sources, readers] = [this.#sources(), readersOf(formats)]
-    const isRead = ({ record: { scope }, format }: IndexedSource) =>
-      format.images ? progress.notes[scope] === readers : Object.hasOwn(progress.notes, scope)
+    const sources = this.#sources()
+    const isRead = ({ record }: IndexedSource) => Object.hasOwn(progress.notes, record.scope)
     const read = new Map(sources.filter(isRead).map((one) => [one.record.scope, one]))
     let number = read.size === 0 ? metadata.head.number : progress.number
     for await (const { changes, end } of read.size === 0 ? [] : progress.pages()) {
@@ -102,14 +93,13 @@ export class DependencyIndex {
       }
       number = end.number
       if (versions.length + removed.length > 0) await this.#replace(progress, number, versions, removed)
-      if (touched.some(({ format }) => format.parts)) onLayers()
     }
     for (const source of sources.filter(({ record }) => !read.has(record.scope))) {
       const { scope } = source.record
       await forgetScopes(pool, [scope])
       for await (const stored of source.holdings.all())
         await this.#replace(progress, progress.number, await this.#readAll(source, stored), [])
-      await progress.save(number, { notes: { ...progress.notes, [scope]: readers } })
+      await progress.save(number, { notes: { ...progress.notes, [scope]: '' } })
     }
     await progress.save(number)
   }
@@ -131,21 +121,12 @@ export class DependencyIndex {
     gone: readonly SubjectKey[],
   ): Promise<void> {
     const rows = versions.flatMap((one) => one.rows)
-    const images = versions.filter(({ layers }) => layers.length > 0)
     const write = async (client: pg.PoolClient) => {
       await forgetVersions(client, [...versions.map(({ stored }) => stored), ...gone])
       await addDependencies(client, rows)
-      for (const { stored, layers, problem } of images) {
-        const { shown, path } = stored.subject
-        await client.query(
-          'insert into unread_image (scope, package, version, layers, details, problem) values ($1, $2, $3, $4, $5, $6)',
-          [stored.scope, stored.package, stored.version, layers, JSON.stringify({ shown, path }), problem],
-        )
-      }
     }
     await progress.save(number, { write })
     this.#parts.onAdded(rows.map(({ key }) => key))
-    if (images.length > 0) this.#parts.onLayers()
   }
 
   async #readAll({ record, format }: IndexedSource, stored: readonly StoredSubject[]): Promise<ReadVersion[]> {
@@ -163,7 +144,7 @@ export class DependencyIndex {
     const repository = this.#parts.recorded(record).held()
     const version = await repository.recorded(key.package, key.version).catch(ignoreRefusal)
     if (pace.isDue) await pace.rest()
-    const { dependencies = [], layers = [] } = (version && format.facts?.(version, undefined)) ?? {}
+    const { dependencies = [] } = (version && format.facts?.(version, undefined)) ?? {}
     const itself = namesOf(format, { ...owner.shown, meta: version?.meta ?? '' }, owner)
     const needs = dependencies
       .slice(0, MOST_NEEDS)
@@ -180,10 +161,6 @@ export class DependencyIndex {
           details: { ...owner, place: kind },
         })),
       ],
-      layers: layers
-        .filter(({ mediaType }) => /[./]tar\b/.test(mediaType))
-        .map(({ digest }) => digest.replace('sha256:', '')),
-      problem: layers.length < KEPT_LAYERS ? null : `The image has more than ${KEPT_LAYERS - 1} layers`,
     }
   }
 }

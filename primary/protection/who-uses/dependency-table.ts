@@ -13,7 +13,7 @@ import {
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
-/** `is`: the version is that package itself. `needs`: it declares a dependency on it. `contains`: it is an image with it installed. */
+/** `is`: the version is that package itself. `needs`: it declares a dependency on it. `contains`: its inventory lists it. */
 export type DependencyRelation = 'is' | 'needs' | 'contains'
 
 /** The version that a row is about. */
@@ -33,6 +33,10 @@ export interface DependencyRowDetails extends DependentVersion {
   releases?: readonly string[] | undefined
   /** The file in an image that names the package, or the kind of a dependency. */
   place?: string
+  /** The file does not tell the whole name, so `key` may have only its last part (`PackageNaming`). */
+  isUncertain?: true
+  /** The name is that of a stored file with the same bytes. Only those who may see that file may see the row. */
+  namedBy?: { scope: string; path: string }
 }
 
 export interface DependencyRow extends SubjectKey {
@@ -90,22 +94,20 @@ export async function addDependencies(db: Queries, all: readonly DependencyRow[]
   )
 }
 
-/** Removes everything that is known about some versions. */
+/** Removes what some versions are and need. The inventory keeps the rows of what they contain. */
 export async function forgetVersions(db: Queries, versions: readonly SubjectKey[]): Promise<void> {
   if (versions.length === 0) return
   // One look-up for each version: a join's plan would depend on what the planner believes about the table's size.
-  for (const table of ['ingredient', 'unread_image'])
-    await db.query(
-      `delete from ${table} where ctid = any(array(
-         select found.ctid from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v)
-         cross join lateral (select ctid from ${table} where scope = s and package = p and version = v offset 0) as found))`,
-      columnsOf(versions),
-    )
+  await db.query(
+    `delete from ingredient where ctid = any(array(
+       select found.ctid from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v) cross join lateral (
+         select ctid from ingredient where scope = s and package = p and version = v and kind <> 'contains' offset 0) as found))`,
+    columnsOf(versions),
+  )
 }
 
 export async function forgetScopes(db: Queries, scopes: readonly string[]): Promise<void> {
-  for (const table of ['ingredient', 'unread_image'])
-    await db.query(`delete from ${table} where scope = any($1)`, [scopes])
+  await db.query(`delete from ingredient where scope = any($1) and kind <> 'contains'`, [scopes])
 }
 
 /** A version or requirement with which a package occurs in a repository. */

@@ -14,8 +14,6 @@ export const whoUsesFeature = feature({
   state: {
     tables: {
       ingredient: { is: 'derived' },
-      unread_image: { is: 'derived' },
-      layer_contents: { is: 'derived' },
       // The lock files of a removed user stay with their projects.
       lock_file: { ...LOCK_FILES, user: 'kept', repository: { adopted: ['owner', 'name'] } },
       lock_entry: LOCK_FILES,

@@ -205,7 +205,7 @@ async function withTags(pool: pg.Pool, images: readonly FoundUse[]): Promise<Use
 }
 
 async function unreadImages(pool: pg.Pool, { repositories }: UseVisibility): Promise<number> {
-  const scopes = repositories.flatMap(({ record, isWhole }) => (isWhole ? record.scope : []))
+  const scopes = repositories.flatMap(({ record, isWhole }) => (isWhole && record.format === 'oci' ? record.scope : []))
   const { rows } = await pool.query<{ n: number }>(
     'select count(*)::int as n from unread_image where scope = any($1)',
     [scopes],

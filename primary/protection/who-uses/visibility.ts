@@ -34,6 +34,9 @@ export async function readVisibleRows<T>(
     const rows = await readDependencies(pool, wanted, most)
     const found = rows.flatMap((row) => {
       const { record, isWhole } = seen.get(row.scope) ?? {}
+      const { namedBy } = row.details
+      const naming = namedBy && seen.get(namedBy.scope)
+      if (namedBy && !(naming && visibility.seesFile(naming.record, namedBy.path))) return []
       return (record && (isWhole || visibility.seesFile(record, row.details.path)) && take(row, record)) || []
     })
     if (found.length > limit || rows.length < most || most === last)

@@ -29,11 +29,15 @@ export interface ImageInventory {
   problem?: string | undefined
 }
 
-/** `digests`: the lowest layer first. `contentsOf`: undefined for a layer that is left out. An image over its budget has a `problem`. */
+/**
+ * `digests`: the lowest layer first. `contentsOf`: undefined for a layer that is left out. `name`: the only digest is that of a package's
+ * file with this name. An image over its budget has a `problem`.
+ */
 export async function inventoryOf(
   digests: readonly string[],
   contentsOf: (digest: string) => Promise<LayerContents | undefined>,
   budget: ImageBudget,
+  name?: string,
 ): Promise<ImageInventory> {
   const stack = new LayerStack(budget)
   const withinBudget = (error: unknown) => {
@@ -46,7 +50,7 @@ export async function inventoryOf(
     for (const digest of new Set(digests.toReversed())) {
       refuseSpent(budget)
       const layer = await contentsOf(digest)
-      if (layer) await stack.addBelow(digest, layer)
+      if (layer) await stack.addBelow(name === undefined ? `The layer ${digest}` : `The file ${name}`, layer)
     }
   }
   await addAll().catch(withinBudget)
@@ -72,8 +76,8 @@ class LayerStack {
     this.#found.gaps.push(gap)
   }
 
-  async addBelow(digest: string, { files, deleted, system, release, problem, costs }: LayerContents): Promise<void> {
-    if (problem !== undefined) this.noteProblem(problem, `The layer ${digest} was not read to its end: ${problem}`)
+  async addBelow(what: string, { files, deleted, system, release, problem, costs }: LayerContents): Promise<void> {
+    if (problem !== undefined) this.noteProblem(problem, `${what} was not read to its end: ${problem}`)
     this.#found.system ??= system
     this.#found.release ??= release
     for (const file of files.toReversed()) {

@@ -45,15 +45,21 @@ export function readersOf(formats: readonly Format[]): string {
 }
 
 /** A layer that is damaged or over a limit has a `problem`, and what was found before it. */
-export async function readLayer(bytes: Bytes, formats: readonly Format[], signal: AbortSignal): Promise<LayerContents> {
+export async function readLayer(
+  bytes: Bytes,
+  formats: readonly Format[],
+  signal: AbortSignal,
+  name?: string,
+): Promise<LayerContents> {
   const reader = new LayerReader(formats, signal)
   const noteProblem = (error: unknown) => {
     if (!(error instanceof RegistryError && (error.kind === 'invalid' || error.kind === 'too_large'))) throw error
     reader.contents.problem ??= error.message.replaceAll('\0', '')
   }
   const walk = async () => {
-    const isArchive = await walkArchive(bytes, 'layer', reader, signal)
-    if (!isArchive && !(await isEmptyArchive(bytes, signal))) throw new RegistryError('invalid', 'It is no archive')
+    const isArchive = await walkArchive(bytes, name ?? 'layer', reader, signal)
+    if (!isArchive && name === undefined && !(await isEmptyArchive(bytes, signal)))
+      throw new RegistryError('invalid', 'It is no archive')
   }
   try {
     await walk().catch(noteProblem)

@@ -1,4 +1,4 @@
-/** Caches the contents of layers, so that each layer is read once, however many images and requests need it. */
+/** Caches the contents of layers and of packages' files, so that each is read once, however many versions and requests need it. */
 import type pg from 'pg'
 import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -26,7 +26,7 @@ export class LayerStore {
   readonly #queue = new ParallelQueue(AT_ONCE)
   /** Stored contents are parsed in one piece, so requests are served between two of them. */
   readonly #loading = new SerialQueue()
-  /** The keys are digests of layers. */
+  /** The keys are those of `keyOf`. */
   readonly #wanted = new Map<string, Promise<LayerContents>>()
 
   constructor(parts: LayerStoreParts) {
@@ -36,14 +36,16 @@ export class LayerStore {
   /**
    * The caller has made sure that its repository has the layer. The reading goes on if the caller gives up, so that a second request finds
    * the result. Throws what `open` throws, `throttled`, and `unavailable` with the code `layer_too_slow` after the deadline; none of that is kept.
+   * `name`: the name of a package's file. Absent: the blob is a layer.
    */
-  async contentsOf(digest: string, open: () => Promise<Bytes>): Promise<LayerContents> {
-    const wanted = this.#wanted.get(digest)
+  async contentsOf(digest: string, open: () => Promise<Bytes>, name?: string): Promise<LayerContents> {
+    const key = keyOf(digest, name)
+    const wanted = this.#wanted.get(key)
     if (wanted) return wanted
     if (this.#wanted.size >= MOST_WAITING)
       throw new RegistryError('throttled', 'Too many layers are waiting to be read', { retryAfter: 30 })
-    const found = this.#find(digest, open).finally(() => this.#wanted.delete(digest))
-    this.#wanted.set(digest, found)
+    const found = this.#find(digest, open, name).finally(() => this.#wanted.delete(key))
+    this.#wanted.set(key, found)
     return found
   }
 
@@ -51,38 +53,48 @@ export class LayerStore {
   async forgetRemoved(): Promise<void> {
     await this.#parts.pool.query(
       `delete from layer_contents as layer
-       where not exists (select from record where kind = 'file' and until is null and record.digest = layer.digest
+       where not exists (select from record where kind = 'file' and until is null and record.digest = left(layer.digest, 64)
                          and value not like '%"removedAt":%')`,
     )
   }
 
-  async #find(digest: string, open: () => Promise<Bytes>): Promise<LayerContents> {
+  /** undefined: the blob has not been read by today's readers. */
+  stored(digest: string, name?: string): Promise<LayerContents | undefined> {
     const { pool, formats } = this.#parts
-    const readers = readersOf(formats)
-    const stored = await this.#loading.run(async () => {
+    return this.#loading.run(async () => {
       const { rows } = await pool.query<{ contents: string }>(
         'select contents from layer_contents where digest = $1 and readers = $2',
-        [digest, readers],
+        [keyOf(digest, name), readersOf(formats)],
       )
       return rows[0] && (JSON.parse(rows[0].contents) as LayerContents)
     })
+  }
+
+  async #find(digest: string, open: () => Promise<Bytes>, name: string | undefined): Promise<LayerContents> {
+    const { pool, formats } = this.#parts
+    const stored = await this.stored(digest, name)
     if (stored) return stored
-    const contents = await this.#queue.run(() => this.#read(open))
+    const contents = await this.#queue.run(() => this.#read(open, name))
     await pool.query(
       `insert into layer_contents (digest, contents, readers) values ($1, $2, $3)
        on conflict (digest) do update set contents = excluded.contents, readers = excluded.readers`,
-      [digest, JSON.stringify(contents), readers],
+      [keyOf(digest, name), JSON.stringify(contents), readersOf(formats)],
     )
     return contents
   }
 
-  async #read(open: () => Promise<Bytes>): Promise<LayerContents> {
+  async #read(open: () => Promise<Bytes>, name: string | undefined): Promise<LayerContents> {
     const { formats, ending } = this.#parts
     ending.throwIfAborted()
     const limit = deadline(LAYER_MS, ending)
-    return readLayer(await open(), formats, limit).catch((cause: unknown) => {
+    return readLayer(await open(), formats, limit, name).catch((cause: unknown) => {
       const isLate = limit.aborted && !ending.aborted
       throw isLate ? new RegistryError('unavailable', TOO_SLOW, { cause, code: 'layer_too_slow' }) : cause
     })
   }
+}
+
+/** The name of a file can tell what it is, so the same bytes are read again under another name. Its end says the most. */
+function keyOf(digest: string, name: string | undefined): string {
+  return name === undefined ? digest : `${digest}/${name.slice(-200)}`
 }

@@ -1,0 +1,59 @@
+/** The inventory of what is inside images and packages, and the background work that reads them. */
+
+import { ecosystemsOf } from '../../../formats/ecosystems.js'
+import type { Gate } from '../../../protocol/access/gate.js'
+import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
+import type { Format } from '../../../protocol/format.js'
+import { feature, type ProcessParts } from '../../feature.js'
+import type { OpenRepositories } from '../../packages/repositories/open.js'
+import type { PrimaryStorage } from '../../storage/open.js'
+import { Inventory } from './inventory.js'
+import { LayerStore } from './layer-store.js'
+import { retrySlowImages } from './queue.js'
+
+interface InventoryFeatureParts extends ProcessParts, Pick<OpenRepositories, 'registry'> {
+  storage: PrimaryStorage
+  gate: Gate
+  formats: readonly Format[]
+  knownAdvisories: { lists: AdvisoryLists }
+}
+
+const FOLLOW_MS = 5_000
+const RETRY_MS = 3_600_000
+const FORGET_MS = 6 * 3_600_000
+
+function openInventory(parts: InventoryFeatureParts): Inventory {
+  const { settings, storage, gate, registry, life } = parts
+  const { pool, state: metadata, logReader } = storage
+  const { ending } = life
+  const formats = ecosystemsOf(parts.formats)
+  const layers = new LayerStore({ pool, formats, ending })
+  const inventory = new Inventory({
+    pool,
+    metadata,
+    logReader,
+    gate,
+    formats,
+    layers,
+    ending,
+    lists: parts.knownAdvisories.lists,
+    recorded: (record) => registry.recorded(record),
+    isOn: settings.readImages !== false,
+  })
+  const { queue } = inventory
+  life.onClose(() => queue.follower.close())
+  const read = (): Promise<void> =>
+    queue.read().catch((error: unknown) => {
+      if (!ending.aborted) throw error
+    })
+  if (inventory.isOn) life.regularly(read, FOLLOW_MS, 'the contents of images and packages were not read')
+  const retry = async (): Promise<unknown> => (await retrySlowImages(pool)) && queue.wake()
+  life.regularly(retry, RETRY_MS, 'slow images were not put back in line')
+  life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
+  return inventory
+}
+
+export const inventoryFeature = feature({
+  open: (parts: InventoryFeatureParts) => ({ inventory: openInventory(parts) }),
+  state: { tables: { unread_image: { is: 'derived' }, layer_contents: { is: 'derived' } } },
+})

@@ -1,0 +1,140 @@
+/**
+ * Reads the queued versions in the background, one at a time. What is inside goes into the table of dependencies, where who-uses finds it
+ * by name. A version with gaps stays in the queue's table, with them. An image waits until its own repository has all its layers: a manifest
+ * can name any digest, also that of somebody else's layer.
+ */
+import { setTimeout } from 'node:timers/promises'
+import type pg from 'pg'
+import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import { inTransaction } from '../../database/postgres/transaction.js'
+import type { Follower } from '../../events/follower.js'
+import type { SubjectKey } from '../advisories/subject-table.js'
+import { addDependencies, type DependencyRow, type DependentVersion, namesOf } from '../who-uses/dependency-table.js'
+import { TOO_SLOW } from './layer-store.js'
+import { digestKey, followVersions, forgetContents, PRIORITY, type QueueingParts } from './queueing.js'
+import { type InventoryPackage, readVersion, type VersionInventoryParts } from './version-inventory.js'
+
+export interface InventoryQueueParts extends Omit<QueueingParts, 'onQueued'>, Omit<VersionInventoryParts, 'pool'> {
+  metadata: VersionInventoryParts['metadata']
+  /** Called with the keys of the packages that were added to the table. */
+  onAdded: (keys: string[]) => void
+}
+
+type QueuedVersion = SubjectKey & { details: string; priority: number; ticket: string }
+
+const LAYER_IN_SCOPE = `from record where kind = 'file' and until is null and digest = layer and scope = image.scope`
+const PACKAGES_AT_ONCE = 1000
+const VERSIONS_AT_ONCE = 20
+const MOST_GAPS = 100
+/** After a package, the reader rests this many times as long as it has worked, so that publishes and downloads keep the processor. */
+const REST = 3
+const LONGEST_REST_MS = 1000
+
+export class InventoryQueue {
+  readonly follower: Follower
+  readonly #parts: InventoryQueueParts
+  readonly #turn = new SerialQueue()
+  #mayHaveWork = true
+  /** The number of callers that wait for the whole queue. */
+  #urgent = 0
+
+  constructor(parts: InventoryQueueParts) {
+    this.#parts = parts
+    this.follower = followVersions({ ...parts, onQueued: () => this.wake() })
+  }
+
+  wake(): void {
+    this.#mayHaveWork = true
+  }
+
+  /** Reads all versions that can be read. Sends no query unless something was queued. */
+  async read({ isUrgent = false } = {}): Promise<void> {
+    this.#urgent += Number(isUrgent)
+    try {
+      await this.#turn.run(() => this.#readAll())
+    } catch (error) {
+      this.wake()
+      throw error
+    } finally {
+      this.#urgent -= Number(isUrgent)
+    }
+  }
+
+  async #readAll(): Promise<void> {
+    const { pool, ending } = this.#parts
+    if (!this.#mayHaveWork) return
+    this.#mayHaveWork = false
+    /** A version whose bytes cannot be reached just now delays no other. */
+    const failures = new Map<string, unknown>()
+    for (;;) {
+      const { rows } = await pool.query<QueuedVersion>(
+        `select scope, package, version, details, priority, ticket from unread_image as image
+         where problem is null and ticket <> all($2)
+           and not exists (select from unnest(layers) as layer where not exists (select ${LAYER_IN_SCOPE}))
+         order by priority, ticket limit $1`,
+        [VERSIONS_AT_ONCE, [...failures.keys()]],
+      )
+      for (const version of rows) {
+        ending.throwIfAborted()
+        const began = performance.now()
+        await this.#read(version).catch((error: unknown) => failures.set(version.ticket, error))
+        const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - began))
+        if (version.priority !== PRIORITY.image && this.#urgent === 0)
+          await setTimeout(restMs, undefined, { signal: ending })
+      }
+      if (rows.length === 0 || failures.size >= VERSIONS_AT_ONCE) break
+    }
+    for (const error of failures.values()) throw error
+  }
+
+  async #read({ details, ticket, priority: _, ...key }: QueuedVersion): Promise<void> {
+    const { packages, gaps, problem } = await readVersion(this.#parts, key, { unread: '' })
+    const owner = JSON.parse(details) as DependentVersion
+    const added: string[] = []
+    await inTransaction(this.#parts.pool, async (client) => {
+      // The version may have been removed or queued again meanwhile.
+      const where = 'where scope = $1 and package = $2 and version = $3 and ticket = $4'
+      const values = [key.scope, key.package, key.version, ticket]
+      const { rowCount } = await (gaps[0] === undefined
+        ? client.query(`delete from unread_image ${where}`, values)
+        : client.query(`update unread_image set problem = $5, gaps = $6 ${where}`, [
+            ...values,
+            (problem ?? gaps[0].reason).replaceAll('\0', ''),
+            JSON.stringify(gaps.slice(0, MOST_GAPS)),
+          ]))
+      if (rowCount !== 1) return
+      await forgetContents(client, [key])
+      for (let at = 0; at < packages.length; at += PACKAGES_AT_ONCE) {
+        const rows = packages.slice(at, at + PACKAGES_AT_ONCE).flatMap((one) => this.#rowsOf(key, owner, one))
+        await addDependencies(client, rows)
+        for (const one of rows) added.push(one.key)
+      }
+    })
+    this.#parts.onAdded(added)
+  }
+
+  #rowsOf(key: SubjectKey, owner: DependentVersion, found: InventoryPackage): DependencyRow[] {
+    const { place, releases, digest, namedBy, isCertain } = found
+    const format = this.#parts.formats.find(({ name }) => name === found.format)
+    if (!format) return []
+    const details = {
+      ...owner,
+      place,
+      ...(releases && { releases }),
+      ...(namedBy && { namedBy }),
+      ...(!isCertain && { isUncertain: true as const }),
+    }
+    const names = found.version === '' ? [] : namesOf(format, found, details)
+    const rows = names.map((row): DependencyRow => ({ kind: 'contains', ...key, ...row }))
+    if (digest === undefined) return rows
+    return [...rows, { kind: 'contains', ...key, key: digestKey(digest), wanted: '', details: owner }]
+  }
+}
+
+/** Queues the versions again that only missed a deadline. Returns whether there were any. */
+export async function retrySlowImages(pool: pg.Pool): Promise<boolean> {
+  const { rowCount } = await pool.query('update unread_image set problem = null, gaps = null where problem = $1', [
+    TOO_SLOW,
+  ])
+  return rowCount !== 0
+}

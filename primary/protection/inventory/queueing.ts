@@ -1,0 +1,208 @@
+/**
+ * Follows the log, and queues each stored version for queue.ts: when it is stored, when it gets another file, when the readers have changed,
+ * and when a file arrives that names one of its jars. The tables can be rebuilt at any time.
+ */
+import type pg from 'pg'
+import { KEPT_LAYERS } from '../../../formats/text/facts.js'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import { pace } from '../../../protocol/reading/pace.js'
+import type { Change } from '../../../protocol/records/changes.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Follower } from '../../events/follower.js'
+import type { LogReader } from '../../events/log-reader.js'
+import type { ProjectionProgress } from '../../events/projection.js'
+import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
+import { columnsOf, type StoredSubject, type SubjectKey } from '../advisories/subject-table.js'
+import { readersOf } from './layers.js'
+
+export interface QueueingParts extends Pick<HoldingsParts, 'recorded'> {
+  pool: pg.Pool
+  logReader: Pick<LogReader, 'project'>
+  metadata: Metadata
+  formats: readonly Format[]
+  /** Called when there may be something new to read. */
+  onQueued: () => void
+  ending: AbortSignal
+}
+
+/** The repositories that were queued whole, by scope, each with the readers (`readersOf`) that it was queued for. */
+type QueuedScopes = Record<string, string>
+type Queries = Pick<pg.Pool, 'query'>
+
+interface QueuedSource {
+  record: RepositoryRecord
+  format: Format
+  holdings: Holdings
+}
+
+interface QueueEntry extends SubjectKey {
+  details: string
+  priority: number
+  /** The digests of the layers that an image waits for. */
+  layers: string[]
+  /** Why the version will not be read. */
+  problem: string | null
+}
+
+/** Lower numbers are read first. */
+export const PRIORITY = { image: 0, published: 1, cached: 2 }
+const GATHER_MS = 5000
+
+/** The key under which the table of dependencies lists a file that is known by its digest. No format has this name. */
+export function digestKey(digest: string): string {
+  return `sha256: ${digest}`
+}
+
+export function followVersions(parts: QueueingParts): Follower {
+  return parts.logReader.project<QueuedScopes>({
+    name: 'inventory',
+    version: 1,
+    gatherMs: GATHER_MS,
+    reset: async (transaction) => {
+      await transaction.query(`truncate unread_image; delete from ingredient where kind = 'contains'`)
+      return {}
+    },
+    update: (progress) => update(parts, progress),
+    isOff: (queued) => Object.keys(queued).length === 0 && sourcesOf(parts).length === 0,
+  })
+}
+
+/** Removes the rows that say what is inside some versions. */
+export function forgetContents(db: Queries, versions: readonly SubjectKey[]): Promise<void> {
+  return deleteVersions(db, 'ingredient', versions, `and kind = 'contains'`)
+}
+
+async function update(parts: QueueingParts, progress: ProjectionProgress<QueuedScopes>): Promise<undefined> {
+  const { metadata, pool, onQueued } = parts
+  const gone = Object.keys(progress.notes).filter((scope) => !metadata.scope(scope))
+  if (gone.length > 0) {
+    await pool.query('delete from unread_image where scope = any($1)', [gone])
+    await pool.query(`delete from ingredient where scope = any($1) and kind = 'contains'`, [gone])
+    const notes = Object.fromEntries(Object.entries(progress.notes).filter(([scope]) => !gone.includes(scope)))
+    await progress.save(progress.number, { notes })
+  }
+  const [sources, readers] = [sourcesOf(parts), readersOf(parts.formats)]
+  const known = sources.filter(({ record }) => Object.hasOwn(progress.notes, record.scope))
+  const followed = new Map(known.map((one) => [one.record.scope, one]))
+  const naming = new Set(sources.filter(({ format }) => isKnownByDigest(format)).map(({ record }) => record.scope))
+  let number = followed.size === 0 ? metadata.head.number : progress.number
+  for await (const { changes, end } of followed.size === 0 ? [] : progress.pages()) {
+    const touched = touchedBy(changes, followed)
+    const [entries, removed]: [QueueEntry[], SubjectKey[]] = [[], []]
+    for (const source of touched) {
+      const page = await source.holdings.changed(changes)
+      entries.push(...(await entriesOf(parts, source, page.held)))
+      removed.push(...page.gone)
+    }
+    const digests = changes.flatMap(({ change }) => (naming.has(change.scope) ? digestsIn(change) : []))
+    number = end.number
+    const write = async (client: pg.PoolClient): Promise<void> => {
+      await deleteVersions(client, 'unread_image', removed)
+      await forgetContents(client, removed)
+      await enqueue(client, entries)
+      await enqueueHolders(client, digests)
+    }
+    if (entries.length + removed.length + digests.length > 0) await progress.save(number, { write })
+    if (touched.length + digests.length > 0) onQueued()
+  }
+  for (const source of sources.filter(({ record }) => progress.notes[record.scope] !== readers)) {
+    for await (const stored of source.holdings.all()) {
+      await enqueue(pool, await entriesOf(parts, source, stored))
+      onQueued()
+    }
+    await progress.save(number, { notes: { ...progress.notes, [source.record.scope]: readers } })
+  }
+  await progress.save(number)
+}
+
+function sourcesOf(parts: QueueingParts): QueuedSource[] {
+  return parts.metadata.repositories().flatMap((record) => {
+    const format = parts.formats.find(({ name }) => name === record.format)
+    if (!format || record.type === 'virtual' || record.snapshot) return []
+    return { record, format, holdings: new Holdings(record, format, parts) }
+  })
+}
+
+function isKnownByDigest({ installed = [] }: Format): boolean {
+  return installed.some((kind) => 'archive' in kind)
+}
+
+function digestsIn(change: Change): string[] {
+  if (change.kind === 'hold') return [change.file.digest]
+  const files = change.kind === 'publish' ? change.manifest.files : change.kind === 'add' ? change.files : []
+  return files.flatMap((file) => ('digest' in file ? file.digest : []))
+}
+
+/** An index is not queued, since each of its images is. */
+async function entriesOf(
+  { recorded, ending }: QueueingParts,
+  { record, format }: QueuedSource,
+  stored: readonly StoredSubject[],
+): Promise<QueueEntry[]> {
+  const entries: QueueEntry[] = []
+  for (const { subject, findings: _, ...key } of stored) {
+    ending.throwIfAborted()
+    if (pace.isDue) await pace.rest()
+    const entry = { ...key, details: JSON.stringify({ shown: subject.shown, path: subject.path }), problem: null }
+    if (!format.images) {
+      entries.push({ ...entry, priority: record.type === 'local' ? PRIORITY.published : PRIORITY.cached, layers: [] })
+      continue
+    }
+    const image = await recorded(record).held().recorded(key.package, key.version).catch(ignoreRefusal)
+    const { layers = [] } = (image && format.facts?.(image, undefined)) ?? {}
+    const archives = layers.filter(({ mediaType }) => /[./]tar\b/.test(mediaType))
+    if (archives.length === 0) continue
+    entries.push({
+      ...entry,
+      priority: PRIORITY.image,
+      layers: archives.map(({ digest }) => digest.replace('sha256:', '')),
+      problem: layers.length < KEPT_LAYERS ? null : `The image has more than ${KEPT_LAYERS - 1} layers`,
+    })
+  }
+  return entries
+}
+
+const AGAIN =
+  'on conflict (scope, package, version) do update set ticket = default, problem = excluded.problem, gaps = excluded.gaps'
+
+async function enqueue(db: Queries, entries: readonly QueueEntry[]): Promise<void> {
+  if (entries.length === 0) return
+  await db.query(
+    `insert into unread_image (scope, package, version, details, priority, layers, problem, gaps)
+     select distinct on (s, p, v) s, p, v, d, r, string_to_array(l, ' '), e, g
+     from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::int[], $6::text[], $7::text[], $8::text[])
+       as t(s, p, v, d, r, l, e, g) ${AGAIN}`,
+    [
+      ...columnsOf(entries),
+      entries.map(({ details }) => details),
+      entries.map(({ priority }) => priority),
+      entries.map(({ layers }) => layers.join(' ')),
+      entries.map(({ problem }) => problem),
+      entries.map(({ problem }) => problem && JSON.stringify([{ kind: 'unread', reason: problem }])),
+    ],
+  )
+}
+
+/** Queues the versions that contain files with these digests. Their blobs are not read again. */
+async function enqueueHolders(db: Queries, digests: readonly string[]): Promise<void> {
+  if (digests.length === 0) return
+  await db.query(
+    `insert into unread_image (scope, package, version, details, priority, layers)
+     select distinct on (scope, package, version) scope, package, version, details, $2::int, '{}'::text[]
+     from unnest($1::text[]) as k cross join lateral (select * from ingredient where key = k offset 0) as found ${AGAIN}`,
+    [digests.map(digestKey), PRIORITY.published],
+  )
+}
+
+async function deleteVersions(db: Queries, table: string, versions: readonly SubjectKey[], only = ''): Promise<void> {
+  if (versions.length === 0) return
+  // One look-up for each version: a join's plan would depend on what the planner believes about the table's size.
+  await db.query(
+    `delete from ${table} where ctid = any(array(
+       select found.ctid from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v) cross join lateral (
+         select ctid from ${table} where scope = s and package = p and version = v ${only} offset 0) as found))`,
+    columnsOf(versions),
+  )
+}

@@ -1,0 +1,207 @@
+/**
+ * Puts the inventory of one version together from the contents of its blobs: the layers of an image, the images of an index, or the files
+ * of a package. Nothing is fetched from upstreams, and only blobs that the version's own repository has are looked at.
+ */
+import { canonicalName } from '../../../protocol/advisories/affects.js'
+import type { Gap } from '../../../protocol/advisories/outcome.js'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { isAttachment } from '../../../protocol/format/attachment.js'
+import type { ImageSupport } from '../../../protocol/format/images.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
+import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { SingleRepository } from '../../../protocol/repository.js'
+import type { SubjectKey } from '../advisories/subject-table.js'
+import { imageBudget } from './image-budget.js'
+import { type ImageInventory, inventoryOf, type PackageInImage } from './image-inventory.js'
+import { type LayerStore, TOO_SLOW } from './layer-store.js'
+import type { LayerContents } from './layers.js'
+import { type NamingParts, type PackageNaming, withNames } from './naming.js'
+
+export interface InventoryPackage extends PackageInImage, PackageNaming {
+  /** Globs for the releases of a distribution that the package belongs to, as in `AdvisorySubject`. */
+  releases?: readonly string[] | undefined
+  /** The image of an index that has the package. */
+  image?: { version: string; platform: string | undefined }
+}
+
+export interface VersionInventory {
+  packages: InventoryPackage[]
+  /** All are of the kind `unread`. */
+  gaps: Gap[]
+  /** Something has not been read yet, so a later answer may have fewer gaps. */
+  isWaiting: boolean
+  /** The first reason that only a limit or damage has caused, without the name of its layer. */
+  problem?: string | undefined
+}
+
+export interface VersionInventoryParts extends NamingParts {
+  metadata: Metadata
+  /** The formats, and the ecosystems without repositories. */
+  formats: readonly Format[]
+  layers: Pick<LayerStore, 'contentsOf' | 'stored'>
+  /** Opens a repository without its rules. */
+  recorded: (record: RepositoryRecord) => SingleRepository
+}
+
+export interface VersionReading {
+  /** Blobs are read until this is aborted. Afterwards only stored results count. Absent: there is no hurry. */
+  patience?: AbortSignal
+  /** The sentence for something that has not been read. */
+  unread: string
+  reader?: Principal | undefined
+}
+
+/** Indexes may list each other many times over. */
+export const MOST_IMAGES = 100
+/** Kinds of errors that a retry would not cure. */
+const LASTING = ['invalid', 'too_large', 'missing', 'corrupt']
+
+/** Without `patience`, it throws errors that a retry may cure. */
+export async function readVersion(
+  parts: VersionInventoryParts,
+  key: SubjectKey,
+  reading: VersionReading,
+): Promise<VersionInventory> {
+  const record = parts.metadata.scope(key.scope)
+  const format = parts.formats.find(({ name }) => name === record?.format)
+  if (!record || !format)
+    return { packages: [], gaps: [{ kind: 'unread', reason: 'The repository cannot be read' }], isWaiting: false }
+  const reader = new VersionReader(parts, parts.recorded(record).held(), format, reading)
+  const images = await format.images?.()
+  await (images ? reader.addImage(images, key, undefined) : reader.addPackage(key))
+  return reader.found
+}
+
+class VersionReader {
+  readonly found: VersionInventory = { packages: [], gaps: [], isWaiting: false }
+  readonly #parts: VersionInventoryParts
+  readonly #held: SingleRepository
+  readonly #format: Format
+  readonly #reading: VersionReading
+  /** All images of an index share one budget. */
+  readonly #budget = imageBudget()
+  #images = 0
+
+  constructor(parts: VersionInventoryParts, held: SingleRepository, format: Format, reading: VersionReading) {
+    this.#parts = parts
+    this.#held = held
+    this.#format = format
+    this.#reading = reading
+  }
+
+  async addImage(images: ImageSupport, key: VersionKey, image: InventoryPackage['image']): Promise<void> {
+    const what = `The image ${key.version}${image?.platform === undefined ? '' : ` for ${image.platform}`}`
+    const record = await this.#held.recorded(key.package, key.version).catch(ignoreRefusal)
+    const parts = record && (await images.partsOf(this.#held, record).catch(ignoreRefusal))
+    if (!parts) return this.#addGap(`${what} is not here, or its manifest cannot be read`)
+    const paths = new Map(parts.layers.map(({ digest, path }) => [digest, path]))
+    const layerOf = async (digest: string): Promise<LayerContents | undefined> => {
+      const file = await this.#held.file(paths.get(digest) ?? '').catch(ignoreRefusal)
+      if (file) return this.#contentsOf(`The layer ${digest}`, file, undefined)
+      this.#addGap(`The layer ${digest} is not here`)
+      return undefined
+    }
+    const digests = parts.layers.map(({ digest }) => digest)
+    await this.#add(await inventoryOf(digests, layerOf, this.#budget), image)
+    for (const part of parts.images) {
+      if (++this.#images > MOST_IMAGES) return this.#addGap(`Only ${MOST_IMAGES} images of an index are read`)
+      await this.addImage(images, { package: key.package, version: part.version }, part)
+    }
+  }
+
+  async addPackage(key: VersionKey): Promise<void> {
+    const record = await this.#held.recorded(key.package, key.version).catch(ignoreRefusal)
+    const files = await this.#filesOf(key, record)
+    if (files.length === 0 && record?.files.length !== 0) return this.#addGap('No file of the version is here')
+    const { grammar } = this.#format
+    const own = { package: key.package, version: grammar?.version?.(record?.meta ?? '') ?? key.version }
+    for (const file of files) {
+      const name = file.path.slice(file.path.lastIndexOf('/') + 1)
+      const contentsOf = () => this.#contentsOf(`The file ${name}`, file, name)
+      const inventory = await inventoryOf([file.digest], contentsOf, this.#budget, name)
+      const packages = inventory.packages.filter((one) => !isItself(this.#format, one, [key, own], file))
+      await this.#add({ ...inventory, packages }, undefined)
+    }
+  }
+
+  /** Upstreams list files that nobody has requested, or list versions without their files. */
+  async #filesOf(key: VersionKey, record: VersionRecord | undefined): Promise<RecordedFile[]> {
+    const files = new Map<string, RecordedFile>()
+    for (const file of [...(record?.files ?? []), ...(record?.review?.arrived ?? [])])
+      if (!('offered' in file)) files.set(file.path, file)
+    if (this.#held.record.type === 'remote') {
+      const { rows } = await this.#parts.pool.query<{ name: string }>(
+        `select name from record where kind = 'file' and until is null and scope = $1
+         and value::json ->> 'package' = $2 and value::json ->> 'version' = $3 order by name`,
+        [this.#held.record.scope, key.package, key.version],
+      )
+      for (const { name } of rows) {
+        const file = await this.#parts.metadata.file(this.#held.record.scope, name)
+        if (file) files.set(file.path, file)
+      }
+    }
+    return [...files.values()].filter((file) => !isAttachment(file))
+  }
+
+  /** `name`: the name of a package's file; undefined: a layer. */
+  async #contentsOf(what: string, file: RecordedFile, name: string | undefined): Promise<LayerContents | undefined> {
+    const { layers } = this.#parts
+    const { patience, unread } = this.#reading
+    try {
+      const contents = patience?.aborted
+        ? await layers.stored(file.digest, name)
+        : await unlessAborted(
+            layers.contentsOf(file.digest, () => this.#held.open(file), name),
+            patience,
+          )
+      if (contents) return contents
+      if (!this.found.gaps.some(({ reason }) => reason === unread)) this.#addGap(unread)
+      this.found.isWaiting = true
+    } catch (error) {
+      if (!(error instanceof RegistryError)) throw error
+      const isLasting = LASTING.includes(error.kind) || error.message === TOO_SLOW
+      if (!isLasting && !patience) throw error
+      this.#addGap(`${what} was not read: ${error.message}`)
+      this.found.problem ??= error.message
+      this.found.isWaiting ||= !isLasting
+    }
+    return undefined
+  }
+
+  async #add({ packages, gaps, release, problem }: ImageInventory, image: InventoryPackage['image']): Promise<void> {
+    for (const gap of gaps) this.#addGap(image?.platform === undefined ? gap : `${gap} (${image.platform})`)
+    this.found.problem ??= problem
+    const distributions = this.#parts.formats.filter(({ advisories }) => advisories?.distribution)
+    for (const one of await withNames(this.#parts, packages, this.#reading.reader)) {
+      const isOfRelease = release !== undefined && distributions.some(({ name }) => name === one.format)
+      this.found.packages.push({ ...one, ...(isOfRelease && { releases: [release] }), ...(image && { image }) })
+    }
+  }
+
+  #addGap(reason: string): void {
+    this.found.gaps.push({ kind: 'unread', reason: reason.replaceAll('\0', '') })
+  }
+}
+
+/** An archive describes its own package, too. */
+function isItself(format: Format, found: PackageInImage, names: readonly VersionKey[], file: RecordedFile): boolean {
+  if (found.format !== format.name) return false
+  const isSame = ({ package: name, version }: VersionKey): boolean =>
+    canonicalName(format, name) === canonicalName(format, found.package) &&
+    (version === found.version || format.grammar?.compare?.(version, found.version) === 0)
+  return found.digest === file.digest || names.some(isSame)
+}
+
+/** undefined: the signal came first. The work goes on. */
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T | undefined> {
+  if (!signal) return work
+  return new Promise((resolve, reject) => {
+    const giveUp = (): void => resolve(undefined)
+    signal.addEventListener('abort', giveUp, { once: true })
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', giveUp))
+  })
+}
