@@ -268,7 +268,9 @@ async function renderPage(
       areas,
       path: request.path,
       query: context.query,
-      isRefused: forms.wasRefused('create'),
+      isRefused:
+        forms.wasRefused('create') ||
+        (shown.create !== undefined && 'form' in shown.create && forms.isRefusedIn(shown.create.form)),
       formatOf: context.formatOf,
       // Auditors see how everything works.
       standingIn: (key) => ({

@@ -18,6 +18,8 @@ const LONG_LABEL = 20
 export class FieldBuilder {
   /** What a browser would send for the fields that have been made so far. */
   readonly shown = new URLSearchParams()
+  /** The labels of those fields, by their names. */
+  readonly labels = new Map<string, string>()
   readonly #typed: URLSearchParams | undefined
   readonly #nextId: () => string
 
@@ -130,6 +132,7 @@ export class FieldBuilder {
     control: (common: Html, id: string) => Html,
   ): Html {
     const id = this.#nextId()
+    this.labels.set(name, label)
     const common = html`id="${id}" name="${name}" autocapitalize="none"${required && html` required`}${hint && html` aria-describedby="${id}-hint"`}`
     return html`<div class="field"><label for="${id}">${label}</label>${control(common, id)}${hint && html`<small id="${id}-hint">${hint}</small>`}</div>`
   }

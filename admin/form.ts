@@ -1,5 +1,6 @@
 /** Plain HTML forms, posted to the page that they are on. A refused form shows the reason and keeps the input. */
 import type { Visitor } from './console-accounts.js'
+import { problemInWords } from './field-problems.js'
 import { FieldBuilder } from './fields.js'
 import { type Content, type Html, html } from './html.js'
 import { csrfField } from './layout.js'
@@ -48,6 +49,7 @@ export class Forms {
   readonly #failed: RefusedForm | undefined
   readonly #effects: FormEffects
   #told = false
+  #refused: Html | undefined
   #ids = 0
 
   constructor(path: string, visitor: Visitor, failed: RefusedForm | undefined, effects: FormEffects = {}) {
@@ -59,12 +61,17 @@ export class Forms {
 
   /** The reason for the refusal, unless one of the page's forms has already shown it. */
   get unshownProblem(): Content {
-    return !this.#told && problemAlert(this.#failed?.problem)
+    return !this.#told && problemAlert(this.#failed && problemInWords(this.#failed.problem, new Map()))
   }
 
   /** Tells whether this form was refused, so that a collapsed section around it can be opened. */
   wasRefused(name: string, of = ''): boolean {
     return this.#failed?.name === name && this.#failed.of === of
+  }
+
+  /** Whether the form that was refused is a part of this content. */
+  isRefusedIn(content: Content): boolean {
+    return this.#refused !== undefined && html`${content}`.text.includes(this.#refused.text)
   }
 
   /** What was submitted with a form that was refused. */
@@ -81,9 +88,10 @@ export class Forms {
     const effect = this.#effect(name, new URLSearchParams([...Object.entries(hidden), ...builder.shown]))
     const action = query ? `${this.#path}?${new URLSearchParams(query)}` : this.#path
     const form = html`<form method="post" action="${action}" class="${fields || danger ? 'fields' : 'one'}"${effect?.attributes}${failed && IN_VIEW}>
-${problemAlert(failed?.problem)}${csrfField(this.#visitor)}<input type="hidden" name="do" value="${name}">${of !== '' && html`<input type="hidden" name="of" value="${of}">`}
+${problemAlert(failed && problemInWords(failed.problem, builder.labels))}${csrfField(this.#visitor)}<input type="hidden" name="do" value="${name}">${of !== '' && html`<input type="hidden" name="of" value="${of}">`}
 ${Object.entries(hidden).map(([field, value]) => html`<input type="hidden" name="${field}" value="${value}">`)}${content}${effect?.sentence}${danger && html`<label class="check"><input type="checkbox" name="sure" value="yes" required> I am sure</label>`}
 <button${isMain && html` class="main"`}${label === undefined ? undefined : html` aria-label="${label}"`}>${button}</button></form>`
+    if (failed) this.#refused = form
     return closed ? html`<details${failed && html` open`}><summary>${closed}</summary>${form}</details>` : form
   }
 

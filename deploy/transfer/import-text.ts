@@ -36,6 +36,15 @@ export function statusText(status: ImportStatus): string {
   const [last] = rounds
   const lines = [
     ...repositories.flatMap(({ from, problem }) => (problem === null ? [] : [`${from}: ${problem}`])),
+    ...repositories.flatMap(({ key, quarantined }) =>
+      quarantined === 0
+        ? []
+        : [`${key} has ${counted(quarantined, 'version')} in quarantine: cairn quarantine list ${key}`],
+    ),
+    ...status.skipped_validators.map(
+      ({ repository, validators }) =>
+        `Versions for ${repository} skip ${validators.join(', ')}, because the plan says validate: false`,
+    ),
     ...secrets.map(({ key, upstream_url: url }) => `${key} still needs its secret for ${url}: apply the plan again`),
     ...(last?.notes ?? []),
     last &&

@@ -94,7 +94,10 @@ async function detect(
       refusal ??= error
     }
   }
-  const hint = named === undefined ? 'no source that Cairn knows; --kind can name it' : `no source of the kind ${named}`
+  const hint =
+    named === undefined
+      ? 'no source that Cairn recognizes. Check the address, or name the kind of source'
+      : `no source of the kind ${named}`
   throw refusal ?? invalid(`${address} is ${hint}`)
 }
 

@@ -32,7 +32,7 @@ export function importEndpoints({ imports }: { imports: LoadImports }): ApiEndpo
       summary: 'Lists imports',
       access,
       reply: importList,
-      handle: async () => ({ items: await (await imports()).list() }),
+      handle: async () => ({ items: await (await imports()).list(), kinds: (await imports()).kinds }),
     }),
     endpoint({
       name: 'imports.plan',

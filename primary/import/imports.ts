@@ -11,7 +11,7 @@ import type { OriginCredential, UpstreamCredential } from '../packages/upstream/
 import { applyRepositories, checkApplicable, type UpstreamSecrets, wantedSecrets } from './apply.js'
 import { checkSource, urlOf, withSource } from './connect.js'
 import { type ImportRecord, ImportTable } from './import-table.js'
-import { PLAN_JOB, type PlanInput, ROUND_JOB, type RoundInput, type RoundOptions } from './job-inputs.js'
+import { PLAN_JOB, type PlanInput, planInput, ROUND_JOB, type RoundInput, type RoundOptions } from './job-inputs.js'
 import type { Journal } from './journal.js'
 import { mapRepositories } from './mapping.js'
 import type { ImportParts } from './parts.js'
@@ -23,8 +23,10 @@ import { planText } from './plan-text.js'
 import { RoundProgress } from './progress.js'
 import { type ListPage, publishedHere, reportOf } from './report.js'
 import { plannedJournals, runRound } from './round.js'
+import { sourceKinds } from './source-kinds.js'
 import { type ImportSummary, isBusy, repositoryStatus, summaryOf } from './status.js'
 import { survey } from './survey.js'
+import { validatorsNote } from './validators.js'
 import { ImportVisibility } from './visibility.js'
 
 export interface PlanApproval {
@@ -35,6 +37,7 @@ export interface PlanApproval {
 }
 
 export class Imports {
+  readonly kinds = sourceKinds.map(({ name, title }) => ({ name, title }))
   readonly #parts: ImportParts
   readonly #table: ImportTable
   readonly #turn = new SerialQueue()
@@ -61,6 +64,7 @@ export class Imports {
     const journals = await this.#journals(record)
     return {
       ...summary,
+      asked: planInput.safeParse((await this.#jobOf(record))?.input).data ?? null,
       plan: text ?? null,
       survey: record.survey ?? null,
       secrets: text === undefined ? [] : await wantedSecrets(this.#parts, await parsePlan(text)),
@@ -151,7 +155,9 @@ export class Imports {
     const { signal } = job
     const { plan: applied } = await this.#ownedBy(job, name)
     const earlier = checkPlan(
-      applied === undefined ? { name, source: { ...wanted, kind: '' }, repositories: [] } : await parsePlan(applied),
+      applied === undefined
+        ? { name, source: { ...wanted, kind: '' }, validate: true, repositories: [] }
+        : await parsePlan(applied),
     )
     const limits = { ...earlier.limits, ...asked, requests: asked?.requests ?? earlier.limits.requests }
     const access = { source: wanted, limits, credential: await this.#table.credential(name), signal }
@@ -165,7 +171,7 @@ export class Imports {
         const repositories = mapped.map(({ planned }) => planned)
         const plan = checkPlan({ ...earlier, source: { ...wanted, kind: kind.name }, limits, repositories })
         const people = await surveyPeople(this.#parts, source, plan)
-        found.notes.push(...people.notes)
+        found.notes.push(validatorsNote(this.#parts, plan), ...people.notes)
         await this.#table.setDraft(name, planText({ ...plan, people: people.canCome }, found), found)
         return { files: found.files, bytes: found.bytes }
       }),
@@ -253,7 +259,7 @@ export class Imports {
     const job = await this.#jobOf(before)
     // A job that has just ended has changed the record.
     const [record = before] = isBusy(job) ? [] : await this.#table.list(before.name)
-    return summaryOf(record, job, this.#running.get(record.name)?.status)
+    return summaryOf(this.#parts, record, job, this.#running.get(record.name)?.status)
   }
 
   async #journals({ plan }: ImportRecord): Promise<Journal[]> {

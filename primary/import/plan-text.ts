@@ -12,7 +12,8 @@ const HINTS: Readonly<Record<string, string>> = {
   people:
     'Bring users, groups and rights where the source has them, before every round copies. Changes made here stay.',
   announce: 'Tell webhooks, plugins and subscribers about every imported version.',
-  validate: 'Send imported versions through validators and reviews. Blocks and other rules apply in any case.',
+  validate:
+    'Send imported versions through plugins, signature policies and quarantine. Blocks and other rules apply in any case.',
   repositories:
     '`from` is the name at the source, `key` the one here. `skip: true` leaves a repository out.\n' +
     'Several may have one key. A repository that was here before keeps its settings.',

@@ -51,6 +51,7 @@ const planShape = z.strictObject({
   deletions: z.boolean().default(true),
   people: z.boolean().default(true),
   announce: z.boolean().default(false),
+  // Cairn writes `true` into the plans that it makes. Files without the field have always skipped validators.
   validate: z.boolean().default(false),
   repositories: z.array(plannedRepository).max(10_000),
 })

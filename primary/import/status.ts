@@ -2,21 +2,25 @@
 import type { z } from 'zod'
 import type { ImportProgress, ImportStatus, importSummary } from '../../protocol/api/shapes/imports.js'
 import type { JobRecord } from '../jobs/job-table.js'
+import { countUnderReview } from '../packages/admission/review-list.js'
 import type { ImportRecord } from './import-table.js'
 import { PLAN_JOB, planInput } from './job-inputs.js'
 import type { ItemState, Journal } from './journal.js'
 import type { ImportParts } from './parts.js'
 import { parsePlan } from './plan.reader.js'
+import { skippedValidators } from './validators.js'
 
 export type ImportSummary = z.output<typeof importSummary>
 
 export async function summaryOf(
+  parts: ImportParts,
   record: ImportRecord,
   job: JobRecord | undefined,
   progress: ImportProgress | undefined,
 ): Promise<ImportSummary> {
   const { name, draft, plan, began, rounds } = record
   const text = draft ?? plan
+  const inForce = plan ?? draft
   return {
     name,
     address:
@@ -28,6 +32,7 @@ export async function summaryOf(
     next_round_at: job && isScheduled(job) ? job.dueAt : null,
     progress: progress ?? null,
     rounds,
+    skipped_validators: inForce === undefined ? [] : skippedValidators(parts, await parsePlan(inForce)),
   }
 }
 
@@ -49,7 +54,7 @@ function stateOf({ draft, rounds }: ImportRecord, job: JobRecord | undefined): I
 }
 
 export async function repositoryStatus(
-  { metadata }: ImportParts,
+  { metadata, pool }: ImportParts,
   journal: Journal,
 ): Promise<ImportStatus['repositories'][number]> {
   const counts = await journal.counts()
@@ -61,6 +66,7 @@ export async function repositoryStatus(
     copied: { files: sum('files', 'done'), bytes: sum('bytes', 'done') },
     waiting: sum('files', 'pending', 'early'),
     failed: sum('files', 'failed', 'refused'),
+    quarantined: await countUnderReview(pool, { scope: journal.head.scope, state: 'held' }),
     problem: journal.head.problem,
   }
 }

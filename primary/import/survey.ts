@@ -69,7 +69,7 @@ export async function survey(
   const notes = [
     unsized > 0 && `The source does not tell the size of ${unsized} files, so more space and time are needed.`,
     free !== null && `${amount(free)} are free here${free < bytes ? ', which is NOT ENOUGH' : ''}.`,
-    'Unless the plan says otherwise, imported versions cause no webhooks, mails or reviews.',
+    'Unless the plan says otherwise, imported versions cause no webhooks or mails.',
   ].filter((note) => typeof note === 'string')
   const at = new Date(startedMs).toISOString()
   return { product: surveying.product, at, files, bytes, seconds, free_bytes: free, notes, repositories }

@@ -48,6 +48,8 @@ export interface VersionReview {
   before?: Manifest
   /** What webhooks have allowed so far: the name of one and the digest of a file, with a space between. */
   allowed?: string[]
+  /** The import that brought it. Tags that move with the approval count as that import's, so later rounds may move them again. */
+  importedBy?: string
 }
 
 export interface ReviewReason {

@@ -9,6 +9,7 @@ import { ADMIN_PASSWORD, type TestFleet, until } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
 import { importFolder, importingFleet, TestImport } from '../support/importing.js'
 import { packed, publishDocument } from '../support/npm-package.js'
+import { installing, pluginSource } from '../support/plugin.js'
 import { openReceiver } from '../support/receiver.js'
 import { type ScriptedFile, type ScriptedRepository, ScriptedSource } from '../support/scripted-source.js'
 
@@ -81,7 +82,8 @@ describe('the plan', () => {
       /# open is public here/,
       /# Cairn has no format cocoapods\n[^#]*skip: true/,
       /# Its member pods does not come along/,
-      /no webhooks, mails or reviews/,
+      /no webhooks or mails/,
+      /^validate: true$/m,
       /requests: 2/,
     ])
       assert.match(plan, words)
@@ -269,16 +271,29 @@ describe('rounds', () => {
     assert.deepEqual(Object.keys(JSON.parse(await text('patient/left')).versions), ['1.0.0'])
   })
 
-  it('cause neither webhooks nor reviews, unless the plan asks for them', async (t) => {
+  it('cause no webhooks and skip the quarantine only while the plan says so, which its status tells', async (t) => {
     const receiver = await openReceiver()
     t.after(() => receiver.close())
     await fleet.api('POST', '/api/v1/webhooks', { name: 'all', url: receiver.url, events: ['version.published'] })
     await create('quiet', 'npm')
     await fleet.api('PATCH', '/api/v1/repositories/quiet', { hold_new_versions: true })
-    const { moving, held } = await imported('quiet', { format: 'npm', files: [version('1.0.0', 'latest')] })
+    const held = { name: 'quiet', format: 'npm', files: [version('1.0.0', 'latest')] }
+    source.repositories = [held]
+    const moving = new TestImport(fleet, 'quiet')
+    const plan = (await moving.plan({ address: source.address })).plan ?? ''
+    // A plan without the field is one from before validators were the default.
+    const skipping = await moving.apply({ plan: plan.replace('validate: true', '') })
+    assert.deepEqual(skipping.skipped_validators, [{ repository: 'quiet', validators: ['quarantine'] }])
+    assert.match((await run(['status', 'quiet'])).out, /Versions for quiet skip quarantine/)
+    assert.match(
+      (await moving.plan({ address: source.address })).plan ?? '',
+      /SKIP these validators: quarantine.*\nvalidate: false/s,
+    )
     held.files.push(version('2.0.0'))
-    const { plan } = await moving.ended()
-    await moving.apply({ plan: plan?.replace(/(announce|validate): false/g, '$1: true') ?? '' })
+    assert.deepEqual(
+      (await moving.apply({ plan: plan.replace('announce: false', 'announce: true') })).skipped_validators,
+      [],
+    )
     const body = JSON.stringify(publishDocument({ name: 'left', version: '3.0.0' }))
     await ask('quiet/left', { method: 'PUT', body, headers: { 'content-type': 'application/json' } })
     await until(async () => receiver.received.at(-1)?.event.data.version === '3.0.0')
@@ -287,6 +302,29 @@ describe('rounds', () => {
       ['2.0.0', '3.0.0'],
     )
     assert.deepEqual(Object.keys(JSON.parse(await text('quiet/left')).versions), ['1.0.0'])
+  })
+
+  it('meet the plugins under a new plan, also in a repository that the import creates', async (t) => {
+    const code = `export const validate = ({ version }) => ({ '2.0.0': { refuse: 'too new' }, '3.0.0': { hold: 'odd' } })[version]`
+    await fleet.api('POST', '/api/v1/plugins', installing(pluginSource({ name: 'picky' }, code)))
+    t.after(() => fleet.api('DELETE', '/api/v1/plugins/picky'))
+    const files = [version('1.0.0'), version('2.0.0'), { ...version('3.0.0', 'latest'), deprecated: 'use right' }]
+    const { moving } = await imported('judged', { format: 'npm', files })
+    const { plan, repositories } = await moving.ended()
+    assert.match(plan ?? '', /meet these validators: picky/)
+    assert.deepEqual(
+      (await moving.report()).map(({ reason }) => reason),
+      ['left@2.0.0 is refused in judged: picky: too new'],
+    )
+    assert.equal(repositories[0]?.quarantined, 1)
+    assert.deepEqual(Object.keys(JSON.parse(await text('judged/left')).versions), ['1.0.0'])
+    await fleet.api('POST', '/api/v1/repositories/judged/quarantine/approve', { versions: ['left@3.0.0'] })
+    const approved = JSON.parse(await text('judged/left'))
+    assert.deepEqual([approved['dist-tags'].latest, approved.versions['3.0.0'].deprecated], ['3.0.0', 'use right'])
+    files.splice(0, 3, version('1.0.0', 'latest'))
+    await moving.round({ force_deletions: true })
+    assert.deepEqual(await moving.report(), [])
+    assert.deepEqual(Object.keys(JSON.parse(await text('judged/left')).versions), ['1.0.0'])
   })
 })
 
@@ -317,4 +355,28 @@ it('the console leads from the source to the report', async () => {
   assert.equal((await post('/shown', { do: 'round', of: 'last' })).state, 'finished')
   assert.match(await page('/shown/since'), /cairn export back --since/)
   assert.match(await page(''), /shown[\s\S]*finished/)
+})
+
+it('the form of a new import keeps what was typed and gives the reason, and a failed import can be edited', async () => {
+  const admin = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+  assert.match((await admin.get('/admin/imports?new=yes')).text, /source=nexus"><strong>Nexus 3/)
+  assert.match((await admin.get('/admin/imports?new=yes&source=harbor')).text, /value="harbor" selected/)
+  const typed = { do: 'plan', name: 'lost', address: `${source.address}nowhere/`, kind: 'harbor', options: 'a=b' }
+  const mistakes: [object, RegExp][] = [
+    [{ name: 'Old Nexus' }, /“Name” must be 1 to 63 of a-z/],
+    [{ requests: '0' }, /“Requests at once” must be at least 1\./],
+    [{ kind: 'other' }, /There is no kind of source/],
+    [{ options: 'a' }, /must have the form name=value/],
+  ]
+  for (const [mistake, reason] of mistakes) {
+    const { status, text: page } = await admin.post('/admin/imports', { ...typed, ...mistake })
+    assert.equal(status, 400)
+    assert.match(page, reason)
+    assert.ok(page.includes(`value="${typed.address}"`))
+  }
+  await admin.post('/admin/imports', typed)
+  assert.equal((await new TestImport(fleet, 'lost').ended()).state, 'failed')
+  assert.match((await admin.get('/admin/imports/lost')).text, /edit=lost">Edit and try again/)
+  const { text: form } = await admin.get('/admin/imports?new=yes&edit=lost')
+  assert.match(form, /value="lost".*nowhere\/".*value="harbor" selected.*a=b</s)
 })

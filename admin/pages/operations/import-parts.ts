@@ -4,6 +4,7 @@ import type { ImportStatus, ImportSurvey, importSummary } from '../../../protoco
 import { type Content, html } from '../../html.js'
 import { ago, numbers, row, table } from '../../table.js'
 import { bytes, count, duration, grouped } from '../../units.js'
+import { address } from '../address.js'
 import type { LiveContext } from '../page.js'
 
 export type ImportSummaryJson = z.output<typeof importSummary>
@@ -25,6 +26,16 @@ export function isAtWork({ state }: ImportSummaryJson): boolean {
 export function importState({ state }: ImportSummaryJson): Content {
   const [words, look] = STATES[state]
   return html`<span class="state ${look}">${words}</span>`
+}
+
+export function skippedBy({ skipped_validators: skipped }: ImportSummaryJson): Content {
+  const lines = skipped.map(
+    ({ repository, validators }) => html`<li>Versions for ${repository} skip ${validators.join(', ')}.</li>`,
+  )
+  return (
+    lines.length > 0 &&
+    html`<ul class="notice troubles"><li>The plan says <code>validate: false</code>.</li>${lines}</ul>`
+  )
 }
 
 export function progressOf({ progress }: ImportSummaryJson): Content {
@@ -54,10 +65,10 @@ ${table(columns, rows, 'The source has no repositories that these credentials ma
 }
 
 export function copiedRepositories({ repositories }: ImportStatus): Content {
-  const rows = repositories.map(({ from, key, copied, waiting, failed, problem }) =>
+  const rows = repositories.map(({ from, key, copied, waiting, failed, quarantined, problem }) =>
     row(
       html`${from}${problem !== null && html`<div class="subject">${problem}</div>`}`,
-      html`<a href="/browse/${encodeURIComponent(key)}">${key}</a>`,
+      html`<a href="${address.repository(key)}">${key}</a>${quarantined > 0 && html`<div><a href="${address.repository(key)}/quarantine">${count(quarantined, 'version')} in quarantine</a></div>`}`,
       grouped(copied.files),
       bytes(copied.bytes),
       grouped(waiting),

@@ -11,16 +11,23 @@ import {
 } from '../../../protocol/api/shapes/imports.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyable } from '../../copy.js'
-import { buttonOf, filledValue, linesOf } from '../../form.js'
+import { buttonOf } from '../../form.js'
 import { html } from '../../html.js'
-import { api } from '../../rest.js'
+import { api, queryOf } from '../../rest.js'
 import { ago, type LivePart, live, moment, pager, properties, row, table } from '../../table.js'
 import { count } from '../../units.js'
-import { secretField, sendWithSecret } from '../kept-secrets.js'
-import { type AdminPage, adminPath, type FormResult, type FormSubmission, type LiveContext } from '../page.js'
-import { copiedRepositories, endedRounds, importState, isAtWork, progressOf, surveyOf } from './import-parts.js'
+import { type AdminPage, adminPath, type FormResult, type LiveContext } from '../page.js'
+import {
+  copiedRepositories,
+  endedRounds,
+  importState,
+  isAtWork,
+  progressOf,
+  skippedBy,
+  surveyOf,
+} from './import-parts.js'
+import { newImport, requestPlan } from './new-import.js'
 
-const SECRET = { form: 'import', field: 'secret' }
 /** The prefix of the form fields for the secrets of upstreams. */
 const UPSTREAM = 'secret:'
 
@@ -28,36 +35,32 @@ const list: AdminPage = {
   path: '/admin/imports',
   link: { text: 'Imports', for: 'administrator' },
   show: async (context) => {
-    const { rest, forms, nowMs } = context
-    const { items } = await rest.get(api`/imports`, importList)
+    const { rest, nowMs } = context
+    const { items, kinds } = await rest.get(api`/imports`, importList)
     const rows = items.map((one) =>
       row(
         html`<a href="${adminPath`/imports/${one.name}`}">${one.name}</a>`,
         one.address,
-        importState(one),
+        html`${importState(one)}${one.skipped_validators.length > 0 && html` <span class="tag wait">skips validators</span>`}`,
         one.rounds[0] ? ago(one.rounds[0].ended_at, nowMs) : '',
       ),
     )
-    const form = forms.form('plan', { button: 'Make the plan' }, (fields) => [
-      fields.text('name', 'Name', { required: true, hint: 'For this import, such as old-nexus' }),
-      fields.text('address', 'Source', { required: true, hint: "A URL, or a path in the primary's import folder" }),
-      fields.text('username', 'User at the source', { hint: 'An administrator sees everything. Empty for a token' }),
-      secretField(fields, context, { ...SECRET, name: 'plan', label: 'Password or token' }, {}),
-      fields.more('More', [
-        fields.text('kind', 'Kind of source', { hint: 'Such as nexus. Empty: the source is asked' }),
-        fields.text('requests', 'Requests at once', { type: 'number', value: '8' }),
-        fields.area('options', 'Options', { rows: 2, hint: 'What the source cannot tell, as name=value on each line' }),
-      ]),
-    ])
     const empty =
       'An import copies another registry or a folder, in rounds. You see its plan before anything is written.'
     return {
       title: 'Imports',
-      create: { text: 'New import', form },
+      create: { text: 'New import', form: await newImport(context, kinds) },
       content: table(['Import', 'Source', 'Status', 'Last round'], rows, empty),
     }
   },
-  handlers: { plan: makePlan },
+  handlers: {
+    plan: (submission) =>
+      sent(
+        submission.form.get('name')?.trim() ?? '',
+        requestPlan(submission),
+        'Reading the source. Nothing is written yet.',
+      ),
+  },
 }
 
 const one: AdminPage = {
@@ -180,20 +183,6 @@ const since: AdminPage = {
 
 export const importPages: readonly AdminPage[] = [list, one, plan, report, since]
 
-async function makePlan(submission: FormSubmission): Promise<FormResult> {
-  const { rest, form } = submission
-  const [name = '', address = '', kind, username, requests] = ['name', 'address', 'kind', 'username', 'requests'].map(
-    (field) => filledValue(form, field),
-  )
-  const options = Object.fromEntries(linesOf(form, 'options').map((line) => line.split(/=(.*)/s, 2)))
-  const limits = requests === undefined ? {} : { requests: Number(requests) }
-  const planning = sendWithSecret(submission, SECRET, (secret) => {
-    const auth = username === undefined ? secret && { token: secret } : { username, password: secret ?? '' }
-    return rest.send('POST', api`/imports`, { name, source: { address, kind, options }, limits, auth })
-  })
-  return sent(name, planning, 'Reading the source. Nothing is written yet.')
-}
-
 async function sent(name: string, request: Promise<unknown>, notice: string): Promise<FormResult> {
   await request
   return { redirect: adminPath`/imports/${name}`, notice }
@@ -218,10 +207,11 @@ async function importNow({ rest, params: { name = '' }, nowMs }: LiveContext): P
     content: [
       error !== null && html`<p class="problem" role="alert">${error}</p>`,
       properties(['Status', importState(summary)], ['Source', address]),
+      skippedBy(summary),
       !status && progressOf(summary),
       next !== null && html`<p>The next round begins ${ago(next, nowMs)}.</p>`,
       wanted > 0 && html`<p>The plan still asks for the secrets of ${count(wanted, 'upstream')}.</p>`,
-      html`<div class="actions">${buttons}${typeof status?.plan === 'string' && way('plan', state === 'planned' ? 'Review the plan' : 'Plan')}${began !== null && [way('report', 'Report'), way('since', 'The way back')]}</div>`,
+      html`<div class="actions">${state === 'failed' && Boolean(status?.asked) && html`<a class="way" href="${adminPath`/imports`}?${queryOf({ new: 'yes', edit: name })}">Edit and try again</a>`}${buttons}${typeof status?.plan === 'string' && way('plan', state === 'planned' ? 'Review the plan' : 'Plan')}${began !== null && [way('report', 'Report'), way('since', 'The way back')]}</div>`,
       status && copiedRepositories(status),
       endedRounds(summary, nowMs),
     ],

@@ -20,7 +20,7 @@ import { withFollowers } from './followers.js'
 import { ValidatorPanel } from './panel.js'
 import { admitPublish } from './publishes.js'
 import { storedCandidates } from './stored.js'
-import type { AdmissionCandidate, Validator, ValidatorHost } from './validator.js'
+import type { AdmissionCandidate, JudgedRepository, Validator, ValidatorHost } from './validator.js'
 import { VersionLocks } from './version-locks.js'
 import { isAdmitted, storedFiles } from './versions.js'
 
@@ -117,6 +117,12 @@ export class Admission implements Ledger, ValidatorHost {
     if (repository.rules?.holdsNew) return `${repository.key} quarantines every new version`
     const validator = this.#panel.of(repository).find(({ mustAgree }) => mustAgree)
     return validator && `The validator ${validator.name} must agree to every version in ${repository.key}`
+  }
+
+  /** The names of the validators that a new version in the repository meets, and `quarantine` if every one waits for a review. */
+  validatorsOf(repository: JudgedRepository & Pick<RepositoryRecord, 'rules'>): string[] {
+    const names = [...this.#own, ...this.#supplied].filter((one) => one.appliesTo(repository)).map(({ name }) => name)
+    return repository.rules?.holdsNew ? ['quarantine', ...names] : names
   }
 
   /** Calls the listener when `forbidsLeases` may have a new answer. */

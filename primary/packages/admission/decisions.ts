@@ -95,7 +95,10 @@ export function decide(
     const version = await current(context, key, decision)
     await locks.run(repository.scope, version.review.parts ?? [], async () => {
       const steps = await stepsFor(version)
-      if (steps.length > 0) await ledger.commit({ scope: repository.scope, steps, by: decision.by, redeploy: true })
+      const { importedBy: name } = version.review
+      const origin = name === undefined ? {} : { imported: { name } }
+      if (steps.length > 0)
+        await ledger.commit({ scope: repository.scope, steps, by: decision.by, redeploy: true, ...origin })
     })
   })
 }

@@ -144,7 +144,7 @@ class PublishAdmission {
   /** undefined: the version may be used. */
   async #judge({ before, after, arrived, isReplaced, tags }: ChangedVersion): Promise<VersionReview | undefined> {
     const { repository, format, panel, now } = this.#context
-    const { by, returned } = this.#proposal
+    const { by, returned, imported } = this.#proposal
     const earlier = isReplaced ? undefined : before?.review
     // A refusal would reach nobody: a node has already answered its client, and an upstream expects no answer.
     const mayRefuse = !returned && repository.type === 'local'
@@ -173,6 +173,7 @@ class PublishAdmission {
       arrived: waiting,
       needs,
       allowed: earlier?.allowed ?? [],
+      ...(imported && { importedBy: imported.name }),
     }
     return { state: 'held', ...held, ...(former ? { before: former } : {}) }
   }

@@ -19,7 +19,7 @@ export interface Validator {
    */
   readonly mustAgree: boolean
   /** Asked for local and remote repositories. The answer for a record stays the same until `setValidators` is called again. */
-  appliesTo(repository: RepositoryRecord): boolean
+  appliesTo(repository: JudgedRepository): boolean
   /** If it throws, the request fails, nothing is recorded, and the next request asks again. */
   validate(candidate: AdmissionCandidate, signal: AbortSignal): Promise<ValidatorVerdict>
   /** Why a version that is admitted already may not get the candidate's tags. Default: it may. */
@@ -27,6 +27,9 @@ export interface Validator {
   /** Runs before the client gets its reply, and may end quarantines (second-look.ts). If it throws, the commit stands. */
   afterCommit?(repository: RepositoryRecord, versions: readonly CommittedVersion[]): Promise<void>
 }
+
+/** What decides whether a validator applies. A repository that an import has only planned has these, too. */
+export type JudgedRepository = Pick<RepositoryRecord, 'key' | 'format' | 'signatures'>
 
 /** A version that a proposal has changed, with the tags and files that it got. */
 export interface CommittedVersion extends VersionKey {

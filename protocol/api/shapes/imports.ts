@@ -60,6 +60,11 @@ const importRound = z.object({
 })
 export type ImportRound = z.output<typeof importRound>
 
+const skippedValidators = z.array(z.object({ repository: z.string(), validators: z.array(z.string()) })).meta({
+  description: 'If the plan says `validate: false`: the plugins, `signatures` and `quarantine` that its versions skip',
+})
+export type SkippedValidators = z.output<typeof skippedValidators>
+
 export const importSummary = z.object({
   name: z.string(),
   address: z.string(),
@@ -70,10 +75,22 @@ export const importSummary = z.object({
   next_round_at: time.nullable(),
   progress: importProgress.nullable(),
   rounds: z.array(importRound).meta({ description: 'The last ones, the newest first' }),
+  skipped_validators: skippedValidators.default([]),
 })
-export const importList = z.object({ items: z.array(importSummary) })
+export const importList = z.object({
+  items: z.array(importSummary),
+  kinds: z
+    .array(z.object({ name: z.string(), title: z.string() }))
+    .default([])
+    .meta({ description: 'The kinds of source' }),
+})
 
 export const importShape = importSummary.extend({
+  asked: z
+    .object({ source: importSource, limits: z.object({ requests: z.number().optional() }).optional() })
+    .nullable()
+    .default(null)
+    .meta({ description: 'What was asked for, if the last job was to make a plan' }),
   plan: z.string().nullable().meta({ description: 'YAML: the plan that waits for a yes, or else the applied one' }),
   survey: importSurvey.nullable(),
   secrets: z
@@ -86,6 +103,10 @@ export const importShape = importSummary.extend({
       copied: amounts,
       waiting: z.number(),
       failed: z.number(),
+      quarantined: z
+        .number()
+        .default(0)
+        .meta({ description: 'Versions that wait in the quarantine of the repository' }),
       problem: z.string().nullable(),
     }),
   ),
