@@ -19,6 +19,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'repositories/stages': ['stage'],
   'repositories/builds': ['build'],
   'protection/overview': ['explain', 'repo withheld'],
+  'protection/rules': ['rule'],
   'protection/minimum-age': ['safeguards'],
   'protection/quarantine': ['quarantine'],
   'protection/advisories': ['advisory'],

@@ -34,6 +34,7 @@ import { repoCommand } from './commands/repo.js'
 import { rescueCommand } from './commands/rescue.js'
 import { retentionCommand } from './commands/retention.js'
 import { accessCommand, grantCommand, groupCommand, roleCommand } from './commands/rights.js'
+import { ruleCommand } from './commands/rule.js'
 import { primaryCommand, upCommand } from './commands/run.js'
 import { runCommand } from './commands/run-client.js'
 import { safeguardsCommand } from './commands/safeguards.js'
@@ -90,6 +91,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     buildCommand(terminal),
     signaturesCommand(terminal),
     trustRootCommand(terminal),
+    ruleCommand(terminal),
     safeguardsCommand(terminal),
     advisoryCommand(terminal),
     upstreamCommand(terminal),

@@ -102,7 +102,7 @@ export interface SingleRepository extends Repository {
   /** A version as recorded here, regardless of rules. Does not ask the origin. */
   recorded(name: string, version: string): Promise<VersionRecord | undefined>
   /** Why a version may not be used. Absent if all may be used. */
-  judge?(version: JudgedVersion): VersionRefusal | undefined
+  judge?(version: JudgedVersion, atMs?: number): VersionRefusal | undefined
   /** Whether a version of the package could be refused. `ageMs`: no version is younger. */
   concerns?(name: string, ageMs?: number): boolean
   /** Throws `forbidden` if the upstream has withdrawn the package with all its files. */

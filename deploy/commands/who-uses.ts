@@ -11,6 +11,7 @@ import { outputsText } from './build.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
+import { confirmEveryVersion, ONLY_REPORT } from './rule.js'
 
 type Uses = z.output<typeof whoUsesShape>
 
@@ -19,6 +20,8 @@ interface WhoUsesFlags extends ClientFlags {
   limit: number
   block?: string
   unblock?: boolean
+  onlyReport?: boolean
+  yes?: boolean
 }
 
 interface SaveFlags extends ClientFlags {
@@ -33,7 +36,13 @@ export function whoUsesCommand(terminal: Terminal): Command {
     .argument('<what>', 'NAME, NAME@VERSIONS, or the id of an advisory')
     .option('--format <format>', 'only packages of this format')
     .option('--limit <count>', 'longest list', wholeNumber(1, 10_000), 1000)
-    .addOption(new Option('--block <reason>', 'block it in every repository of its format').conflicts('unblock'))
+    .addOption(
+      new Option('--block <reason>', 'block it in every repository of its format, also in later ones').conflicts(
+        'unblock',
+      ),
+    )
+    .option('--only-report', `with --block: ${ONLY_REPORT}`)
+    .option('--yes', 'do not ask before every version of a name is blocked')
     .option('--unblock', 'remove such a block')
     .action(async (q: string, flags: WhoUsesFlags) => {
       // Loaded only here, so that other commands start quickly.
@@ -51,9 +60,18 @@ export function whoUsesCommand(terminal: Terminal): Command {
       if (flags.block === undefined && !flags.unblock) return print(terminal, flags, uses, () => usesText(uses))
       const format = uses.advisories.length > 0 ? flags.format : onlyFormat(uses)
       const [verb, done] = flags.unblock ? ['unblock', 'Unblocked'] : ['block', 'Blocked']
-      const body = { q, format, reason: flags.block }
-      const reply = replyShape.parse(await client.json('POST', `/api/v1/who-uses/${verb}`, body))
-      print(terminal, flags, reply, () => changeText(`${done} ${q}`, reply))
+      const body = { q, format, reason: flags.block, ...(flags.onlyReport && { only_reports: true }) }
+      const { block_reach: reach } = uses
+      if (reach && !flags.unblock && !flags.yes && !flags.onlyReport)
+        await confirmEveryVersion(
+          reach.every_version_of,
+          [...reach.repositories, 'later repositories'].join(', '),
+          terminal,
+        )
+      const changed = replyShape.parse(await client.json('POST', `/api/v1/who-uses/${verb}`, body))
+      print(terminal, flags, changed, () =>
+        flags.onlyReport ? `Rule ${changed.rule} only reports ${q}` : changeText(`${done} ${q}`, changed),
+      )
     })
 }
 
@@ -61,6 +79,9 @@ function changeText(done: string, reply: z.output<typeof blockedShape>): string 
   const { repositories, blocked_images: blocked = [], unblocked_images: unblocked = reply.released_images } = reply
   return [
     `${done} in ${repositories.join(', ') || 'no repository'}`,
+    ...(reply.rule === undefined
+      ? []
+      : [`The rule ${reply.rule} of the registry also applies to repositories that are made later`]),
     ...(unblocked ?? []).map((digest) => `Unblocked ${digest}`),
     ...blocked.map((digest) => `${unblocked ? 'Another block still refuses' : 'The block covers'} ${digest}`),
     ...(reply.unseen_images ?? []).map(

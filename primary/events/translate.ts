@@ -9,7 +9,7 @@ import { type Change, FLEET, type Position } from '../../protocol/records/change
 import type { PackageFile } from '../../protocol/records/files.js'
 import type { ReviewNote } from '../../protocol/records/packages.js'
 import type { BlockRule, RepositoryRecord } from '../../protocol/records/repositories.js'
-import { hasReviews, ownBlocks } from '../../protocol/rules/review.js'
+import { enforcedBlocks, hasReviews, ownBlocks } from '../../protocol/rules/review.js'
 import { actionOf, reviewActionOf } from './actions.js'
 import type { EventType, RegistryEvent } from './event.js'
 
@@ -135,13 +135,19 @@ async function ofRepository(
 
 function newBlocks(before: RepositoryRecord | undefined, after: RepositoryRecord): BlockRule[] {
   const known = new Set(before?.rules?.blocked.map((block) => JSON.stringify(block)))
-  return ownBlocks(after.rules).filter((block) => !known.has(JSON.stringify(block)))
+  // The blocks that a new repository inherits were announced when they were made.
+  return (before ? enforcedBlocks : ownBlocks)(after.rules).filter((block) => !known.has(JSON.stringify(block)))
 }
 
 /** Names of REST fields, without their values, which may be internal, such as the address of an upstream. */
 function changedFields(before: RepositoryRecord, after: RepositoryRecord): string[] {
   const fieldsOf = (record: RepositoryRecord) =>
-    new Map(Object.entries(repositoryJson(record, { origin: '', inspects: true, members: record.members })))
+    new Map<string, unknown>([
+      ...Object.entries(repositoryJson(record, { origin: '', inspects: true, members: record.members })),
+      // Inherited rules count, too.
+      ['blocked', enforcedBlocks(record.rules)],
+      ['reserved_names', record.rules?.reservedNames ?? []],
+    ])
   const [old, now] = [fieldsOf(before), fieldsOf(after)]
   const names = [...new Set([...old.keys(), ...now.keys()])]
   return names.filter((name) => JSON.stringify(old.get(name)) !== JSON.stringify(now.get(name))).sort()

@@ -15,6 +15,10 @@ export const GAP_KINDS = [
   'unread',
   /** The dependencies of a package are not known. */
   'chain_ends',
+  /** A rule can match nothing in the format or the repository. */
+  'cannot_match',
+  /** A rule is about licences, and the version's licence is not known. */
+  'no_licence',
 ] as const
 
 export interface Gap {

@@ -48,4 +48,8 @@ export interface Grammar {
   version?(meta: string): string | undefined
   /** The licence named in a version's entry. */
   licence?(meta: string): string | undefined
+  /** Only the entries of versions that were published here name a licence. */
+  readonly upstreamHasNoLicences?: true
+  /** A sentence that says why no package can match a glob over names; undefined: one can. */
+  whyNoName?(glob: string): string | undefined
 }

@@ -231,8 +231,8 @@ export class ScreenedRepository implements SingleRepository {
     return this.#judgeOf(name, ageMs) !== undefined
   }
 
-  judge(recorded: JudgedVersion): VersionRefusal | undefined {
-    const answer = this.#answer(recorded)
+  judge(recorded: JudgedVersion, atMs?: number): VersionRefusal | undefined {
+    const answer = this.#answer(recorded, atMs)
     return answer === UNDECIDED ? undefined : answer
   }
 

@@ -9,6 +9,7 @@ import type { Manifest, ReviewNote } from './packages.js'
 import type { GrantRecord, GroupRecord, ProjectRecord, RoleRecord, TokenRecord, UserRecord } from './people.js'
 import type { EscrowRecord, RecoveryRecord, SuccessionRecord } from './recovery.js'
 import type { RepositoryRecord } from './repositories.js'
+import type { RuleRecord } from './rules.js'
 import type { SafeguardsRecord } from './safeguards.js'
 
 /** The records that belong to no repository, by kind. Every machine keeps them in memory. */
@@ -25,6 +26,7 @@ export interface FleetRecords extends AdvisoryRecords, ReleaseRecords {
   succession: SuccessionRecord
   escrow: EscrowRecord
   safeguards: SafeguardsRecord
+  rule: RuleRecord
   trustRoot: TrustRootRecord
 }
 export type FleetRecordKind = keyof FleetRecords

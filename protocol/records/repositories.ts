@@ -74,6 +74,8 @@ export interface RepositoryRules {
   mergedNames: string[]
   /** Every new version is quarantined until it is approved. Not for virtual repositories. */
   holdsNew?: true
+  /** Fingerprints of the blocks and reserved names that are copies from the registry or the project (rules/inherited.ts). */
+  inherited?: string[]
 }
 
 /** Blocks the versions that match all of the given fields. */

@@ -10,6 +10,7 @@ import { RegistryError } from '../errors.js'
 import type { Digest } from '../records/files.js'
 import type { ReviewReason, VersionKey, VersionReview } from '../records/packages.js'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../records/repositories.js'
+import { withoutInherited } from './inherited.js'
 import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from './reason.js'
 
 /** "held for review" in ASCII, then zeros. */
@@ -36,11 +37,16 @@ export function hasReviews({ rules }: Pick<RepositoryRecord, 'rules'>): boolean 
 
 /** The same rules for a repository whose versions can have reviews. */
 export function withReviews(rules: RepositoryRules = NO_RULES): RepositoryRules {
-  return { ...rules, blocked: [REVIEW_RULE, ...ownBlocks(rules)] }
+  return { ...rules, blocked: [REVIEW_RULE, ...enforcedBlocks(rules)] }
 }
 
-/** The blocks that administrators and webhooks have made. */
+/** The blocks that administrators and webhooks have made for this repository. */
 export function ownBlocks(rules: RepositoryRules | undefined): BlockRule[] {
+  return enforcedBlocks(rules && withoutInherited(rules))
+}
+
+/** The repository's own blocks, and those that it inherits. */
+export function enforcedBlocks(rules: RepositoryRules | undefined): BlockRule[] {
   return rules?.blocked.filter(({ digest }) => digest !== REVIEW_DIGEST) ?? []
 }
 

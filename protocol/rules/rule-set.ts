@@ -7,7 +7,7 @@ import { blockJudge } from './block.js'
 import { DAY_MS, exceptionsIn, minimumAgeJudge, namesPackage } from './minimum-age.js'
 import type { VersionRange } from './range.js'
 import { firstOf, type ReasonSource, type VersionJudge } from './reason.js'
-import { ownBlocks } from './review.js'
+import { enforcedBlocks } from './review.js'
 
 /** What the rules say about a package name. */
 interface NameRules {
@@ -39,7 +39,7 @@ export class RuleSet implements ReasonSource {
       .update(JSON.stringify([key, rules]))
       .digest('base64url')
       .slice(0, 8)
-    this.#blocks = ownBlocks(rules).map((block) => ({ name: block.name, judge: blockJudge(key, block, grammar) }))
+    this.#blocks = enforcedBlocks(rules).map((block) => ({ name: block.name, judge: blockJudge(key, block, grammar) }))
     this.#exceptions = exceptionsIn(rules.cooldownExceptions, grammar)
   }
 

@@ -1,5 +1,7 @@
 /** Rules of the whole registry: how old versions of upstreams must be, and whether it is recorded who downloads. */
+import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
+import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { SafeguardsRecord } from '../records/safeguards.js'
 import { sha256 } from '../runtime/sha256.js'
@@ -35,4 +37,24 @@ export function safeguardReasons(
           : []),
       ]),
   }
+}
+
+/** The safeguards as they apply to a repository; undefined: none do. The minimum age was judged when a snapshot was taken. */
+export function safeguardsFor(
+  record: RepositoryRecord,
+  metadata: Pick<Metadata, 'access'>,
+): SafeguardsRecord | undefined {
+  const safeguards = record.type === 'remote' ? metadata.access('safeguards', 'registry') : undefined
+  return safeguards && record.snapshot ? { ...safeguards, minimumAgeDays: 0 } : safeguards
+}
+
+/** The exceptions apply to all formats, although each format orders versions differently. */
+export function checkedExceptions(exceptions: string[]): string[] {
+  const compared = exceptions.find((one) => /[<>]/.test(one))
+  if (compared !== undefined)
+    throw new RegistryError('invalid', `${compared} compares versions; name them one by one, or with "*"`, {
+      code: 'rule_invalid',
+    })
+  exceptionsIn(exceptions, {})
+  return exceptions
 }

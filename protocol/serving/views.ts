@@ -21,7 +21,7 @@ import type { Repository, RepositoryMember, SingleRepository } from '../reposito
 import { joinReasons, type ReasonSource } from '../rules/reason.js'
 import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
-import { safeguardReasons } from '../rules/safeguards.js'
+import { safeguardReasons, safeguardsFor } from '../rules/safeguards.js'
 import { withUndated } from '../rules/undated.js'
 import { frozenReasons } from '../snapshots/refusals.js'
 import { isSnapshot } from '../snapshots/snapshot.js'
@@ -240,9 +240,8 @@ export class RepositoryViews {
     if (!safeguards || lacksFormat?.(record)) return []
     const known = this.#safeguarded.get(record)
     if (known?.safeguards === safeguards) return known.sources
-    // The minimum age was judged when a snapshot was taken.
-    const current = record.snapshot ? { ...safeguards, minimumAgeDays: 0 } : safeguards
-    const source = safeguardReasons(current, record, grammar(record))
+    const current = safeguardsFor(record, metadata)
+    const source = current && safeguardReasons(current, record, grammar(record))
     this.#safeguarded.set(record, { safeguards, sources: source ? [source] : [] })
     return source ? [source] : []
   }

@@ -79,7 +79,10 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   },
   '/browse/{repository}/rules': {
     shows: 'sees a repository',
-    does: all('administers a repository', 'create unblock allow minimum-age quarantine merging names'),
+    does: {
+      ...all('administers a repository', 'create unblock allow minimum-age quarantine merging names'),
+      ...all('administrator', 'enforce remove'),
+    },
   },
   '/browse/{repository}/quarantine': { shows: 'audits a repository', does: { decide: 'administers a repository' } },
   '/browse/{repository}/withheld': {
@@ -124,7 +127,10 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/stages/{name}': { shows: 'authenticated', does: all('administrator', 'save remove') },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
   '/admin/doctor': { shows: 'auditor', does: { run: 'administrator' } },
-  '/admin/safeguards': { shows: 'authenticated', does: all('administrator', 'freeze thaw age downloaders') },
+  '/admin/safeguards': {
+    shows: 'authenticated',
+    does: all('administrator', 'freeze thaw age downloaders block reserve threshold enforce remove'),
+  },
   '/admin/who-uses': { shows: 'authenticated', does: all('administrator', 'block unblock') },
   '/admin/builds': { shows: 'authenticated', does: {} },
   '/admin/builds/{name}': { shows: 'authenticated', does: {} },

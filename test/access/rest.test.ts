@@ -68,6 +68,7 @@ const ASKS: Record<string, Asks> = {
   'access.who': { repository: 'audit' },
   'retention.get': { repository: 'audit' },
   'retention.removals': { repository: 'audit' },
+  'rules.in_force': { repository: 'audit' },
   'withheld.list': { repository: 'audit' },
   'signature_policy.get': { repository: 'audit' },
   'signatures.list': { repository: 'audit' },

@@ -298,7 +298,13 @@ describe('who uses a version', () => {
       const v2 = await put('v2', INDEX, { manifests: [shared, await image('second')] })
       await put('nested', INDEX, { manifests: [v2] })
     })
-    afterEach(() => api('PATCH', 'repositories/images', { blocked: [] }))
+    afterEach(async () => {
+      for (const q of [
+        'multi',
+        ...[...Object.values(digests), `sha256:${'7'.repeat(64)}`].map((one) => `multi@${one}`),
+      ])
+        await api('POST', 'who-uses/unblock', { q, format: 'oci' })
+    })
 
     it('an index with one blocked platform is partly blocked, and unblocking the index keeps that earlier block', async () => {
       await change(`multi@${digests.first}`, '--block', 'Bad')

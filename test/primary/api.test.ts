@@ -22,6 +22,8 @@ import { Audit } from '../../primary/people/accounts/audit.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import type { Advisories } from '../../primary/protection/advisories/advisories.js'
 import type { Inventory } from '../../primary/protection/inventory/inventory.js'
+import type { RulesInForce } from '../../primary/protection/rules/in-force.js'
+import type { RuleBook } from '../../primary/protection/rules/rule-book.js'
 import type { SignatureVerdicts } from '../../primary/protection/signatures/verdicts.js'
 import type { WhoUses } from '../../primary/protection/who-uses/open.js'
 import { primaryApi, primaryEndpoints } from '../../primary/rest.js'
@@ -756,6 +758,8 @@ async function build({ pool }: TestDatabase) {
     trustRules: identity.trustRules,
     escrow: { refresh: async () => 0 },
     advisories: over({}) as Advisories,
+    rulesInForce: over({}) as RulesInForce,
+    ruleBook: over({}) as RuleBook,
     builds: over({}) as OpenBuilds,
     whoUses: over({}) as WhoUses,
     inventory: over({}) as Inventory,

@@ -1,6 +1,7 @@
 /** The page with the users of a version or of an advisory's versions, with one button to block it everywhere and one to undo that. */
 import type { z } from 'zod'
 import { blockedShape, lockFileList, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import { RegistryError } from '../../../protocol/errors.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
@@ -9,6 +10,7 @@ import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { digestsInWords, imagesAfterUnblock } from '../repositories/blocks.js'
+import { ONLY_REPORT } from '../repositories/rule-list.js'
 import { inWords } from '../repositories/sections.js'
 import { buildLink, outputLinks } from './builds.js'
 
@@ -36,12 +38,25 @@ const whoUses: AdminPage = {
     return { title: 'Who uses it?', content: html`${form}${listing(answer(q, uses, context))}` }
   },
   handlers: {
-    block: (sent) => change(sent, 'block', 'Blocked', { reason: sent.form.get('reason') ?? '' }),
+    block,
     unblock: (sent) => change(sent, 'unblock', 'Unblocked', {}),
   },
 }
 
 export const whoUsesPages: readonly AdminPage[] = [whoUses]
+
+async function block(sent: FormSubmission): Promise<FormResult> {
+  const { rest, form, of } = sent
+  const [reason, onlyReports] = [form.get('reason') ?? '', form.has('only_reports')]
+  if (!onlyReports && !form.has('sure')) {
+    const query = { q: form.get('q') ?? '', format: of || undefined, limit: '1' }
+    const [name] = (await rest.get(api`/who-uses`, whoUsesShape, query)).block_reach?.every_version_of ?? []
+    if (name !== undefined)
+      throw new RegistryError('invalid', `This blocks every version of ${name}. Confirm that, or name versions`)
+  }
+  const done = onlyReports ? 'Added a rule that only reports' : 'Blocked'
+  return change(sent, 'block', done, { reason, only_reports: onlyReports })
+}
 
 async function change(
   { rest, form, of }: FormSubmission,
@@ -161,12 +176,16 @@ function blocking(q: string, uses: Uses, context: PageContext): Content {
   ]
   const isServed = held.some(({ refusal, is_certain }) => is_certain && !refusal)
   if (blocked.length > 0 && partly.length === 0 && !isServed) return undo
-  const form = forms.form('block', { ...options, button: 'Block everywhere', isMain: true }, (fields) =>
+  const { repositories = [], every_version_of: names = [] } = uses.block_reach ?? {}
+  const form = forms.form('block', { ...options, button: 'Block everywhere', isMain: true }, (fields) => [
+    html`<p class="note">The block becomes a rule of the registry. It applies in ${inWords([...repositories, 'every repository of the format that is made later'])}.</p>`,
     fields.text('reason', 'Reason that clients are told', {
       required: true,
-      value: advisories[0]?.summary || 'Malicious',
+      value: advisories[0]?.summary || (names.length > 0 ? '' : 'Malicious'),
     }),
-  )
+    names.length > 0 && fields.check('sure', `Block every version of ${inWords(names)}`),
+    fields.check('only_reports', ONLY_REPORT),
+  ])
   return [undo, form]
 }
 

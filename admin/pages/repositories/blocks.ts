@@ -1,28 +1,19 @@
-/** Blocks: rules that refuse versions to everybody. They are shown as sentences, also while somebody types one. */
+/** Blocks: rules that refuse versions to everybody. A block is told as a sentence while somebody types it. */
 import { packageShape, versionShape } from '../../../protocol/api/shapes/packages.js'
+import { blockedInWords, withShortDigests } from '../../../protocol/api/shapes/rule-words.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { platformMark } from '../../../protocol/rules/platform-mark.js'
 import { filledValue } from '../../form.js'
-import { type Content, type Html, html } from '../../html.js'
+import type { Content, Html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
 import type { FormResult, FormSubmission, PageContext } from '../page.js'
 import { formatIn, type RepositoryJson, repositoryOf } from './kinds.js'
-import { inWords, sentences } from './sections.js'
+import { blockText, ONLY_REPORT, rulesIn } from './rule-list.js'
+import { inWords } from './sections.js'
 
 type Block = NonNullable<RepositoryJson['blocked']>[number]
 
 const MOST_DIGESTS = 20
-
-export function blockList(blocked: readonly Block[], { administers, forms }: PageContext): Html {
-  const all = blocked.map((one) => ({
-    text: html`<strong>Nobody gets ${blockedInWords(one)}.</strong> ${one.reason}`,
-    actions:
-      administers &&
-      forms.form('unblock', { button: 'Unblock', of: textOf(one), label: `Unblock ${blockedInWords(one)}` }),
-  }))
-  return sentences(all, 'No version is blocked.')
-}
 
 /** The page of a package links here with its name and versions. */
 export function blockForm(key: string, { forms, query }: PageContext): Html {
@@ -42,6 +33,7 @@ export function blockForm(key: string, { forms, query }: PageContext): Html {
       fields.text('licence', 'Licence', { hint: 'Such as AGPL-*' }),
       fields.text('digest', 'SHA-256', { hint: 'The checksum of any of its files' }),
     ]),
+    fields.check('only_reports', ONLY_REPORT),
     forms.wasRefused('create') && fields.check('anyway', 'Block it even if there is no such package yet'),
   ])
 }
@@ -49,37 +41,47 @@ export function blockForm(key: string, { forms, query }: PageContext): Html {
 export function blockEffect(form: URLSearchParams): Content {
   const { reason, ...what } = blockOf(form)
   if (Object.values(what).every((value) => value === undefined)) return ''
+  if (form.has('only_reports')) return 'Nothing will be refused.'
   return `Nobody will get ${blockedInWords(what)}. Nothing is deleted.${reason === '' ? '' : ` Clients are told: ${reason}`}`
 }
 
 export async function block({ rest, params, form }: FormSubmission): Promise<FormResult> {
   const known = await repositoryOf(rest, params)
-  const { key, blocked = [] } = known
-  const added = blockOf(form)
+  const { key } = known
+  const [added, onlyReports] = [blockOf(form), form.has('only_reports')]
   if (added.name !== undefined && !added.name.includes('*') && !form.has('anyway'))
     await refuseUnknown(rest, key, added.name)
-  const rules = await rulesFor(rest, known, added)
-  await rest.send('PATCH', api`/repositories/${key}`, { blocked: [...blocked, ...rules] })
-  return { redirect: `${address.repository(key)}/rules`, notice: `Blocked ${blockedInWords(added)}.` }
+  const rule = { ...added, ...(await imageOf(rest, known, added)), repository: key, only_reports: onlyReports }
+  await rest.send('POST', api`/rules/blocks`, rule)
+  const notice = onlyReports ? 'Added a block that only reports.' : `Blocked ${blockedInWords(added)}.`
+  return { redirect: `${address.repository(key)}/rules`, notice }
 }
 
-export async function unblock({ rest, params, of }: FormSubmission): Promise<FormResult> {
-  const { key, blocked = [] } = await repositoryOf(rest, params)
-  const gone = blocked.find((one) => textOf(one) === of)
-  const others = blocked.filter((one) => textOf(one) !== of)
-  const isIn = (rules: Block[], { name, versions }: Block) =>
-    rules.some((one) => one.name === name && one.versions === versions)
-  // The rules for the platforms of an index are removed together with the last rule for that index.
-  const mark = gone?.versions !== undefined && !isIn(others, gone) && platformMark(gone.versions)
-  const platforms = others.filter(({ name, reason }) => mark && name === gone?.name && reason.startsWith(mark))
-  const left = others.filter((one) => !platforms.includes(one))
-  await rest.send('PATCH', api`/repositories/${key}`, { blocked: left })
+/** Equal blocks of several origins differ in the field `id`. */
+export async function unblock({ rest, params, form, of }: FormSubmission): Promise<FormResult> {
+  const { key } = await repositoryOf(rest, params)
   const redirect = `${address.repository(key)}/rules`
-  if (!gone) return { redirect, notice: 'That block was gone already.' }
-  const images = [gone, ...platforms].filter(({ versions = '' }) => /^sha\d+:\w+$/.test(versions))
-  const digests = (isLeft: boolean) =>
-    images.filter((one) => isIn(left, one) === isLeft).map(({ versions = '' }) => versions)
-  return { redirect, notice: `Unblocked ${blockedInWords(gone)}.${imagesAfterUnblock(digests(false), digests(true))}` }
+  const blocksOf = async () =>
+    (await rulesIn(rest, key)).flatMap(({ id, block, only_reports }) =>
+      block && !only_reports ? [{ ...block, id }] : [],
+    )
+  const before = await blocksOf()
+  const gone = before.find((one) => blockText(one) === of && one.id === (form.get('id') ?? one.id))
+  if (!gone?.id) return { redirect, notice: 'That block was gone already.' }
+  await rest.send('DELETE', api`/rules/${gone.id}`)
+  const left = await blocksOf()
+  const isLeft = ({ name, versions, digest, licence }: Block) =>
+    left.some(
+      (one) => one.name === name && one.versions === versions && one.digest === digest && one.licence === licence,
+    )
+  // The rules for the platforms of an index are removed with it.
+  const images = before.filter(
+    ({ id, versions = '' }) => !left.some((one) => one.id === id) && /^sha\d+:\w+$/.test(versions),
+  )
+  const digests = (areLeft: boolean) =>
+    images.filter((one) => isLeft(one) === areLeft).map(({ versions = '' }) => versions)
+  const done = isLeft(gone) ? `Removed the block, but another one still refuses` : 'Unblocked'
+  return { redirect, notice: `${done} ${blockedInWords(gone)}.${imagesAfterUnblock(digests(false), digests(true))}` }
 }
 
 /** The sentences that follow the notice of a lifted block. They are empty unless the block was about images. */
@@ -92,12 +94,8 @@ export function imagesAfterUnblock(unblocked: readonly string[], kept: readonly 
 
 /** A notice is passed in the URL, so a long list is truncated. */
 export function digestsInWords(digests: readonly string[]): string {
-  const all = [...new Set(digests)].map(shortened)
+  const all = [...new Set(digests)].map(withShortDigests)
   return inWords(all.length > MOST_DIGESTS ? [...all.slice(0, MOST_DIGESTS), `${all.length - MOST_DIGESTS} more`] : all)
-}
-
-function shortened(versions: string): string {
-  return versions.replace(/(sha\d+:\w{12})\w+/g, '$1…')
 }
 
 /** A misspelt name would block nothing. An upstream that does not answer must not delay a block. */
@@ -114,9 +112,12 @@ async function refuseUnknown(rest: RestReader, key: string, name: string): Promi
  * Tags move, so rules know an image by its digest alone. A rule with a tag would block nothing. The images for the platforms of an index
  * get rules too, because clients can pull them by their own digests.
  */
-async function rulesFor(rest: RestReader, known: RepositoryJson, added: Block): Promise<Block[]> {
-  const { name, versions } = added
-  if (versions === undefined || versions === '*' || (await formatIn(rest, known))?.versioning !== 'tags') return [added]
+async function imageOf(
+  rest: RestReader,
+  known: RepositoryJson,
+  { name, versions }: Block,
+): Promise<{ versions?: string; platforms?: string[] }> {
+  if (versions === undefined || versions === '*' || (await formatIn(rest, known))?.versioning !== 'tags') return {}
   const query = { package: name, version: versions }
   const isDigest = /^sha\d+:/.test(versions)
   const image =
@@ -124,35 +125,14 @@ async function rulesFor(rest: RestReader, known: RepositoryJson, added: Block): 
     (await rest.find(api`/repositories/${known.key}/version`, versionShape, query).catch((error: unknown) => {
       if (!isDigest || !(error instanceof RegistryError)) throw error
     }))
-  if (image) {
-    const reason = platformMark(image.id) + added.reason
-    return [{ ...added, versions: image.id }, ...image.parts.map(({ id }) => ({ ...added, versions: id, reason }))]
-  }
-  if (isDigest) return [added]
+  if (image) return { versions: image.id, platforms: image.parts.map(({ id }) => id) }
+  if (isDigest) return {}
   throw new RegistryError('invalid', 'An image is blocked by its name, and one of its tags or its digest')
 }
 
-function blockOf(form: URLSearchParams): Block {
+export function blockOf(form: URLSearchParams): Block {
   const [name, versions, digest, licence, reason = ''] = ['name', 'versions', 'digest', 'licence', 'reason'].map(
     (field) => filledValue(form, field),
   )
   return { name, versions, digest, licence, reason }
-}
-
-/** For example 'left-pad 1.4.1', or 'any package under the licence AGPL-*'. */
-function blockedInWords({ name, versions, licence, digest }: Omit<Block, 'reason'>): string {
-  const named = versions === undefined ? `any version of ${name}` : `${name} ${shortened(versions)}`
-  const unnamed = versions === undefined ? 'any package' : `version ${versions} of any package`
-  return [
-    name === undefined ? unnamed : named,
-    licence !== undefined && `under the licence ${licence}`,
-    digest !== undefined && `with a file whose SHA-256 is ${digest.replace(/^sha256:/, '').slice(0, 12)}…`,
-  ]
-    .filter((words) => words !== false)
-    .join(' ')
-}
-
-/** Rules have no id, so a rule is named by its content. */
-function textOf({ name, versions, digest, licence, reason }: Block): string {
-  return JSON.stringify([name, versions, digest, licence, reason])
 }

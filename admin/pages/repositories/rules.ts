@@ -1,4 +1,8 @@
-/** Package rules of a repository: blocks, the minimum age, reserved names, quarantine, and the versions that they withhold at the moment. */
+/**
+ * The rules in force for a repository, each with its origin, the forms for its own rules, and the versions that are withheld at the moment.
+ * What the page says about a guard comes from the list of rules in force alone.
+ */
+import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -6,10 +10,11 @@ import { count } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
 import { tellMeWhen } from '../people/notification-link.js'
-import { block, blockEffect, blockForm, blockList, unblock } from './blocks.js'
+import { block, blockEffect, blockForm, unblock } from './blocks.js'
 import { type RepositoryJson, repositoryOf } from './kinds.js'
+import { enforceRule, ONLY_REPORT, removeRule, ruleSentences, rulesIn } from './rule-list.js'
 import { closed, inWords } from './sections.js'
-import { allowNow, withheldPage, withheldSection } from './withheld.js'
+import { allowNow, firstWithheld, withheldPage, withheldSection } from './withheld.js'
 
 const rules: AdminPage = {
   path: '/browse/{repository}/rules',
@@ -23,28 +28,58 @@ const rules: AdminPage = {
         title,
         content: html`<p class="empty">Only the repository's administrators and auditors see its rules.</p>`,
       }
+    const [inForce, withheld] = [await rulesIn(rest, known.key), await firstWithheld(rest, known.key)]
+    const list = (none: string, ...kinds: RuleInForce['kind'][]) =>
+      ruleSentences(
+        inForce.filter(({ kind }) => kinds.includes(kind)),
+        none,
+        context,
+      )
+    const isVirtual = known.repo_type === 'virtual'
+    // Advisories can block versions, too, and a virtual repository has no list of what its members withhold.
+    const isAllServed = !isVirtual && withheld.items.length === 0 && withheld.next === null
+    const noReview = isVirtual ? 'No member that you may audit reviews new versions.' : 'New versions need no review.'
     return {
       title,
       ...(administers && { create: { text: 'Block a version', form: blockForm(known.key, context) } }),
-      content: html`<section><h2>Blocks</h2>${blockList(known.blocked, context)}</section>
-${known.repo_type !== 'local' && [minimumAgeSection(known, context), nameSection(known, context)]}
-${known.repo_type === 'virtual' && mergingSection(known, context)}
-${known.repo_type !== 'virtual' && [quarantineSection(known, context), signatureSection(known)]}
-${await withheldSection(known.key, context)}
+      content: html`${isVirtual && html`<p class="note">This list includes the rules of the members that you may audit.</p>`}
+<section><h2>Blocks</h2>${list(isAllServed ? 'No version is blocked.' : 'There are no blocks.', 'block')}</section>
+<section><h2>Advisories</h2>${list('No advisories apply.', 'advisories')}</section>
+${
+  known.repo_type !== 'local' &&
+  html`<section><h2>Minimum age</h2>${list(minimumAgeInWords(0, []), 'freeze', 'minimum_age', 'minimum_age_exception')}
+${administers && minimumAgeForm(known, context)}</section>
+<section><h2>Reserved names</h2>${list(namesInWords([], []), 'reserved_name')}${mergedNames(known)}
+${administers && nameForm(known, context)}</section>`
+}
+${isVirtual && mergingSection(known, context)}
+<section><h2>Quarantine and plugins</h2>${list(noReview, 'quarantine', 'plugin')}${!isVirtual && quarantineLinks(known, context)}</section>
+<section><h2>Signatures</h2>${list('New versions need no signature.', 'signatures')}
+${!isVirtual && html`<p><a href="${address.repository(known.key)}/signatures">Signatures and provenance</a></p>`}</section>
+${isVirtual ? html`<p class="note">The tab Rules of each member lists the versions that it withholds.</p>` : withheldSection(known.key, withheld, context)}
 <p>${tellMeWhen(context, { repository: known.key, about: 'rules' })}</p>`,
     }
   },
   effects: {
     create: blockEffect,
-    'minimum-age': (form) => minimumAgeInWords(daysOf(form), linesOf(form, 'exceptions')),
+    'minimum-age': (form) =>
+      daysOf(form) > 0
+        ? minimumAgeInWords(daysOf(form), linesOf(form, 'exceptions'))
+        : 'This repository has no minimum age of its own. That of the registry applies, if there is one.',
     names: (form) => namesInWords(linesOf(form, 'reserved'), linesOf(form, 'merged')),
   },
   handlers: {
     create: block,
     unblock,
+    enforce: ({ rest, params, of }) => enforceRule(rest, of, pathOf(params)),
+    remove: ({ rest, params, of }) => removeRule(rest, of, pathOf(params)),
     allow: (submission) => allowNow(submission, 'rules'),
     'minimum-age': (submission) => {
       const { form } = submission
+      if (form.has('only_reports'))
+        return report(submission, api`/rules/minimum-age`, [
+          { days: daysOf(form), exceptions: linesOf(form, 'exceptions') },
+        ])
       const body = { minimum_age_days: daysOf(form), minimum_age_exceptions: linesOf(form, 'exceptions') }
       return change(submission, 'the minimum age', body)
     },
@@ -52,8 +87,17 @@ ${await withheldSection(known.key, context)}
       change(submission, 'the quarantine of new versions', { quarantine_new_versions: submission.form.has('on') }),
     merging: (submission) =>
       change(submission, 'the merging of remote members', { merge_remote_members: submission.form.has('on') }),
-    names: (submission) => {
-      const { form } = submission
+    names: async (submission) => {
+      const { rest, params, form } = submission
+      if (form.has('only_reports')) {
+        const { reserved_names: enforced = [] } = await repositoryOf(rest, params)
+        const added = linesOf(form, 'reserved').filter((name) => !enforced.includes(name))
+        return report(
+          submission,
+          api`/rules/reserved-names`,
+          added.map((name) => ({ name })),
+        )
+      }
       const merged = form.has('merged') ? { merged_names: linesOf(form, 'merged') } : {}
       return change(submission, 'the reserved names', { reserved_names: linesOf(form, 'reserved'), ...merged })
     },
@@ -71,6 +115,17 @@ async function change(
   return { redirect: `${address.repository(repository)}/rules`, notice: `Saved ${what} of ${repository}.` }
 }
 
+/** `path`: that of the endpoint which adds this kind of rule. */
+async function report({ rest, params }: FormSubmission, path: string, added: readonly object[]): Promise<FormResult> {
+  for (const rule of added)
+    await rest.send('POST', path, { ...rule, repository: params.repository, only_reports: true })
+  return { redirect: pathOf(params), notice: `Added ${count(added.length, 'rule')} in the mode that only reports.` }
+}
+
+function pathOf({ repository = '' }: Record<string, string>): string {
+  return `${address.repository(repository)}/rules`
+}
+
 function daysOf(form: URLSearchParams): number {
   return Number(filledValue(form, 'days') ?? 0)
 }
@@ -81,7 +136,7 @@ function minimumAgeInWords(days: number, exceptions: readonly string[]): string 
   return `New versions from other registries wait ${count(days, 'day')} before anybody gets them${except}.`
 }
 
-function minimumAgeSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
+function minimumAgeForm(known: RepositoryJson, { forms }: PageContext): Content {
   const { minimum_age_days: days, minimum_age_exceptions: exceptions = [] } = known
   const form = () =>
     forms.form('minimum-age', { button: 'Save the minimum age' }, (fields) => [
@@ -97,9 +152,9 @@ function minimumAgeSection(known: RepositoryJson, { administers, forms }: PageCo
           hint: 'Names, patterns or name@versions, one on each line',
         }),
       ),
+      fields.check('only_reports', ONLY_REPORT),
     ])
-  return html`<section><h2>Minimum age</h2><p>${minimumAgeInWords(days ?? 0, exceptions)}</p>
-${administers && closed('Change the minimum age', form(), forms.wasRefused('minimum-age'))}</section>`
+  return closed('Change the minimum age', form(), forms.wasRefused('minimum-age'))
 }
 
 function namesInWords(reserved: readonly string[], merged: readonly string[]): string {
@@ -108,7 +163,11 @@ function namesInWords(reserved: readonly string[], merged: readonly string[]): s
   return merged.length === 0 ? own : `${own} All members show their versions of ${inWords(merged)}.`
 }
 
-function nameSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
+function mergedNames({ merged_names: merged = [] }: RepositoryJson): Content {
+  return merged.length > 0 && html`<p>All members show their versions of ${inWords(merged)}.</p>`
+}
+
+function nameForm(known: RepositoryJson, { forms }: PageContext): Content {
   const { reserved_names: reserved = [], merged_names: merged = [], repo_type: type } = known
   const form = () =>
     forms.form('names', { button: 'Save the names' }, (fields) => [
@@ -124,9 +183,9 @@ function nameSection(known: RepositoryJson, { administers, forms }: PageContext)
             hint: 'The versions of all members are shown, instead of those of the first member that has the name',
           }),
         ),
+      fields.check('only_reports', 'Only report the new names: keep asking for them, and show what was fetched'),
     ])
-  return html`<section><h2>Reserved names</h2><p>${namesInWords(reserved, merged)}</p>
-${administers && closed('Change the reserved names', form(), forms.wasRefused('names'))}</section>`
+  return closed('Change the reserved names', form(), forms.wasRefused('names'))
 }
 
 function mergingSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
@@ -139,14 +198,9 @@ function mergingSection(known: RepositoryJson, { administers, forms }: PageConte
 ${administers && forms.form('merging', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
 }
 
-function quarantineSection(known: RepositoryJson, { administers, forms }: PageContext): Content {
+function quarantineLinks(known: RepositoryJson, { administers, forms }: PageContext): Content {
   const isOn = known.quarantine_new_versions === true
   const button = isOn ? 'Stop quarantining new versions' : 'Quarantine every new version'
-  return html`<section><h2>Quarantine</h2>
-<p>${isOn ? 'Nobody can download a new version until an administrator of this repository approves it.' : 'New versions need no review.'} <a href="${address.repository(known.key)}/quarantine">Quarantined and rejected versions</a></p>
-${administers && forms.form('quarantine', { button, hidden: isOn ? {} : { on: 'yes' } })}</section>`
-}
-
-function signatureSection({ key }: RepositoryJson): Content {
-  return html`<section><h2>Signatures</h2><p>Who must have built or signed new versions: <a href="${address.repository(key)}/signatures">Signatures and provenance</a></p></section>`
+  return html`<p><a href="${address.repository(known.key)}/quarantine">Quarantined and rejected versions</a></p>
+${administers && forms.form('quarantine', { button, hidden: isOn ? {} : { on: 'yes' } })}`
 }

@@ -1,8 +1,9 @@
 /** The versions that the rules of a repository withhold at the moment. */
 import type { z } from 'zod'
 import { withheldList } from '../../../protocol/api/shapes/withheld.js'
+import { RegistryError } from '../../../protocol/errors.js'
 import { type Content, html } from '../../html.js'
-import { api } from '../../rest.js'
+import { api, type RestReader } from '../../rest.js'
 import { moment, pager, row, table } from '../../table.js'
 import { address } from '../address.js'
 import { nameOf } from '../packages/version.js'
@@ -30,16 +31,29 @@ ${withheldTable(key, found, context)}${pager(path, {}, found, after)}`,
   handlers: { allow: (submission) => allowNow(submission, 'withheld') },
 }
 
-export async function withheldSection(key: string, context: PageContext): Promise<Content> {
-  const found = await context.rest.get(api`/repositories/${key}/withheld`, withheldList, { limit: FIRST })
+export function firstWithheld(rest: RestReader, key: string): Promise<z.output<typeof withheldList>> {
+  return rest.get(api`/repositories/${key}/withheld`, withheldList, { limit: FIRST })
+}
+
+export function withheldSection(key: string, found: z.output<typeof withheldList>, context: PageContext): Content {
   return html`<section><h2>Withheld at the moment</h2>${withheldTable(key, found, context)}
 ${found.next !== null && html`<p><a href="${address.repository(key)}/withheld">All withheld versions</a></p>`}</section>`
 }
 
 /** Excepts one version from the minimum age. `page`: the one that has the button. */
-export async function allowNow({ rest, params, of }: FormSubmission, page: 'rules' | 'withheld'): Promise<FormResult> {
+export async function allowNow(
+  { rest, params, form, of }: FormSubmission,
+  page: 'rules' | 'withheld',
+): Promise<FormResult> {
   const { key, minimum_age_exceptions = [] } = await repositoryOf(rest, params)
-  const exceptions = [...new Set([...minimum_age_exceptions, of])]
+  // Another rule, such as the emergency stop, may have come since the page was shown.
+  const at = of.indexOf('@', 1)
+  const query = { package: form.get('package') ?? of.slice(0, at) }
+  const { items } = await rest.get(api`/repositories/${key}/withheld`, withheldList, query)
+  const withheld = items.find((one) => `${one.package}@${one.version}` === of)
+  if (withheld && withheld.exception === null)
+    throw new RegistryError('conflict', `An exception from the minimum age would not allow ${of}`)
+  const exceptions = [...new Set([...minimum_age_exceptions, withheld?.exception ?? of])]
   await rest.send('PATCH', api`/repositories/${key}`, { minimum_age_exceptions: exceptions })
   return { redirect: `${address.repository(key)}/${page}`, notice: `${of} need not wait any longer.` }
 }
@@ -49,15 +63,20 @@ function withheldTable(
   { items, next }: z.output<typeof withheldList>,
   { forms, administers }: PageContext,
 ): Content {
-  const rows = items.map(({ package: name, version, rule, reason, until }) =>
+  const rows = items.map(({ package: name, version, rule, reason, until, exception }) =>
     row(
       html`<a href="${address.why(key, name, version)}">${name} ${nameOf({ version, tags: [] })}</a>`,
       rule === 'cooldown' ? html`<span class="tag wait">too new</span>` : html`<span class="tag bad">${rule}</span>`,
       reason,
       moment(until),
       administers &&
-        rule === 'cooldown' &&
-        forms.form('allow', { button: 'Allow now', of: `${name}@${version}`, label: `Allow now: ${name} ${version}` }),
+        exception !== null &&
+        forms.form('allow', {
+          button: 'Allow now',
+          of: `${name}@${version}`,
+          hidden: { package: name },
+          label: `Allow now: ${name} ${version}`,
+        }),
     ),
   )
   const empty = next === null ? 'No version is withheld.' : 'No version is withheld in this part of the repository.'

@@ -1,4 +1,6 @@
-/** The rules of the whole registry: the minimum age, the freeze for use during a supply-chain attack, and the record of who downloads. */
+/** The rules of the whole registry: blocks, reserved names, the minimum age, the freeze for use during a supply-chain attack, and the record of who downloads. */
+
+import { ruleList } from '../../../protocol/api/shapes/rules.js'
 import { safeguardsShape } from '../../../protocol/api/shapes/safeguards.js'
 import { filledValue, linesOf } from '../../form.js'
 import { html } from '../../html.js'
@@ -6,9 +8,10 @@ import { api } from '../../rest.js'
 import { moment } from '../../table.js'
 import { count } from '../../units.js'
 import type { AdminPage, FormResult, FormSubmission } from '../page.js'
+import { ONLY_REPORT, SAFEGUARDS as PATH, ruleSentences } from '../repositories/rule-list.js'
 import { closed, inWords } from '../repositories/sections.js'
+import { addRule, registryBlockEffect, registryRuleHandlers, registryRuleSections } from './registry-rules.js'
 
-const PATH = '/admin/safeguards'
 const UNDATED = [
   [
     'wait',
@@ -21,8 +24,12 @@ const UNDATED = [
 const safeguards: AdminPage = {
   path: PATH,
   link: { text: 'Safeguards', for: 'auditor' },
-  show: async ({ rest, forms, administers }) => {
+  show: async (context) => {
+    const { rest, forms, administers, audits } = context
     const now = await rest.get(api`/safeguards`, safeguardsShape)
+    const all = audits ? (await rest.get(api`/rules`, ruleList)).items : []
+    const rules = all.filter(({ origin }) => origin.kind === 'registry' || origin.kind === 'project')
+    const tried = rules.filter((rule) => rule.kind === 'minimum_age' && rule.only_reports)
     const freeze = () =>
       now.nothing_newer_than === null
         ? forms.form('freeze', { button: 'Refuse what is newer' }, (fields) =>
@@ -37,6 +44,7 @@ const safeguards: AdminPage = {
           hint: 'Your own scopes, such as @acme/*, or name@version; one on each line. They may be newer, too',
         }),
         fields.radios('undated', 'Versions without a date from their upstream', UNDATED, now.undated),
+        fields.check('only_reports', ONLY_REPORT),
       ])
     const downloaders = () =>
       forms.form('downloaders', { button: 'Save the time' }, (fields) =>
@@ -53,25 +61,34 @@ ${now.nothing_newer_than === null ? html`<p>Stop new versions from all other reg
 ${administers && freeze()}</section>
 <section><h2>Minimum age</h2><p>${ageInWords(now.minimum_age_days, now.exceptions)}</p>
 <p>${now.undated === 'allow' ? 'Versions without a date from their upstream are served at once.' : 'Versions without a date from their upstream wait from when they were first seen here.'}</p>
+${tried.length > 0 && ruleSentences(tried, 'Another minimum age is being tried:', context)}
 ${administers && closed('Change the minimum age', age(), forms.wasRefused('age'))}</section>
+${audits && registryRuleSections(rules, context)}
 <section><h2>Who downloads</h2><p>${downloadersInWords(now.downloader_days)}</p>
 ${administers && closed('Change what is recorded', downloaders(), forms.wasRefused('downloaders'))}</section>`,
     }
   },
   effects: {
+    block: registryBlockEffect,
     age: (form) => ageInWords(daysOf(form), linesOf(form, 'exceptions')),
     downloaders: (form) => downloadersInWords(daysOf(form)),
   },
   handlers: {
+    ...registryRuleHandlers,
     freeze: (sent) =>
       change(sent, 'Newer versions are refused now.', { nothing_newer_than: filledValue(sent.form, 'time') ?? '' }),
     thaw: (sent) => change(sent, 'Newer versions are taken again.', { nothing_newer_than: null }),
     age: (sent) =>
-      change(sent, 'Saved the minimum age.', {
-        minimum_age_days: daysOf(sent.form),
-        exceptions: linesOf(sent.form, 'exceptions'),
-        undated: filledValue(sent.form, 'undated'),
-      }),
+      sent.form.has('only_reports')
+        ? addRule(sent, api`/rules/minimum-age`, {
+            days: daysOf(sent.form),
+            exceptions: linesOf(sent.form, 'exceptions'),
+          })
+        : change(sent, 'Saved the minimum age.', {
+            minimum_age_days: daysOf(sent.form),
+            exceptions: linesOf(sent.form, 'exceptions'),
+            undated: filledValue(sent.form, 'undated'),
+          }),
     downloaders: (sent) => change(sent, 'Saved what is recorded.', { downloader_days: daysOf(sent.form) }),
   },
 }

@@ -82,6 +82,11 @@ export class Admission implements Ledger, ValidatorHost {
     return storedCandidates(this.contextOf(repository), this.#reading)
   }
 
+  /** The supplied validators that judge the new versions of a repository. */
+  pluginsOf(repository: RepositoryRecord): Validator[] {
+    return this.#panel.of(repository).filter((one) => this.#supplied.includes(one))
+  }
+
   /** The validator with this name, whatever repositories it is meant for. */
   panelOf(name: string): ValidatorPanel | undefined {
     return this.#panel.only(name)

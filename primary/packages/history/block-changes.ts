@@ -5,7 +5,7 @@
 import type pg from 'pg'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { ownBlocks } from '../../../protocol/rules/review.js'
+import { enforcedBlocks } from '../../../protocol/rules/review.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 
 export interface BlockChange {
@@ -47,7 +47,7 @@ export class BlockChanges {
       for (const { since, value } of rows) {
         const record = JSON.parse(value) as RepositoryRecord
         // A repository that was removed may have had the same key.
-        read = advanced(read, Number(since), record.scope === scope ? ownBlocks(record.rules) : [])
+        read = advanced(read, Number(since), record.scope === scope ? enforcedBlocks(record.rules) : [])
       }
       isCut = rows.length === ROWS_AT_ONCE
     }

@@ -13,7 +13,7 @@ import {
   withEditedNames,
 } from '../../../protocol/api/former-names.js'
 import { API, seenMembers } from '../../../protocol/api/reads.js'
-import { changedRules, checkNewBlocks, givesRules, ruleFields } from '../../../protocol/api/rules.js'
+import { changedRules, checkNewRules, givesRules, ruleFields } from '../../../protocol/api/rules.js'
 import {
   addressFields,
   memberList,
@@ -163,9 +163,9 @@ export function repositoryEndpoints(parts: {
         const { key, format, repo_type, is_public, allow_redeploy, quota_bytes, ...others } = body
         const { upstream_url, upstream_mirrors, upstream_auth, metadata_ttl_seconds, immutable_tags, ...rest } = others
         const { name, description, members } = rest
-        checkNewBlocks(
+        checkNewRules(
           formats.find((one) => one.name === format),
-          undefined,
+          { type: repo_type },
           body,
         )
         const draft = {
@@ -242,9 +242,9 @@ export function repositoryEndpoints(parts: {
             'forbidden',
             'Only a system administrator changes quotas, staleness bounds, projects, addresses, upstreams and rules',
           )
-        checkNewBlocks(
+        checkNewRules(
           formats.find(({ name }) => name === repository.format),
-          repository.rules,
+          repository,
           body,
         )
         const changes = {
@@ -266,11 +266,13 @@ export function repositoryEndpoints(parts: {
           hosts: body.hosts,
           mirrorOf: body.mirror_of,
           mergesUpstreams: body.merge_remote_members,
-          ...(givesRules(body)
-            ? { rules: changedRules(repository.rules, withCurrentNames(FORMER_RULE_NAMES, body)) ?? null }
-            : {}),
         }
-        return shown(await repositories.update(repository.key, changes, principal.name))
+        // The fields that were not sent keep what others have changed since the request began.
+        const withRules = ({ rules }: RepositoryRecord) =>
+          givesRules(body)
+            ? { ...changes, rules: changedRules(rules, withCurrentNames(FORMER_RULE_NAMES, body)) ?? null }
+            : changes
+        return shown(await repositories.update(repository.key, withRules, principal.name))
       },
     }),
     endpoint({

@@ -29,6 +29,7 @@ import {
   type RepositoryDraft,
 } from './draft.js'
 import { deniesFor, type FormerRepository, lineageOf, type RestorableRepository } from './former.js'
+import { withCopies, withOwnRules } from './inheritance.js'
 import { checkMember, MAX_MEMBERS, membersOf, withMembers } from './members.js'
 import { type FormatOf, type NameChanges, withFreeNames, withOtherNames } from './other-names.js'
 import { changedSettings, type SettingChanges } from './setting-changes.js'
@@ -231,6 +232,15 @@ export class Repositories {
     })
   }
 
+  /** Commits changes of rules that have records of their own, together with the copies that repositories inherit. */
+  commitRules(makeSteps: () => Step[], by: string): Promise<void> {
+    return this.#turn.run(async () => {
+      const { ledger, metadata } = this.#options
+      const steps = withCopies(makeSteps(), metadata, true)
+      if (steps.length > 0) await ledger.commit({ scope: FLEET, steps, by })
+    })
+  }
+
   /**
    * Refused while the repository is a member of a virtual one, or a node has a lease on names in it. Grants that name exactly this
    * repository are removed with it, and so are the snapshots that were taken as its members.
@@ -239,7 +249,7 @@ export class Repositories {
     return this.#turn.run(async () => {
       const { metadata, credentials, forget } = this.#options
       const gone = [this.#existing(key), ...metadata.repositories().filter(({ snapshot }) => snapshot?.partOf === key)]
-      const staying = metadata.repositories().filter((record) => !gone.includes(record))
+      const staying = metadata.repositories().filter((record) => !gone.some((one) => one.key === record.key))
       for (const record of gone) {
         const user = staying.find(({ members }) => members.includes(record.key))
         const hint = user?.snapshot ? 'it is deleted with that snapshot' : 'remove it there first'
@@ -251,6 +261,8 @@ export class Repositories {
       }
       const grants = metadata.accessAll('grant').filter((grant) => gone.some((one) => one.key === grant.repository))
       const drops = grants.map((grant): Step => ({ kind: 'access', subject: 'grant', id: grant.id, record: null }))
+      for (const { id, scope } of metadata.accessAll('rule'))
+        if (gone.some((one) => one.scope === scope)) drops.push({ kind: 'access', subject: 'rule', id, record: null })
       await this.#commit(
         [...gone.map((one): Step => ({ kind: 'repository', key: one.key, record: null })), ...drops],
         by,
@@ -326,7 +338,7 @@ export class Repositories {
   #existing(key: string): RepositoryRecord {
     const record = this.#options.metadata.repository(key)
     if (!record) throw new RegistryError('missing', `There is no repository ${key}`)
-    return record
+    return withOwnRules(record)
   }
 
   async #keep({ scope, upstream }: RepositoryRecord, credential: UpstreamCredential | null | undefined): Promise<void> {
@@ -336,7 +348,7 @@ export class Repositories {
 
   async #commit(steps: Step[], by: string): Promise<void> {
     const { ledger, metadata } = this.#options
-    await ledger.commit({ scope: FLEET, steps: withFollowers(steps, metadata), by })
+    await ledger.commit({ scope: FLEET, steps: withCopies(withFollowers(steps, metadata), metadata, false), by })
   }
 }
 

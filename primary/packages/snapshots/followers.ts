@@ -11,6 +11,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { hasHadScope, repositoryAfter } from '../../../protocol/restored-repository.js'
+import { fingerprintOf, withoutInherited } from '../../../protocol/rules/inherited.js'
 import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/rules/review.js'
 import {
   isSnapshot,
@@ -62,7 +63,8 @@ export function following(record: SnapshotRecord, was: RepositoryRecord, is: Rep
   const [old, current, own] = [ownBlocks(was.rules), ownBlocks(is.rules), ownBlocks(record.rules)]
   const added = without(current, [...old, ...own])
   const blocked = [...without(own, without(old, current)), ...added]
-  const rules = { ...(record.rules ?? NO_RULES), blocked }
+  const isSame = added.length === 0 && blocked.length === own.length
+  const rules = isSame && record.rules ? record.rules : { ...withoutInherited(record.rules ?? NO_RULES), blocked }
   return {
     ...rest,
     public: is.public,
@@ -91,12 +93,8 @@ export function checkSnapshotChange(before: RepositoryRecord, after: RepositoryR
 }
 
 function without(blocks: readonly BlockRule[], others: readonly BlockRule[]): BlockRule[] {
-  const texts = new Set(others.map(textOf))
-  return blocks.filter((block) => !texts.has(textOf(block)))
-}
-
-function textOf({ name, versions, digest, licence, reason }: BlockRule): string {
-  return JSON.stringify([name, versions, digest, licence, reason])
+  const texts = new Set(others.map(fingerprintOf))
+  return blocks.filter((block) => !texts.has(fingerprintOf(block)))
 }
 
 function orphaned(record: SnapshotRecord): SnapshotRecord {

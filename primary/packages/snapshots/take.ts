@@ -7,7 +7,9 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { FrozenRefusals, RepositoryRecord, RepositorySnapshot } from '../../../protocol/records/repositories.js'
-import { hasReviews, NO_RULES, ownBlocks, withReviews } from '../../../protocol/rules/review.js'
+import { withoutInherited } from '../../../protocol/rules/inherited.js'
+import { enforcedBlocks, hasReviews, NO_RULES, withReviews } from '../../../protocol/rules/review.js'
+import { safeguardsFor } from '../../../protocol/rules/safeguards.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { NOT_FOR_OLDER_NODES, type SnapshotRecord } from '../../../protocol/snapshots/snapshot.js'
@@ -99,7 +101,7 @@ function recordFor(
 ): Omit<RepositoryRecord, 'description' | 'createdAt'> {
   const { format, type, upstream, mirrors, settings, priorities, rules, signatures } = source
   const key = keys.get(source.key) ?? source.key
-  const { reservedNames, mergedNames, holdsNew } = rules ?? NO_RULES
+  const { reservedNames, mergedNames, holdsNew } = withoutInherited(rules ?? NO_RULES)
   const lasting = { ...NO_RULES, reservedNames, mergedNames, ...(holdsNew && { holdsNew }) }
   return {
     scope: randomUUID(),
@@ -125,13 +127,13 @@ function recordFor(
 async function refusalsIn(source: RepositoryRecord, parts: SnapshotParts): Promise<FrozenRefusals> {
   const { metadata, formats, advisories, registry, now } = parts
   const { rules, type } = source
-  const safeguards = type === 'remote' ? metadata.access('safeguards', 'registry') : undefined
+  const safeguards = safeguardsFor(source, metadata)
   const advisor = type === 'virtual' ? undefined : advisories.advisor(source)
   const grammar = formats.find(({ name }) => name === source.format)?.grammar ?? {}
   const nowMs = () => Date.parse(now())
   const advised = advisor && (await advisedVersions(registry.recorded(source), { metadata, advisor, grammar, nowMs }))
   return {
-    ...(rules && { rules: { ...rules, blocked: ownBlocks(rules) } }),
+    ...(rules && { rules: { ...rules, blocked: enforcedBlocks(rules) } }),
     ...(safeguards && { safeguards }),
     ...(advised?.length ? { advised } : {}),
   }

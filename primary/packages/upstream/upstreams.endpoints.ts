@@ -14,7 +14,7 @@ import {
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { ownBlocks } from '../../../protocol/rules/review.js'
+import { enforcedBlocks } from '../../../protocol/rules/review.js'
 import type { UpstreamClient } from './client.js'
 import type { PostgresCredentials } from './credentials.js'
 import type { HostStatus } from './health.js'
@@ -57,7 +57,7 @@ export function upstreamEndpoints({ metadata, upstreams }: UpstreamEndpointsPart
             format: record.format,
             has_credentials: owners.has(record.scope),
             ...withFormerFields(FORMER_RULE_NAMES, { minimum_age_days: record.rules?.cooldownDays ?? 0 }),
-            blocked: ownBlocks(record.rules).length,
+            blocked: enforcedBlocks(record.rules).length,
             hosts,
           })),
           next,

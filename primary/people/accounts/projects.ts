@@ -50,7 +50,7 @@ export class Projects {
     return this.#directory.turn.run(async () => this.#write(changed(this.#existing(key), changes), by))
   }
 
-  /** Also removes its service accounts. Throws `conflict` while the project has repositories. */
+  /** Also removes its service accounts and its rules. Throws `conflict` while the project has repositories. */
   remove(key: string, by: string): Promise<void> {
     return this.#directory.turn.run(async () => {
       this.#existing(key)
@@ -60,8 +60,12 @@ export class Projects {
           code: 'project_in_use',
         })
       const accounts = this.serviceAccounts(key).map(({ name }) => name)
+      const rules = this.#directory.all('rule').filter(({ project }) => project === key)
       // The project's own record is removed last, because earlier steps may write it again.
-      await this.#users.drop(accounts, by, [{ kind: 'access', subject: 'project', id: key, record: null }])
+      await this.#users.drop(accounts, by, [
+        ...rules.map(({ id }) => ({ kind: 'access', subject: 'rule', id, record: null }) as const),
+        { kind: 'access', subject: 'project', id: key, record: null },
+      ])
     })
   }
 

@@ -3,14 +3,12 @@ import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API } from '../../../protocol/api/reads.js'
 import { safeguardsShape } from '../../../protocol/api/shapes/safeguards.js'
-import { RegistryError } from '../../../protocol/errors.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import { readMoment } from '../../../protocol/moment.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { SafeguardsRecord } from '../../../protocol/records/safeguards.js'
-import { exceptionsIn } from '../../../protocol/rules/minimum-age.js'
-import { NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
+import { checkedExceptions, NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 
 export interface SafeguardParts {
@@ -58,17 +56,6 @@ export function safeguardEndpoints({ metadata, ledger }: SafeguardParts): ApiEnd
         }),
     }),
   ]
-}
-
-/** The exceptions apply to all formats, although each format orders versions differently. */
-function checkedExceptions(exceptions: string[]): string[] {
-  const compared = exceptions.find((one) => /[<>]/.test(one))
-  if (compared !== undefined)
-    throw new RegistryError('invalid', `${compared} compares versions; name them one by one, or with "*"`, {
-      code: 'rule_invalid',
-    })
-  exceptionsIn(exceptions, {})
-  return exceptions
 }
 
 function safeguardsJson({ minimumAgeDays, exceptions, undated = 'wait', frozenAt, downloaderDays }: SafeguardsRecord) {

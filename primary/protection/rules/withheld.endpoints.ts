@@ -1,7 +1,7 @@
 /** Lists the versions that may not be used at the moment, such as blocked ones and those of upstreams that are younger than the minimum age. */
 import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { after, limit } from '../../../protocol/api/page.js'
+import { after, limit, packageName } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
 import { refusalJson } from '../../../protocol/api/refusal.js'
 import { withheldList, type withheldShape } from '../../../protocol/api/shapes/withheld.js'
@@ -10,6 +10,7 @@ import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { RepositoryMember } from '../../../protocol/repository.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
 
 /** Packages that are read at a time. */
 const PAGE = 200
@@ -34,7 +35,7 @@ export function withheldEndpoint(parts: WithheldParts): ApiEndpoint {
     summary:
       'Lists the versions in a local or remote repository that its package rules refuse at the moment, by package. A page can be short, and even empty, before the last one',
     access: { repository: 'audit' },
-    query: z.strictObject({ limit, after }),
+    query: z.strictObject({ limit, after, package: packageName.optional().meta({ description: 'Default: all' }) }),
     reply: withheldList,
     handle: async ({ repository, query }) => search(parts, repository, query),
   })
@@ -43,7 +44,7 @@ export function withheldEndpoint(parts: WithheldParts): ApiEndpoint {
 async function search(
   { metadata, formats, catalogue, members, nowMs }: WithheldParts,
   record: RepositoryRecord,
-  query: { after?: string | undefined; limit: number },
+  query: { after?: string | undefined; limit: number; package?: string | undefined },
 ): Promise<{ items: Withheld[]; next: string | null }> {
   const { repository } = (record.type !== 'virtual' && members(record)[0]) || {}
   if (!repository?.judge) return { items: [], next: null }
@@ -52,6 +53,7 @@ async function search(
   const items: Withheld[] = []
   // Only recorded packages are listed; no upstream is asked.
   const all = catalogue.recorded(record)
+  if (query.package !== undefined) return { items: await refusedIn(query.package), next: null }
   for (let from = query.after; ; ) {
     const packages = await all.packages({
       limit: PAGE,
@@ -81,7 +83,10 @@ async function search(
       if (!refusal) continue
       const label = grammar?.version?.(version.meta) ?? version.version
       const published_at = version.publishedAt || null
-      refused.push({ package: name, version: label, ...refusalJson(refusal), published_at })
+      // An exception helps only if waiting would, and rules name a revision by the version that it belongs to.
+      const onlyWaits = refusal.untilMs !== undefined && !repository?.judge?.(version, Number.POSITIVE_INFINITY)
+      const exception = onlyWaits ? labelOf(grammar?.release?.(name) ?? { package: name, version: label }) : null
+      refused.push({ package: name, version: label, ...refusalJson(refusal), published_at, exception })
     }
     return refused.reverse()
   }

@@ -1,33 +1,36 @@
 /**
- * Blocks the subject of a who-uses question in every repository of its format. The blocks are ordinary rules, so they appear on each
- * repository's page, and nodes of every version of Cairn enforce them.
+ * Blocks the subject of a who-uses question everywhere. The block is a rule of the registry, which every repository of the format inherits,
+ * also one that is made later. Unblocking also removes equal blocks of projects and repositories, such as those that earlier versions of
+ * Cairn made in place of one rule.
  */
 
 import type { z } from 'zod'
 import type { VersionSpan } from '../../../protocol/advisories/advisory.js'
 import { FORMER_UNBLOCK_NAMES, withFormerFields } from '../../../protocol/api/former-names.js'
-import { MAX_RULES } from '../../../protocol/api/rules.js'
 import type { blockedShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RuleRecord } from '../../../protocol/records/rules.js'
 import { hasPlatformMark } from '../../../protocol/rules/platform-mark.js'
-import { NO_RULES, ownBlocks } from '../../../protocol/rules/review.js'
-import type { Repositories } from '../../packages/repositories/repositories.js'
+import { parseRange } from '../../../protocol/rules/range.js'
+import { enforcedBlocks, ownBlocks } from '../../../protocol/rules/review.js'
+import { whyUnfit } from '../../../protocol/rules/unfit.js'
+import type { RuleBook, RuleDraft } from '../rules/rule-book.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { blockedDigests, formerlyTagged, imageRules, rulesOfImages } from './image-blocks.js'
 import { digestsOf } from './tagged.js'
 import type { FoundUse } from './uses.js'
 
 export interface BlockParts {
-  metadata: Pick<Metadata, 'repositories'>
-  repositories: Pick<Repositories, 'update'>
+  metadata: Pick<Metadata, 'repositories' | 'accessAll'>
+  ruleBook: RuleBook
 }
 
 type BlockChange = z.input<typeof blockedShape>
 type BlockState = Pick<
   z.input<typeof whoUsesShape>,
-  'blocked_in' | 'partly_blocked_in' | 'name_blocked_in' | 'blocked_earlier' | 'can_unblock'
+  'blocked_in' | 'partly_blocked_in' | 'name_blocked_in' | 'blocked_earlier' | 'can_unblock' | 'block_reach'
 >
 
 /** The longest range that REST takes in a rule. */
@@ -42,8 +45,14 @@ export function concernedBy({ metadata }: Pick<BlockParts, 'metadata'>, { packag
 /** An image counts as blocked only where its index and all its platforms are. */
 export function blockStateIn(records: readonly RepositoryRecord[], question: UseQuestion): BlockState {
   const states = records.map((record) => {
-    const [image, rules] = [imageIn(question, record), ownBlocks(record.rules)]
-    if (!image) return { key: record.key, isWhole: rulesOf(question, record).length > 0, isPart: false, earlier: [] }
+    const [image, rules] = [imageIn(question, record.format), enforcedBlocks(record.rules)]
+    if (!image)
+      return {
+        key: record.key,
+        isWhole: rulesOf(question, record.format, rules).length > 0,
+        isPart: false,
+        earlier: [],
+      }
     const [all, blocked] = [digestsOf(image), blockedDigests(image, rules)]
     const isPart = all.some((digest) => blocked.has(digest))
     const isWhole = isPart && all.every((digest) => blocked.has(digest))
@@ -54,62 +63,109 @@ export function blockStateIn(records: readonly RepositoryRecord[], question: Use
     partly_blocked_in: states.filter(({ isWhole, isPart }) => isPart && !isWhole).map(({ key }) => key),
     name_blocked_in: records.filter((record) => blocksWholeName(question, record)).map(({ key }) => key),
     blocked_earlier: [...new Set(states.flatMap(({ earlier }) => earlier))],
-    can_unblock: records.some((record) => liftedBy(question, record).length > 0),
+    block_reach: {
+      repositories: records.map(({ key }) => key),
+      every_version_of: [
+        ...new Set(question.packages.filter((one) => isWholeName(question, one)).map(({ name }) => name)),
+      ],
+    },
+    can_unblock: records.some(({ format, rules }) => liftedBy(question, format, enforcedBlocks(rules)).length > 0),
   }
+}
+
+function isWholeName({ advisories }: UseQuestion, { format, versions = '*', extent }: AffectedPackage): boolean {
+  return advisories.length === 0 ? versions === '*' : extent === 'all' && !format.advisories?.distribution
 }
 
 /** Whether the question is about some versions of a package, and a rule blocks all of them by the name alone. */
 function blocksWholeName({ advisories, packages }: UseQuestion, record: RepositoryRecord): boolean {
   const affected = packages.find(({ format }) => format.name === record.format)
   if (advisories.length > 0 || affected?.versions === undefined) return false
-  return ownBlocks(record.rules).some(
+  return enforcedBlocks(record.rules).some(
     ({ name, versions, digest, licence }) => name === affected.name && (versions ?? digest ?? licence) === undefined,
   )
 }
 
-/** `stored`: the versions that were found. The reply names the repositories that block them now. */
+export interface BlockRequest {
+  /** The versions that were found. */
+  stored: readonly FoundUse[]
+  reason: string
+  by: string
+  onlyReports: boolean
+}
+
+/** The reply names the repositories that the block reaches now. undefined: no rule can express the question. */
 export async function block(
   parts: BlockParts,
   question: UseQuestion,
-  { stored, reason, by }: { stored: readonly FoundUse[]; reason: string; by: string },
-): Promise<BlockChange> {
+  { stored, reason, by, onlyReports }: BlockRequest,
+): Promise<BlockChange | undefined> {
   const said = question.advisories[0] ? `${question.advisories[0].id}: ${reason}` : reason
-  const rulesIn = (record: RepositoryRecord) =>
-    question.packages
-      .filter(({ format }) => format.name === record.format)
-      .flatMap((affected) =>
-        affected.images
-          ? imageRules(affected, said)
-          : rulesFor(question, affected, stored).map((rule) => ({ ...rule, reason: said })),
-      )
+  const blocks = question.packages.flatMap((affected) => {
+    const rules = affected.images
+      ? imageRules(affected, said)
+      : rulesFor(question, affected, stored).map((rule) => ({ ...rule, reason: said }))
+    return rules.map((rule) => ({ rule, format: affected.format }))
+  })
+  if (blocks.length === 0) return undefined
+  for (const { rule, format } of blocks) checkBlock(question, rule, format)
+  const drafts = blocks.map(
+    ({ rule, format }): RuleDraft => ({
+      terms: { kind: 'block', block: rule },
+      format: format.name,
+      ...(onlyReports && { onlyReports }),
+    }),
+  )
   const digests = question.packages.flatMap(digestsOf)
   // The platforms of an index that has been deleted are not known any more, so their rules stay.
   const isRenewed = ({ reason: told, versions = '' }: BlockRule) => !hasPlatformMark(told) || digests.includes(versions)
-  const replacedIn = (record: RepositoryRecord) => rulesOf(question, record).filter(isRenewed)
-  const repositories = await change(parts, question, by, rulesIn, replacedIn)
+  const isReplaced = (rule: RuleRecord) =>
+    (rule.project ?? rule.scope) === undefined &&
+    (rule.onlyReports === true || !onlyReports) &&
+    rulesOf(question, rule.format, blocksIn([rule])).some(isRenewed)
+  const [id] = await parts.ruleBook.add(drafts, by, isReplaced)
+  const reached = concernedBy(parts, question).filter(({ format }) => drafts.some((draft) => draft.format === format))
   const unseen = question.packages.flatMap((affected) => affected.unseen ?? [])
   return {
-    repositories,
+    repositories: reached.map(({ key }) => key),
+    ...(typeof id === 'string' && { rule: id }),
     ...(digests.length > 0 && { blocked_images: digests }),
     ...(unseen.length > 0 && { unseen_images: unseen }),
   }
 }
 
+/** A rule that a repository could not read would make it unusable, also one that is made later. Throws `invalid`. */
+function checkBlock({ advisories }: UseQuestion, rule: BlockRule, format: AffectedPackage['format']): void {
+  if (rule.versions !== undefined) parseRange(rule.versions, format.grammar ?? {})
+  const unfit = advisories.length === 0 && whyUnfit(rule, format)
+  if (unfit) throw new RegistryError('invalid', unfit, { code: 'rule_invalid' })
+}
+
 /** The reply names the repositories that had such a block. */
 export async function unblock(parts: BlockParts, question: UseQuestion, by: string): Promise<BlockChange> {
-  const liftedIn = (record: RepositoryRecord) => liftedBy(question, record)
-  const images = concernedBy(parts, question).flatMap((record) => {
-    const image = imageIn(question, record)
+  const { metadata, ruleBook } = parts
+  const concerned = concernedBy(parts, question)
+  const images = concerned.flatMap((record) => {
+    const [image, all] = [imageIn(question, record.format), enforcedBlocks(record.rules)]
     if (!image) return []
-    const lifted = liftedIn(record)
-    const kept = blockedDigests(image, without(record, lifted))
+    const lifted = liftedBy(question, record.format, all)
+    const kept = blockedDigests(
+      image,
+      all.filter((rule) => !lifted.includes(rule)),
+    )
     const digests = [...blockedDigests(image, lifted)]
     return {
       unblocked: digests.filter((digest) => !kept.has(digest)),
       kept: [...digestsOf(image), ...digests].filter((digest) => kept.has(digest)),
     }
   })
-  const repositories = await change(parts, question, by, () => [], liftedIn)
+  const having = (blocksOf: typeof ownBlocks) =>
+    concerned.filter(({ format, rules }) => liftedBy(question, format, blocksOf(rules)).length > 0)
+  const [repositories, owners] = [having(enforcedBlocks).map(({ key }) => key), having(ownBlocks)]
+  const records = liftedRecords(metadata, question)
+  await ruleBook.removeRecords(({ id }) => records.some((one) => one.id === id), by)
+  for (const record of owners)
+    await ruleBook.removeOwnBlocks(record, (own) => liftedBy(question, record.format, own), by)
   if (images.length === 0) return { repositories }
   return withFormerFields(FORMER_UNBLOCK_NAMES, {
     repositories,
@@ -118,54 +174,45 @@ export async function unblock(parts: BlockParts, question: UseQuestion, by: stri
   })
 }
 
-async function change(
-  parts: BlockParts,
-  question: UseQuestion,
-  by: string,
-  addedIn: (record: RepositoryRecord) => BlockRule[],
-  removedIn: (record: RepositoryRecord) => BlockRule[],
-): Promise<string[]> {
-  const changed = concernedBy(parts, question).filter((one) => addedIn(one).length > 0 || removedIn(one).length > 0)
-  for (const { key } of changed)
-    await parts.repositories.update(
-      key,
-      (record) => {
-        const blocked = [...without(record, removedIn(record)), ...addedIn(record)]
-        if (blocked.length > MAX_RULES)
-          throw new RegistryError(
-            'conflict',
-            `${key} would have more than ${MAX_RULES} blocks. Remove some, or block the whole name, which takes one`,
-          )
-        return { rules: { ...(record.rules ?? NO_RULES), blocked } }
-      },
-      by,
-    )
-  return changed.map(({ key }) => key)
+/** The rules of the registry and of projects that unblocking removes. */
+function liftedRecords(metadata: BlockParts['metadata'], question: UseQuestion): RuleRecord[] {
+  return [...new Set(question.packages.map(({ format }) => format.name))].flatMap((format) => {
+    const records = metadata.accessAll('rule').filter((rule) => rule.format === format)
+    const lifted = liftedBy(question, format, blocksIn(records))
+    return records.filter(({ terms }) => terms.kind === 'block' && lifted.includes(terms.block))
+  })
 }
 
-function without(record: RepositoryRecord, removed: readonly BlockRule[]): BlockRule[] {
-  return ownBlocks(record.rules).filter((rule) => !removed.includes(rule))
+function blocksIn(records: readonly RuleRecord[]): BlockRule[] {
+  return records.flatMap(({ terms }) => (terms.kind === 'block' ? [terms.block] : []))
 }
 
-function imageIn({ packages }: UseQuestion, record: RepositoryRecord): AffectedPackage | undefined {
-  return packages.find(({ format, images }) => images && format.name === record.format)
+function imageIn({ packages }: UseQuestion, format: string | undefined): AffectedPackage | undefined {
+  return packages.find((affected) => affected.images && affected.format.name === format)
 }
 
 /** The rules that a block of this question has made. `earlier`: as in `rulesOfImages`. */
-function rulesOf(question: UseQuestion, record: RepositoryRecord, earlier: readonly string[] = []): BlockRule[] {
-  const [image, rules] = [imageIn(question, record), ownBlocks(record.rules)]
-  return image ? rulesOfImages(image, rules, earlier) : rules.filter((rule) => isRuleOf(question, record, rule))
+function rulesOf(
+  question: UseQuestion,
+  format: string | undefined,
+  rules: readonly BlockRule[],
+  earlier: readonly string[] = [],
+): BlockRule[] {
+  const image = imageIn(question, format)
+  return image ? rulesOfImages(image, rules, earlier) : rules.filter((rule) => isRuleOf(question, format, rule))
 }
 
 /** The rules that unblocking removes. */
-function liftedBy(question: UseQuestion, record: RepositoryRecord): BlockRule[] {
-  const image = imageIn(question, record)
-  return rulesOf(question, record, image && formerlyTagged(image, ownBlocks(record.rules)))
+function liftedBy(question: UseQuestion, format: string, rules: readonly BlockRule[]): BlockRule[] {
+  const image = imageIn(question, format)
+  return rulesOf(question, format, rules, image && formerlyTagged(image, rules))
 }
 
-function isRuleOf({ advisories, packages }: UseQuestion, record: RepositoryRecord, rule: BlockRule): boolean {
-  if (advisories.length > 0) return advisories.some(({ id }) => rule.reason.startsWith(`${id}: `))
-  const affected = packages.find(({ format, name }) => format.name === record.format && name === rule.name)
+function isRuleOf({ advisories, packages }: UseQuestion, format: string | undefined, rule: BlockRule): boolean {
+  const inFormat = packages.filter((affected) => affected.format.name === format)
+  if (advisories.length > 0)
+    return inFormat.length > 0 && advisories.some(({ id }) => rule.reason.startsWith(`${id}: `))
+  const affected = inFormat.find(({ name }) => name === rule.name)
   const isNamed = affected !== undefined && rule.versions === affected.versions
   return isNamed && rule.digest === undefined && rule.licence === undefined
 }

@@ -19,14 +19,15 @@ import type { FindUsingBuilds, UseReportParts } from './report.js'
 import { UserWarnings, type WarningParts } from './warnings.js'
 
 export type WhoUses = UseReportParts &
-  Pick<BlockParts, 'repositories'> & {
+  BlockParts & {
     inventory: Inventory
     /** Reads new versions and images now, instead of within the next seconds. */
     catchUp: () => Promise<void>
   }
 
 export interface WhoUsesParts
-  extends Pick<OpenRepositories, 'repositories' | 'registry' | 'downloads'>,
+  extends Pick<OpenRepositories, 'registry' | 'downloads'>,
+    Pick<BlockParts, 'ruleBook'>,
     Pick<OpenFleet, 'holdings' | 'nodes'> {
   storage: PrimaryStorage
   gate: Gate
@@ -40,7 +41,7 @@ export interface WhoUsesParts
 const FOLLOW_MS = 5_000
 
 export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): WhoUses {
-  const { storage, gate, registry, repositories, downloads, holdings, nodes, inventory, life } = parts
+  const { storage, gate, registry, ruleBook, downloads, holdings, nodes, inventory, life } = parts
   const { pool, state: metadata, ledger, logReader } = storage
   const { ending } = life
   const onAdded = (keys: string[]) => warnings.markAdded(keys)
@@ -65,7 +66,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     metadata,
     gate,
     registry,
-    repositories,
+    ruleBook,
     dependencies,
     lockFiles,
     downloads,

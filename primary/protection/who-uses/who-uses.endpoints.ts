@@ -60,13 +60,24 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       name: 'who_uses.block',
       method: 'POST',
       path: `${API}/who-uses/block`,
-      summary: 'Adds a block to every local and remote repository of the format',
+      summary: 'Adds a block to the registry. Every repository of the format inherits it, also one that is made later',
       access: 'administrator',
-      body: asked.extend({ reason: z.string().trim().min(1).max(800) }),
+      body: asked.extend({
+        reason: z.string().trim().min(1).max(800),
+        only_reports: z
+          .boolean()
+          .default(false)
+          .meta({ description: 'The block refuses nothing until it is enforced' }),
+      }),
       reply: blockedShape,
       handle: async ({ body, principal, note }) => {
         note.q = body.q
-        const question = inOneFormat(await questionOf(parts, body, principal))
+        const all = inOneFormat(await questionOf(parts, body, principal))
+        // Some ecosystems are known only from the contents of images.
+        const question = {
+          ...all,
+          packages: all.packages.filter(({ format }) => parts.formats.some(({ name }) => name === format.name)),
+        }
         if (question.packages.some(({ images }) => images?.size === 0))
           throw new RegistryError(
             'conflict',
@@ -75,8 +86,10 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
         if (question.packages.some(({ format }) => format.advisories?.distribution))
           await whoUses.dependencies.catchUp()
         const { stored } = await findUses(whoUses, question, visibleTo(whoUses, principal), MOST)
-        const blocked = await block(whoUses, question, { stored, reason: body.reason, by: principal.name })
-        if (blocked.repositories.length > 0) return blocked
+        const { reason, only_reports: onlyReports } = body
+        if (onlyReports) note.only_reports = true
+        const blocked = await block(whoUses, question, { stored, reason, by: principal.name, onlyReports })
+        if (blocked) return blocked
         throw new RegistryError('conflict', `No repository can have ${body.q}, so nothing was blocked`)
       },
     }),

@@ -94,6 +94,13 @@ export const whoUsesShape = z
       .boolean()
       .default(true)
       .meta({ description: 'Unblocking lifts a rule. If not, any block here is that of another index or platform' }),
+    block_reach: z
+      .object({
+        repositories: z.array(z.string()).meta({ description: 'Repositories that are made later inherit it, too' }),
+        every_version_of: z.array(z.string()).meta({ description: 'The names whose versions would all be blocked' }),
+      })
+      .optional()
+      .meta({ description: 'What a block of this question would reach' }),
     has_more: z.boolean().meta({ description: 'A list is longer than `limit`' }),
     is_complete: z.boolean().meta({ description: 'False while the newest changes are still being read' }),
   })
@@ -101,6 +108,7 @@ export const whoUsesShape = z
 
 export const blockedShape = z.object({
   repositories: z.array(z.string()),
+  rule: z.string().optional().meta({ description: 'The id of the rule of the registry' }),
   blocked_images: z
     .array(z.string())
     .optional()

@@ -5,7 +5,16 @@ import { time } from '../shapes.js'
 import { refusalShape } from './explanation.js'
 
 export const withheldShape = z
-  .object({ package: z.string(), version: z.string(), ...refusalShape.shape, published_at: time.nullable() })
+  .object({
+    package: z.string(),
+    version: z.string(),
+    ...refusalShape.shape,
+    published_at: time.nullable(),
+    exception: z.string().nullable().default(null).meta({
+      description:
+        "The entry of the repository's minimum_age_exceptions that would allow the version; null: none would",
+    }),
+  })
   .meta({ id: 'WithheldVersion' })
 
 export const withheldList = pageOf(withheldShape)

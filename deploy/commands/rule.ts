@@ -1,0 +1,138 @@
+/** `cairn rule …`: the rules in force, and single rules of the registry, a project or a repository. */
+import type { Command } from 'commander'
+import { BLOCKING_SEVERITIES } from '../../protocol/advisories/records.js'
+import { originInWords } from '../../protocol/api/shapes/rule-words.js'
+import type { RuleInForce } from '../../protocol/api/shapes/rules.js'
+import { printable, record, records } from '../client.js'
+import { usageError } from '../exit-code.js'
+import { ask, type ClientFlags, connect, type Fields, print, type Terminal, table } from '../terminal.js'
+import { clientCommand, repeatable, wholeNumber } from './options.js'
+import { commandGroup, type Options, rest } from './rest.js'
+
+interface BlockFlags extends ClientFlags {
+  reason: string
+  repository?: string
+  project?: string
+  format?: string
+  licence?: string
+  digest?: string
+  onlyReport?: boolean
+  yes?: boolean
+}
+
+export const ONLY_REPORT = 'refuse nothing yet; `cairn rule report` shows what the rule would have refused'
+
+const REPORTING: Options = { '--only-report': { about: ONLY_REPORT, field: 'only_reports' } }
+const REPOSITORY = 'the repository that has the rule; default: the registry'
+const PROJECT = 'the project whose repositories inherit the rule'
+const FORMAT = 'the format of the packages; not needed with --repository'
+
+export function ruleCommand(terminal: Terminal): Command {
+  return commandGroup('rule', 'list the rules in force, and add, try or remove single rules', terminal, [
+    clientCommand('list', 'list all rules, or those in force for one repository, with their origins and gaps')
+      .argument('[repository]')
+      .action((key: string | undefined, flags: ClientFlags) => list(key, flags, terminal)),
+    clientCommand('block', 'add one block, and leave the others as they are')
+      .argument('[what]', 'NAME or NAME@VERSIONS')
+      .requiredOption('--reason <text>', 'what clients are told')
+      .option('--licence <glob>', 'only versions under such a licence')
+      .option('--digest <sha256>', 'only versions with such a file')
+      .option('--format <format>', FORMAT)
+      .option('--project <key>', PROJECT)
+      .option('--repository <key>', REPOSITORY)
+      .option('--only-report', ONLY_REPORT)
+      .option('--yes', 'do not ask before every version of a name is blocked')
+      .action((what: string | undefined, flags: BlockFlags) => block(what, flags, terminal)),
+    rest('reserve <name>', 'POST /rules/reserved-names', {
+      summary: 'never ask an upstream for a name or pattern',
+      options: {
+        '--format <format>': FORMAT,
+        '--project <key>': PROJECT,
+        '--repository <key>': REPOSITORY,
+        ...REPORTING,
+      },
+      says: addedText,
+    }),
+    rest('minimum-age', 'POST /rules/minimum-age', {
+      summary: 'set the minimum age of versions from upstreams',
+      options: {
+        '--days <count>': { about: 'how long they wait', parse: wholeNumber(1, 3650), required: true },
+        '--except <name>': {
+          about: 'a pattern or name@version that need not wait; repeatable, adds to the list',
+          field: 'exceptions',
+          parse: repeatable,
+        },
+        '--repository <key>': REPOSITORY,
+        ...REPORTING,
+      },
+      says: addedText,
+    }),
+    rest('advisories', 'POST /rules/advisories', {
+      summary: 'set the severity from which advisories block',
+      options: {
+        '--block-from <severity>': { about: 'the lowest that blocks', choices: BLOCKING_SEVERITIES, required: true },
+        ...REPORTING,
+      },
+      says: addedText,
+    }),
+    rest('enforce <id>', 'POST /rules/{id}/enforce', {
+      summary: 'turn a rule that only reports into one that refuses',
+      says: addedText,
+    }),
+    rest('remove <id>', 'DELETE /rules/{id}', {
+      summary: 'remove a block, a reserved name, or a rule that only reports',
+    }),
+  ])
+}
+
+/** Asks only at a terminal, so that scripts keep running. Throws unless the answer is yes. */
+export async function confirmEveryVersion(names: readonly string[], where: string, terminal: Terminal): Promise<void> {
+  if (names.length === 0 || !terminal.interactive) return
+  const answer = await ask(`Block every version of ${names.join(', ')} in ${where}? [y/N] `, terminal)
+  if (!/^y(?:es)?$/i.test(answer.trim())) throw usageError('Nothing was blocked. Name versions as NAME@VERSIONS')
+}
+
+async function list(key: string | undefined, flags: ClientFlags, terminal: Terminal): Promise<void> {
+  // Loaded only here, so that other commands start quickly.
+  const { ruleList } = await import('../../protocol/api/shapes/rules.js')
+  const client = await connect(flags, terminal)
+  const path = key === undefined ? '/rules' : `/repositories/${encodeURIComponent(key)}/rules`
+  const { items } = ruleList.parse(await client.json('GET', `/api/v1${path}`))
+  const cells = ({ id, origin, only_reports, format, sentence, block }: RuleInForce) => [
+    ...[id, originInWords(origin), only_reports ? 'only reports' : 'enforced', format],
+    block ? `${sentence} ${block.reason}` : sentence,
+  ]
+  const gaps = [...new Set(items.flatMap((rule) => rule.gaps.map(({ reason }) => `Gap: ${reason}`)))]
+  print(terminal, flags, items, () =>
+    [table(['ID', 'FROM', 'MODE', 'FORMAT', 'RULE'], items.map(cells)), ...gaps].join('\n'),
+  )
+}
+
+async function block(what: string | undefined, flags: BlockFlags, terminal: Terminal): Promise<void> {
+  const { reason, repository, project, format, licence, digest, onlyReport = false } = flags
+  // An '@' at the beginning belongs to an npm scope.
+  const at = what?.indexOf('@', 1) ?? -1
+  const [name, versions] = what === undefined || at < 0 ? [what] : [what.slice(0, at), what.slice(at + 1)]
+  const client = await connect(flags, terminal)
+  const where = repository ?? `all ${format ?? ''} repositories${project === undefined ? '' : ` of ${project}`}`
+  const isWholeName = name !== undefined && (versions ?? licence ?? digest ?? '*') === '*'
+  if (isWholeName && !flags.yes && !onlyReport) await confirmEveryVersion([name], where, terminal)
+  const body = { name, versions, licence, digest, reason, repository, project, format, only_reports: onlyReport }
+  const rule = record(await client.json('POST', '/api/v1/rules/blocks', body))
+  print(terminal, flags, rule, () => addedText(rule))
+}
+
+function addedText({ id, sentence, only_reports: onlyReports, repositories, gaps }: Fields): string {
+  const reached = Array.isArray(repositories) ? repositories.join(', ') : ''
+  return printableLines([
+    onlyReports
+      ? `Rule ${id} only reports. If it were enforced: ${sentence}`
+      : `${id ? `Rule ${id}: ` : ''}${sentence}`,
+    `It applies in ${reached || 'no repository yet'}.`,
+    ...records(gaps).map(({ reason }) => `Gap: ${reason}`),
+  ])
+}
+
+function printableLines(lines: readonly string[]): string {
+  return lines.map(printable).join('\n')
+}

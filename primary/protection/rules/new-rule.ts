@@ -1,0 +1,97 @@
+/** Checks a new rule, also one that only reports, so that enforcing it later cannot fail. */
+import { blockOf } from '../../../protocol/api/rules.js'
+import type { NewRule } from '../../../protocol/api/shapes/rules.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import { type Format, formatMissingError } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RuleTerms } from '../../../protocol/records/rules.js'
+import { exceptionsIn } from '../../../protocol/rules/minimum-age.js'
+import { platformMark } from '../../../protocol/rules/platform-mark.js'
+import { parseRange } from '../../../protocol/rules/range.js'
+import { REVIEW_DIGEST } from '../../../protocol/rules/review.js'
+import { checkedExceptions } from '../../../protocol/rules/safeguards.js'
+import { whyUnfit, whyUnfitName } from '../../../protocol/rules/unfit.js'
+import { readOnlySentence } from '../../../protocol/snapshots/snapshot.js'
+import type { RuleDraft } from './rule-book.js'
+
+export interface NewRuleParts {
+  metadata: Pick<Metadata, 'repository'>
+  formats: readonly Format[]
+}
+
+/** Returns the rule, followed by those for the platforms of an image index. Throws `invalid`. */
+export function checkedRules({ metadata, formats }: NewRuleParts, rule: NewRule): RuleDraft[] {
+  const key = 'repository' in rule ? rule.repository : undefined
+  const project = 'project' in rule ? rule.project : undefined
+  const named = 'format' in rule ? rule.format : undefined
+  const record = key === undefined ? undefined : metadata.repository(key)
+  if (key !== undefined && !record) throw invalid(`There is no repository ${key}`)
+  if (record && project !== undefined) throw invalid('A rule belongs to a repository or to a project, not to both')
+  if (record && named !== undefined && named !== record.format) throw invalid(`${key} has the format ${record.format}`)
+  if (record?.snapshot && rule.kind !== 'block') throw invalid(readOnlySentence(record.key))
+  const format = formats.find(({ name }) => name === (record?.format ?? named))
+  if (record && !format) throw formatMissingError(record)
+  if (named !== undefined && !format) throw invalid(`There is no format ${named}`)
+  return termsOf(rule, format, record).map((terms) => ({
+    terms,
+    ...(record ? { scope: record.scope } : named !== undefined && { format: named }),
+    ...(project !== undefined && { project }),
+    ...(rule.only_reports && { onlyReports: true }),
+  }))
+}
+
+function termsOf(rule: NewRule, format: Format | undefined, record: RepositoryRecord | undefined): RuleTerms[] {
+  switch (rule.kind) {
+    case 'block':
+      return blockTerms(rule, format, record)
+    case 'reserved_name':
+      if (record?.type === 'local')
+        throw invalid('A local repository looks nothing up: reserve names on a remote or virtual one')
+      refuseUnfit(whyUnfitName(rule.name, needed(format)))
+      return [{ kind: rule.kind, name: rule.name }]
+    case 'minimum_age':
+      if (record?.type === 'local')
+        throw invalid('A minimum age is for what upstreams publish: set it on a remote or virtual one')
+      if (record) exceptionsIn(rule.exceptions, format?.grammar ?? {})
+      else checkedExceptions(rule.exceptions)
+      return [{ kind: rule.kind, days: rule.days, exceptions: rule.exceptions }]
+    case 'advisories':
+      return [{ kind: rule.kind, blockFrom: rule.block_from }]
+  }
+}
+
+function blockTerms(
+  { name, versions, digest, licence, reason, platforms = [] }: NewRule & { kind: 'block' },
+  format: Format | undefined,
+  record: RepositoryRecord | undefined,
+): RuleTerms[] {
+  const block = blockOf({ name, versions, digest, licence, reason })
+  if ((name ?? versions ?? digest ?? licence) === undefined)
+    throw invalid('A block needs a name, versions, digest or licence')
+  if (block.digest === REVIEW_DIGEST) throw invalid('No file has this digest')
+  const known = (name ?? versions) === undefined ? format : needed(format)
+  if (known) refuseUnfit(whyUnfit(block, known, record?.type))
+  if (versions !== undefined) parseRange(versions, known?.grammar ?? {})
+  if (platforms.length > 0 && !/^sha\d+:\w+$/.test(versions ?? ''))
+    throw invalid('Only the block of an image index, named by its digest, has platforms')
+  const ofPlatform = (platformMark(versions ?? '') + reason).slice(0, 1000)
+  return [block, ...platforms.map((one) => ({ ...block, versions: one, reason: ofPlatform }))].map((one) => ({
+    kind: 'block',
+    block: one,
+  }))
+}
+
+/** The same name can mean different packages in different ecosystems. */
+function needed(format: Format | undefined): Format {
+  if (!format) throw invalid('Name the format of the package')
+  return format
+}
+
+function refuseUnfit(sentence: string | undefined): void {
+  if (sentence !== undefined) throw invalid(sentence)
+}
+
+function invalid(sentence: string): RegistryError {
+  return new RegistryError('invalid', sentence, { code: 'rule_invalid' })
+}

@@ -1,0 +1,58 @@
+/** Describes single rules as rows of the rules in force (in-force.ts). */
+import { blockedInWords } from '../../../protocol/api/shapes/rule-words.js'
+import type { RuleInForce, RuleOrigin } from '../../../protocol/api/shapes/rules.js'
+import type { BlockRule, RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { RuleRecord, RuleTerms } from '../../../protocol/records/rules.js'
+import { fingerprintOf } from '../../../protocol/rules/inherited.js'
+import { sha256 } from '../../../protocol/runtime/sha256.js'
+
+export const REGISTRY: RuleOrigin = { kind: 'registry', key: null }
+
+const MOST_NAMED = 10
+
+export function row(kind: RuleInForce['kind'], origin: RuleOrigin, sentence: string): RuleInForce {
+  return { id: null, kind, sentence, only_reports: false, origin, repositories: [], gaps: [] }
+}
+
+export function rowOfTerms(terms: RuleTerms, origin: RuleOrigin): RuleInForce {
+  const described = (sentence: string) => row(terms.kind, origin, sentence)
+  switch (terms.kind) {
+    case 'block':
+      return { ...described(`Nobody gets ${blockedInWords(terms.block)}.`), block: terms.block }
+    case 'reserved_name':
+      return { ...described(`Other registries are never asked for ${terms.name}.`), name: terms.name }
+    case 'minimum_age': {
+      const { days, exceptions } = terms
+      const wait = `New versions from other registries wait ${days === 1 ? '1 day' : `${days} days`}`
+      return { ...described(`${wait}${exceptFor(exceptions)}.`), days, exceptions }
+    }
+    case 'advisories': {
+      const { blockFrom } = terms
+      const more =
+        blockFrom === 'malware' ? '' : `, or versions with a vulnerability of ${blockFrom} severity or higher`
+      return { ...described(`Nobody gets known malware${more}.`), block_from: blockFrom }
+    }
+  }
+}
+
+/** `repository`: the key of the repository with the rule's scope. */
+export function rowOfRecord(rule: RuleRecord, repository?: string): RuleInForce {
+  const { id, terms, format, project, onlyReports } = rule
+  const own: RuleOrigin = repository === undefined ? REGISTRY : { kind: 'repository', key: repository }
+  const described = rowOfTerms(terms, project === undefined ? own : { kind: 'project', key: project })
+  return { ...described, id, only_reports: onlyReports === true, ...(format !== undefined && { format }) }
+}
+
+/** A repository's own blocks and reserved names have no record, so their ids follow from their content. */
+export function idOfOwn({ scope }: RepositoryRecord, rule: BlockRule | string): string {
+  return sha256(scope + fingerprintOf(rule)).slice(0, 12)
+}
+
+export function exceptFor(exceptions: readonly string[]): string {
+  return exceptions.length === 0 ? '' : `, except for ${someOf(exceptions)}`
+}
+
+export function someOf(names: readonly string[]): string {
+  const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : ''
+  return names.slice(0, MOST_NAMED).join(', ') + more
+}

@@ -1,0 +1,87 @@
+/** Rules in REST: those that are in force, with their origin, and new ones. */
+import { z } from 'zod'
+import { GAP_KINDS } from '../../advisories/outcome.js'
+import { BLOCKING_SEVERITIES } from '../../advisories/records.js'
+import { blockFields, ruleGlob } from '../rules.js'
+
+/** In the order in which lists show them. */
+export const RULE_KINDS = [
+  'freeze',
+  'block',
+  'advisories',
+  'minimum_age',
+  'minimum_age_exception',
+  'reserved_name',
+  'quarantine',
+  'signatures',
+  'plugin',
+] as const
+
+const originShape = z.object({
+  kind: z.enum(['registry', 'project', 'repository', 'member', 'source']).meta({
+    description: 'member: a member of the virtual repository. source: the repository that the snapshot was taken of',
+  }),
+  key: z.string().nullable().meta({ description: 'The key of the project or repository' }),
+})
+
+export const ruleShape = z
+  .object({
+    id: z.string().nullable().meta({ description: 'null: the rule is a setting, which is changed at its origin' }),
+    kind: z.enum(RULE_KINDS),
+    sentence: z.string().meta({ description: 'What the rule does, or would do if it were enforced' }),
+    only_reports: z.boolean().meta({ description: 'The rule refuses nothing' }),
+    origin: originShape,
+    repositories: z.array(z.string()).meta({ description: 'The keys of the repositories where it applies' }),
+    gaps: z
+      .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
+      .meta({ description: 'What the rule cannot examine' }),
+    format: z.string().optional().meta({ description: 'The only format that the rule applies to' }),
+    block: z.object(blockFields).optional(),
+    name: z.string().optional().meta({ description: 'The reserved name, or the name of the plugin' }),
+    days: z.number().optional(),
+    exceptions: z.array(z.string()).optional(),
+    block_from: z.enum(BLOCKING_SEVERITIES).optional(),
+  })
+  .meta({ id: 'Rule' })
+
+export const ruleList = z.object({ items: z.array(ruleShape) }).meta({ id: 'RuleList' })
+
+export type RuleInForce = z.output<typeof ruleShape>
+export type RuleOrigin = RuleInForce['origin']
+
+const key = z.string().min(1).max(64)
+const repository = key.optional().meta({ description: 'The repository that has the rule. Default: the registry' })
+const only_reports = z.boolean().default(false).meta({ description: 'The rule refuses nothing until it is enforced' })
+const holder = {
+  repository,
+  project: key.optional().meta({ description: 'The project whose repositories inherit the rule' }),
+  format: key.optional().meta({ description: 'Needed for names and versions, unless a repository has the rule' }),
+  only_reports,
+}
+
+export const newBlock = z.strictObject({
+  ...holder,
+  ...blockFields,
+  platforms: z
+    .array(z.string().regex(/^sha\d+:\w{64,128}$/, 'must be a digest'))
+    .max(200)
+    .optional()
+    .meta({ description: 'For an image index: the digests of its platforms, which are blocked with it' }),
+})
+
+export const newReservedName = z.strictObject({ ...holder, name: ruleGlob })
+
+export const newMinimumAge = z.strictObject({
+  repository,
+  only_reports,
+  days: z.int().min(1).max(3650),
+  exceptions: z.array(ruleGlob).max(1000).default([]).meta({ description: 'They are added to the existing ones' }),
+})
+
+export const newThreshold = z.strictObject({ only_reports, block_from: z.enum(BLOCKING_SEVERITIES) })
+
+export type NewRule =
+  | ({ kind: 'block' } & z.output<typeof newBlock>)
+  | ({ kind: 'reserved_name' } & z.output<typeof newReservedName>)
+  | ({ kind: 'minimum_age' } & z.output<typeof newMinimumAge>)
+  | ({ kind: 'advisories' } & z.output<typeof newThreshold>)
