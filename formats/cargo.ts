@@ -24,6 +24,7 @@ import { readConfig, readIndex } from './cargo/sparse.js'
 import { readCrate } from './cargo/summary.js'
 import { upstream } from './cargo/upstream.js'
 import { unyank, yank } from './cargo/yank.js'
+import { fieldsIn, textOr } from './text/facts.js'
 import { admitsSemver, compareSemver } from './text/semver.js'
 
 /** Access is checked for the crate's name in its canonical form, which its records and files use as well. */
@@ -77,6 +78,8 @@ export const cargo: Format = {
   grammar: {
     name: idOf,
     compare: compareSemver,
+    licence: (meta) => textOr(fieldsIn(meta).license),
+    upstreamHasNoLicences: true,
     // A version alone stands for all that are compatible with it.
     admits: (range, version) => admitsSemver(range.replace(/(^|,\s*)(\d[^*,]*)(?=,|$)/g, '$1^$2'), version),
   },

@@ -37,6 +37,7 @@ import { upkeep } from './conan/upkeep.js'
 import { upstream } from './conan/upstream.js'
 import { authenticate, checkCredentials, ping } from './conan/users.js'
 import { compareVersions } from './conan/version-order.js'
+import { storedLicence } from './text/facts.js'
 
 /** Access is checked for the reference, with which all paths of its files begin. */
 const OF_REFERENCE = { subject: (params: Record<string, string>) => folderOf(params as unknown as Reference) }
@@ -90,6 +91,8 @@ export const conan: Format = {
   retainable,
   upkeep,
   grammar: {
+    licence: storedLicence,
+    upstreamHasNoLicences: true,
     path: pathOfPackage,
     compare: compareVersions,
     release: (name) => {

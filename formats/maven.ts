@@ -23,6 +23,7 @@ import { places } from './maven/snapshot.js'
 import { upkeep } from './maven/upkeep.js'
 import { upstream } from './maven/upstream.js'
 import { compareVersions } from './maven/version-order.js'
+import { storedLicence } from './text/facts.js'
 
 export const maven: Format = {
   name: 'maven',
@@ -44,7 +45,17 @@ export const maven: Format = {
   restoredWith,
   settings: SETTINGS,
   upkeep,
-  grammar: { path: folderOf, compare: compareVersions, enclosing: artifactsAround },
+  grammar: {
+    licence: storedLicence,
+    upstreamHasNoLicences: true,
+    whyNoName: (glob) =>
+      /[:*]/.test(glob)
+        ? undefined
+        : `A Maven package is named GROUP:ARTIFACT, so ${glob} matches none. Write "*:${glob}" or "${glob}:*"`,
+    path: folderOf,
+    compare: compareVersions,
+    enclosing: artifactsAround,
+  },
   promotion,
   facts,
   installed,

@@ -27,6 +27,7 @@ import { upload } from './pypi/upload.js'
 import { upstream } from './pypi/upstream.js'
 import { compareTexts } from './pypi/version.js'
 import { unyank, yank } from './pypi/yank.js'
+import { storedLicence } from './text/facts.js'
 
 /** Access is always checked for the project, wherever its name is in the path, because its files are below that name. */
 const OF_PROJECT = { subject: ({ name = '' }: Record<string, string>) => normalName(name) }
@@ -74,7 +75,7 @@ export const pypi: Format = {
         ? 'application/vnd.pypi.integrity.v1+json'
         : contentTypeOf(path),
 
-  grammar: { name: normalName, compare: compareTexts },
+  grammar: { licence: storedLicence, upstreamHasNoLicences: true, name: normalName, compare: compareTexts },
   facts,
   places,
   purl: { name: normalName },

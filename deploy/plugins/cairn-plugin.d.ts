@@ -69,7 +69,13 @@ export interface Version {
   /** What the version says about itself. */
   facts: {
     description?: string
+    /** In the package's own words. */
     licence?: string
+    /**
+     * The same as an SPDX expression; absent if the words are not recognised. A name that leaves the version open is a reference to its
+     * family, such as `LicenseRef-BSD`, `LicenseRef-GPL` or `LicenseRef-Public-Domain`.
+     */
+    spdxLicence?: string
     keywords?: string[]
     authors?: string[]
     links?: { homepage?: string; source?: string; issues?: string; documentation?: string }

@@ -12,7 +12,7 @@ export function facts({ meta, package: recorded }: Manifest, notes: Pick<Package
   return factsOf({
     name: spellingOf(line.name, recorded),
     description: textOr(description),
-    licence: textOr(license),
+    licence: textOr(line.license) ?? textOr(license),
     keywords: textsIn(keywords),
     links: linksOf({ homepage, source: repository, documentation }),
     dependencies: objectsIn(line.deps).flatMap(dependencyOf),

@@ -15,6 +15,7 @@ export interface IndexLine {
 
 /** In characters. Cargo reads the line into memory each time it resolves dependencies. */
 const MAX_LINE = 2 * 1024 * 1024
+const MAX_LICENCE = 1000
 
 /** `at`: ISO 8601. Throws `invalid` when the line would be too long. */
 export function writeLine(draft: CrateDraft, manifest: CargoManifest, cksum: string, at: string): string {
@@ -32,6 +33,8 @@ export function writeLine(draft: CrateDraft, manifest: CargoManifest, cksum: str
     ...(links === undefined ? {} : { links }),
     ...(rustVersion === undefined ? {} : { rust_version: rustVersion }),
     ...(Object.keys(features2).length === 0 ? {} : { v: 2, features2 }),
+    // Cargo ignores this field. Rules need the licence of each version, and the crate's notes have only that of the newest.
+    ...(manifest.licence === undefined ? {} : { license: manifest.licence.slice(0, MAX_LICENCE) }),
     pubtime: `${at.slice(0, 'YYYY-MM-DDTHH:MM:SS'.length)}Z`,
   })
   if (line.length > MAX_LINE) throw invalidMetadata(`The index entry is longer than ${MAX_LINE} characters`)

@@ -10,22 +10,24 @@ export interface CargoManifest {
   version: string
   links?: string
   rustVersion?: string
+  licence?: string
 }
 
 /** Throws `invalid`. */
 export function parseManifest(bytes: Uint8Array): CargoManifest {
   const found = tableAt(parseToml(decode(bytes), "The crate's Cargo.toml"), 'package')
-  const [name, version, links, rustVersion] = WANTED.map((key) => textAt(found, key))
+  const [name, version, links, rustVersion, licence] = WANTED.map((key) => textAt(found, key))
   if (name === undefined || version === undefined) throw invalid('has no name and version under [package]')
   return {
     name,
     version,
     ...(links === undefined ? {} : { links }),
     ...(rustVersion === undefined ? {} : { rustVersion }),
+    ...(licence === undefined ? {} : { licence }),
   }
 }
 
-const WANTED = ['name', 'version', 'links', 'rust-version']
+const WANTED = ['name', 'version', 'links', 'rust-version', 'license']
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 function decode(bytes: Uint8Array): string {

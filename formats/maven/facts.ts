@@ -1,5 +1,6 @@
 /** What a POM says about its artifact. It is read when the POM is deployed, and kept in the record. */
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
+import { normalLicence } from '../../protocol/licences/normal.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, textOr } from '../text/facts.js'
 import type { XmlNode } from '../text/xml.js'
@@ -14,7 +15,9 @@ export function factsOfPom(project: XmlNode): VersionFacts {
   const filled = filler(project)
   const text = (element: XmlNode | undefined, name: string) => textOr(filled(textIn(element, name)))
   const scm = first(project, 'scm')
-  const licences = childrenNamed(first(project, 'licenses'), 'license').map((one) => text(one, 'name'))
+  const licences = childrenNamed(first(project, 'licenses'), 'license').map((one) =>
+    licenceOf(text(one, 'name'), text(one, 'url')),
+  )
   const people = childrenNamed(first(project, 'developers'), 'developer').map(
     (one) => text(one, 'name') ?? text(one, 'id'),
   )
@@ -34,6 +37,13 @@ export function factsOfPom(project: XmlNode): VersionFacts {
       return [{ name: `${group}:${artifact}`, range: text(one, 'version') ?? '', kind }]
     }),
   })
+}
+
+/** The address of the text counts where it says more than the name. */
+function licenceOf(name: string | undefined, url: string | undefined): string | undefined {
+  const [named, linked] = [normalLicence(name), normalLicence(url)]
+  const isExact = named !== undefined && !named.startsWith('LicenseRef-')
+  return isExact || linked === undefined ? (name ?? url) : linked
 }
 
 function kindOf(scope: string | undefined, optional: string | undefined): VersionDependency['kind'] {

@@ -1,6 +1,7 @@
 /** Parses a POM. It must be valid and match the path that it is sent to. Facts about the artifact are kept (facts.ts). */
 import { RegistryError } from '../../protocol/errors.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
+import type { VersionKey } from '../../protocol/records/packages.js'
 import { child, childText, parseXml, type XmlLimits, type XmlNode } from '../text/xml.js'
 import { factsOfPom } from './facts.js'
 import { type ArtifactPath, isSnapshot } from './layout.js'
@@ -10,6 +11,8 @@ export interface Pom {
   packaging: string
   /** Facts about the artifact. */
   about: VersionFacts
+  /** The parent, if the POM inherits its licences. */
+  licensedBy?: VersionKey
 }
 
 /** In bytes. */
@@ -32,7 +35,14 @@ export function parsePom(bytes: Uint8Array, at: ArtifactPath): Pom {
   checkField('groupId', inherited('groupId'), at.group)
   checkField('artifactId', childText(project, 'artifactId'), at.artifact)
   checkField('version', inherited('version'), ...(isSnapshot(at.base) ? [at.base, at.version] : [at.base]))
-  return { packaging: childText(project, 'packaging') ?? 'jar', about: factsOfPom(project) }
+  const pom = { packaging: childText(project, 'packaging') ?? 'jar', about: factsOfPom(project) }
+  const [group, artifact, written] = ['groupId', 'artifactId', 'version'].map((field) => childText(parent, field))
+  if (!group || !artifact || !written || child(child(project, 'licenses'), 'license')) return pom
+  // The modules of one build share a placeholder for their version.
+  return {
+    ...pom,
+    licensedBy: { package: `${group}:${artifact}`, version: written.includes('${') ? at.base : written },
+  }
 }
 
 /** Maven 3 deploys placeholders that are only filled in during a build ("${revision}") unchanged, so they cannot be compared. */

@@ -1,7 +1,7 @@
 /**
  * Makes the entry of a version from the manifest that a client published and the package.json in the tarball. The two can differ, because
  * npm reads the manifest before a prepack script changes the file. Installers read some fields from one and some from the other, and people
- * who review a package see only one. So all fields that installers use come from the tarball, in the notation that npm gives them.
+ * who review a package see only one. So the licence and all fields that installers use come from the tarball, in the notation that npm gives them.
  */
 
 import { posix } from 'node:path'
@@ -19,7 +19,7 @@ export function entryFor(published: JsonObject, inspected: Inspected): JsonObjec
     throw differs('name', manifest.name, published.name)
   if (semver.clean(String(manifest.version), true) !== published.version)
     throw differs('version', manifest.version, published.version)
-  const { peerDependenciesMeta, engines, os, cpu, libc } = manifest
+  const { peerDependenciesMeta, engines, os, cpu, libc, license, licenses } = manifest
   const bundled = bundledIn(manifest)
   // npm lists the files of such a folder.
   const hasFolderOfCommands = isObject(manifest.directories) && manifest.bin === undefined
@@ -30,6 +30,8 @@ export function entryFor(published: JsonObject, inspected: Inspected): JsonObjec
     os,
     cpu,
     libc,
+    license,
+    licenses,
     dependencies: objectOf(dependenciesOf(manifest)),
     optionalDependencies: objectOf(optionalDependenciesOf(manifest)),
     peerDependencies: objectOf(peerDependenciesOf(manifest)),

@@ -2,6 +2,7 @@
 import type { VersionDependency, VersionFacts } from '../../protocol/format/facts.js'
 import type { Manifest } from '../../protocol/records/packages.js'
 import { decodeFacts, factsOf, fieldsIn, linksOf, readmeOr, spellingOf, textOr } from '../text/facts.js'
+import { licenceIn } from './licence.js'
 import type { CoreMetadata } from './metadata.js'
 import { normalName } from './name.js'
 
@@ -23,8 +24,7 @@ export function factsOfMetadata({ fields, description }: CoreMetadata): VersionF
   return factsOf({
     name: spellingOf(first('name'), normalName(first('name') ?? '')),
     description: first('summary'),
-    licence:
-      first('license-expression') ?? shortLicence(first('license')) ?? classified(fields.get('classifier') ?? []),
+    licence: licenceIn(fields),
     keywords: (first('keywords') ?? '').split(/[\s,]+/).filter(Boolean),
     authors: author === undefined ? [] : [author],
     links: linksOf({
@@ -36,16 +36,6 @@ export function factsOfMetadata({ fields, description }: CoreMetadata): VersionF
     dependencies: (fields.get('requires-dist') ?? []).flatMap(dependencyOf),
     readme: readmeOr(description),
   })
-}
-
-/** Some projects put the whole text of their licence into the field. */
-function shortLicence(licence: string | undefined): string | undefined {
-  return licence === undefined || licence.length > 100 || licence.includes('\n') ? undefined : licence
-}
-
-/** `License :: OSI Approved :: MIT License` */
-function classified(classifiers: readonly string[]): string | undefined {
-  return classifiers.find((one) => one.startsWith('License ::'))?.replace(/^.*:: /, '')
 }
 
 /** `requests[socks] (>=2.0,<3) ; extra == "net"`. What only an extra needs is optional. */

@@ -149,3 +149,9 @@ function isLayer(value: JsonObject): value is JsonObject & Layer {
   const { digest, size, mediaType } = value
   return typeof digest === 'string' && typeof size === 'number' && typeof mediaType === 'string'
 }
+
+/** For `Grammar.licence`: the licence that `encodeFacts` stored in an entry. */
+export function storedLicence(meta: string): string | undefined {
+  const { about } = fieldsIn(meta)
+  return isObject(about) ? textOr(about.licence) : undefined
+}

@@ -2,9 +2,11 @@
  * What the catalogue knows about a package: the texts that a search looks at, from its newest version. They are kept as a line of fields
  * between tabs; what the package needs is a line of its own, which only searches for dependents read.
  */
+
 import { readProperties } from '../api/properties.js'
 import type { SearchedTexts } from '../format/client-search.js'
 import type { Format } from '../format.js'
+import { shownLicence } from '../licences/normal.js'
 import { newestOf } from './newest.js'
 import type { ReadPackage } from './reader.js'
 
@@ -62,7 +64,7 @@ export function describePackage(
       versions: versions.length,
       modified,
       published: newest.record.publishedAt,
-      licence: (facts.licence ?? '').slice(0, MAX_WORD),
+      licence: shownLicence(facts.licence ?? '').slice(0, MAX_WORD),
       keywords: (facts.keywords ?? []).slice(0, MAX_WORDS),
       properties: [...properties].slice(0, MAX_WORDS),
       description: (facts.description ?? '').slice(0, MAX_DESCRIPTION),

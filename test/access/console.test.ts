@@ -28,6 +28,7 @@ type Asks =
   | 'sees a repository'
   | 'publishes in a repository'
   | 'administers a repository'
+  | 'administers the registry, and sees a repository'
   | 'audits a repository'
   | 'reads a repository'
   | 'looks into a repository'
@@ -80,7 +81,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/browse/{repository}/rules': {
     shows: 'sees a repository',
     does: {
-      ...all('administers a repository', 'create unblock allow minimum-age quarantine merging names'),
+      ...all('administers a repository', 'allow minimum-age quarantine merging names'),
+      ...all('administers the registry, and sees a repository', 'create unblock'),
       ...all('administrator', 'enforce remove'),
     },
   },
@@ -233,6 +235,21 @@ const READ: Record<string, object> = {
     more_repositories: 0,
   },
   'edge_nodes.get': NODE,
+  'withheld.list': { items: [], next: null },
+  'rules.in_force': {
+    items: [
+      {
+        id: 'something',
+        kind: 'block',
+        sentence: '',
+        only_reports: false,
+        origin: { kind: 'registry', key: null },
+        repositories: [],
+        gaps: [],
+        block: { name: 'left', reason: 'Bad' },
+      },
+    ],
+  },
   'signature_policy.get': { policy: { signers: [{ key: 'k' }] }, schemes: [], why_not: null, has_trust_root: false },
   'names.list': { items: [{ name: 'mine', title: '' }] },
   'grants.get': {
@@ -447,6 +464,7 @@ function answerFor(garden: Garden, visitor: Visitor, asks: Asks, isForm: boolean
   const isMember = ['member', 'gardener', 'head'].some((name) => visitor.as.includes(name))
   const administers = stands(world, visitor, 'administrator') === 'answered'
   const seesProject = isMember || stands(world, visitor, 'auditor') === 'answered'
+  if (asks === 'administers the registry, and sees a repository') return may(administers, sees(world, visitor, mine))
   if (asks === 'sees a project') return may(seesProject, seesProject)
   if (asks === 'manages a project')
     return may(administers || (visitor.as.includes('head') && visitor.scopes === undefined), seesProject)

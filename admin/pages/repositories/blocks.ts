@@ -8,7 +8,7 @@ import { api, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
 import type { FormResult, FormSubmission, PageContext } from '../page.js'
 import { formatIn, type RepositoryJson, repositoryOf } from './kinds.js'
-import { blockText, ONLY_REPORT, rulesIn } from './rule-list.js'
+import { ONLY_REPORT, rulesIn } from './rule-list.js'
 import { inWords } from './sections.js'
 
 type Block = NonNullable<RepositoryJson['blocked']>[number]
@@ -57,8 +57,8 @@ export async function block({ rest, params, form }: FormSubmission): Promise<For
   return { redirect: `${address.repository(key)}/rules`, notice }
 }
 
-/** Equal blocks of several origins differ in the field `id`. */
-export async function unblock({ rest, params, form, of }: FormSubmission): Promise<FormResult> {
+/** `of`: the id of the rule, or its content. */
+export async function unblock({ rest, params, of }: FormSubmission): Promise<FormResult> {
   const { key } = await repositoryOf(rest, params)
   const redirect = `${address.repository(key)}/rules`
   const blocksOf = async () =>
@@ -66,7 +66,7 @@ export async function unblock({ rest, params, form, of }: FormSubmission): Promi
       block && !only_reports ? [{ ...block, id }] : [],
     )
   const before = await blocksOf()
-  const gone = before.find((one) => blockText(one) === of && one.id === (form.get('id') ?? one.id))
+  const gone = before.find((one) => one.id === of || textOf(one) === of)
   if (!gone?.id) return { redirect, notice: 'That block was gone already.' }
   await rest.send('DELETE', api`/rules/${gone.id}`)
   const left = await blocksOf()
@@ -135,4 +135,8 @@ export function blockOf(form: URLSearchParams): Block {
     (field) => filledValue(form, field),
   )
   return { name, versions, digest, licence, reason }
+}
+
+function textOf({ name, versions, digest, licence, reason }: Block): string {
+  return JSON.stringify([name, versions, digest, licence, reason])
 }

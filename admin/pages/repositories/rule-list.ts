@@ -37,11 +37,6 @@ export function reportPath(id: string): string {
   return adminPath`/safeguards/rules/${id}`
 }
 
-/** Names a block by its content, which is the same wherever it comes from. */
-export function blockText({ name, versions, digest, licence, reason }: NonNullable<RuleInForce['block']>): string {
-  return JSON.stringify([name, versions, digest, licence, reason])
-}
-
 function textOf(rule: RuleInForce, { path, audits }: PageContext): Html {
   const { id, sentence, block, format, origin, gaps, only_reports: onlyReports } = rule
   const page = pageOf(rule)
@@ -73,5 +68,5 @@ function actionsOf(rule: RuleInForce, { administers, forms, params }: PageContex
   if (!block) return undefined
   const reach = origin.kind === 'registry' ? ' everywhere' : origin.kind === 'project' ? ' in the project' : ''
   const label = `Unblock ${blockedInWords(block)}${reach}`
-  return forms.form('unblock', { button: `Unblock${reach}`, of: blockText(block), hidden: { id }, label })
+  return forms.form('unblock', { button: `Unblock${reach}`, of: id, label })
 }

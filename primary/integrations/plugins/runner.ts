@@ -1,5 +1,7 @@
 /** Calls the functions of one plugin, and checks what they return. Every text that leaves here has passed the censor. */
+
 import { z } from 'zod'
+import { normalLicence } from '../../../protocol/licences/normal.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../packages/admission/validator.js'
 import { censor } from './censor.js'
 import { type HostParts, hostCalls, type VersionFiles } from './host.js'
@@ -108,10 +110,17 @@ export class PluginRunner {
   }
 }
 
+/** Adds `spdxLicence` if the licence is recognised. */
+export function withSpdxLicence<Facts extends { licence?: string }>(facts: Facts): Facts & { spdxLicence?: string } {
+  const spdxLicence = normalLicence(facts.licence)
+  return spdxLicence === undefined ? facts : { ...facts, spdxLicence }
+}
+
 /** The fields are listed explicitly, because they are part of the plugin API. */
 export function subjectOf(candidate: AdmissionCandidate): RunSubject {
   const { repository, format, package: name, version, tags, publisher } = candidate
-  const { isFromUpstream, isComplete, facts, provenance, files } = candidate
+  const { isFromUpstream, isComplete, provenance, files } = candidate
+  const facts = withSpdxLicence(candidate.facts)
   const named = { repository: repository.key, format, package: name, version, tags, publisher }
   return { input: { ...named, isFromUpstream, isComplete, facts, provenance, files }, files: async () => candidate }
 }

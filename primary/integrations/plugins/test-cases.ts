@@ -6,7 +6,7 @@ import { deadline } from '../../../protocol/runtime/deadline.js'
 import { censor } from './censor.js'
 import { PLUGIN_FUNCTIONS, type PluginManifest, readManifest } from './manifest.js'
 import { DEFAULT_CHOICES } from './plugin.js'
-import { PluginRunner, type RunnerParts } from './runner.js'
+import { PluginRunner, type RunnerParts, withSpdxLicence } from './runner.js'
 import { SAMPLE_CONTENTS, SAMPLE_DOWNLOADS, SAMPLE_VERSION, sampleEvent, sampleFiles } from './samples.js'
 import { changedValues } from './settings.js'
 import { scratchStore } from './store.js'
@@ -103,7 +103,8 @@ function recording(
 /** Returns the outcome in lines. */
 async function run(runner: PluginRunner, one: PluginCase, { functions, events }: PluginManifest): Promise<string[]> {
   if (!functions.some((name) => one[name])) return [`${FAILED}It does not export this function`]
-  const version = { ...SAMPLE_VERSION, ...one.validate, ...one.facts }
+  const given = { ...SAMPLE_VERSION, ...one.validate, ...one.facts }
+  const version = { ...given, facts: withSpdxLicence(given.facts ?? {}) }
   const files = async () => sampleFiles(version.files?.map(({ path }) => path) ?? [], one.contents)
   const late = deadline(CASE_MS)
   if (one.validate) {

@@ -1,7 +1,8 @@
 /** Writes an SBOM as CycloneDX 1.6 in JSON. Components are referred to by their numbers; the subject has 0. */
 
+import { shownLicence } from '../../../protocol/licences/normal.js'
+import { allOf, spdxExpression } from '../../../protocol/licences/spdx.js'
 import { hashesIn, identified, listField, partyIn, plainUrl, timestampOf, unlessEmpty } from './document.js'
-import { allOf, spdxExpression } from './licence.js'
 import { gapSentences, type Sbom, type SbomComponent } from './sbom.js'
 
 const SCOPES = {
@@ -95,7 +96,7 @@ function refOf(number: number): string {
 
 /** The standard allows one expression, or a list of identifiers and names. */
 function licencesOf(texts: readonly string[]): object[] {
-  const expressions = texts.map(spdxExpression)
+  const expressions = texts.map((text) => spdxExpression(shownLicence(text)))
   const isId = (expression: string | undefined) => expression !== undefined && !/[ (]/.test(expression)
   if (expressions.every((one) => one !== undefined) && !expressions.every(isId))
     return [{ expression: allOf(expressions) }]

@@ -2,9 +2,11 @@
  * Writes an SBOM as SPDX 2.3 in JSON. Elements are referred to by their numbers; the subject has 0. Files are written as packages, because
  * an element of the type file needs a SHA-1, which most formats do not compute.
  */
+
+import { shownLicence } from '../../../protocol/licences/normal.js'
+import { allOf, spdxExpression } from '../../../protocol/licences/spdx.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { hashesIn, identified, listField, partyIn, plainUrl, timestampOf, unlessEmpty } from './document.js'
-import { allOf, spdxExpression } from './licence.js'
 import { gapSentences, type Sbom, type SbomComponent } from './sbom.js'
 
 const PURPOSES = {
@@ -85,7 +87,8 @@ class SpdxWriter {
       filesAnalyzed: false,
       checksums: unlessEmpty(checksums),
       licenseConcluded: 'NOASSERTION',
-      licenseDeclared: allOf(licences.map((text) => spdxExpression(text) ?? this.#referenceTo(text))) || 'NOASSERTION',
+      licenseDeclared:
+        allOf(licences.map((text) => spdxExpression(shownLicence(text)) ?? this.#referenceTo(text))) || 'NOASSERTION',
       copyrightText: 'NOASSERTION',
       sourceInfo: places && `Found in ${places.join(', ')}`,
       comment: requirement?.range ? `Version range: ${requirement.range}` : undefined,

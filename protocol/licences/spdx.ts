@@ -4,7 +4,7 @@
  * allows, and reads `MIT ORISC` as two licences.
  */
 import LICENCE_IDS from 'spdx-license-ids/index.json' with { type: 'json' }
-import { EXCEPTION_IDS } from './licence-exceptions.js'
+import { EXCEPTION_IDS } from './exceptions.js'
 
 const LICENCES = byLowercase(LICENCE_IDS)
 const EXCEPTIONS = byLowercase(EXCEPTION_IDS.trim().split(/\s+/))
