@@ -19,7 +19,7 @@ import { lock } from './go/lock.js'
 import { enclosingPaths, withNestingHint } from './go/nested.js'
 import { putZip } from './go/publish.js'
 import { removeVersion } from './go/remove.js'
-import { moduleLookedUp, upstream } from './go/upstream.js'
+import { moduleLookedUp, roleOf, upstream } from './go/upstream.js'
 import { compareTexts } from './go/version.js'
 
 const OF_MODULE = { params: { module: MODULE } }
@@ -41,7 +41,7 @@ export const go: Format = {
   error: ({ message }, status) => text(`${message}\n`, status),
 
   upstream,
-  grammar: { path: escapeCase, compare: compareTexts, enclosing: enclosingPaths, mentioned: moduleLookedUp },
+  grammar: { path: escapeCase, compare: compareTexts, enclosing: enclosingPaths, mentioned: moduleLookedUp, roleOf },
   facts,
   retractions,
   installed,

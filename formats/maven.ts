@@ -13,7 +13,7 @@ import { layout } from './maven/export-layout.js'
 import { facts } from './maven/facts.js'
 import { get } from './maven/get.js'
 import { installed } from './maven/installed.js'
-import { artifactsAround, folderOf } from './maven/layout.js'
+import { artifactsAround, folderOf, roleOf } from './maven/layout.js'
 import { lock } from './maven/lock.js'
 import { SETTINGS } from './maven/policy.js'
 import { promotion } from './maven/promotion.js'
@@ -55,6 +55,7 @@ export const maven: Format = {
     path: folderOf,
     compare: compareVersions,
     enclosing: artifactsAround,
+    roleOf,
   },
   promotion,
   facts,

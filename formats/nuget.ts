@@ -104,6 +104,7 @@ export const nuget: Format = {
     // NuGet installs the lowest version that a range includes.
     pinned: (range) => /^\[?(\d[\w.+-]*)(?:$|[,\]])/.exec(range)?.[1],
     licence: licenceOf,
+    roleOf: (path) => (path.endsWith('.nuspec') ? 'description' : undefined),
   },
   promotion,
   facts,

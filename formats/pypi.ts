@@ -75,7 +75,13 @@ export const pypi: Format = {
         ? 'application/vnd.pypi.integrity.v1+json'
         : contentTypeOf(path),
 
-  grammar: { licence: storedLicence, upstreamHasNoLicences: true, name: normalName, compare: compareTexts },
+  grammar: {
+    licence: storedLicence,
+    upstreamHasNoLicences: true,
+    name: normalName,
+    compare: compareTexts,
+    roleOf: (path) => (/\.(?:metadata|provenance)$/.test(path) ? 'description' : undefined),
+  },
   facts,
   places,
   purl: { name: normalName },

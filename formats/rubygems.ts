@@ -79,6 +79,7 @@ export const rubygems: Format = {
   lock,
   grammar: {
     compare: compareVersions,
+    roleOf: (path) => (path.endsWith('.gemspec.rz') ? 'description' : undefined),
     // Several licences are alternatives.
     licence: (meta) => readEntry(meta).licenses?.join(' OR '),
   },

@@ -7,6 +7,7 @@ import type { Bytes, Upload, WriteOptions } from './blobs/store.js'
 import type { PackageIdentity } from './format/upstream.js'
 import type { Arrival } from './kinds/arrival.js'
 import type { AWAY } from './kinds/checks.js'
+import type { DatedFile, FileDates } from './kinds/dates.js'
 import type { OriginCheck, UpstreamFreshness } from './kinds/origin.js'
 import type { PageRequest, Principal } from './ports.js'
 import type { Position, Step } from './records/changes.js'
@@ -52,10 +53,17 @@ export interface Repository {
   /** Asks the origin about a package, or one reference of it, unless that happened recently. The answer is recorded when this resolves. */
   renew?(name: string, reference?: string): Promise<OriginCheck>
   /**
+   * Asks the origin for the dates that the listing of a package lacks, or for that of the recorded file at `path`. undefined: that was tried
+   * a moment ago. Never rejects for an outage. Remote repositories only, and not those that look up one reference at a time.
+   */
+  readonly askDates?: ((name: string, path?: string) => Promise<void> | undefined) | undefined
+  /**
    * The same repository for a client that demands revalidation with the upstream, whatever the time to live. Remote and virtual
    * repositories only.
    */
   revalidating?(): Repository
+  /** Why a version may not be used. Absent if all may be used, and in virtual repositories, where each member judges. */
+  judge?(version: JudgedVersion, atMs?: number): VersionRefusal | undefined
   /** The package that a file with this path would belong to; undefined: none. Remote repositories only. */
   packageOf?(path: string): string | undefined
   /**
@@ -101,8 +109,11 @@ export interface SingleRepository extends Repository {
   owner(path: string): Promise<Pick<VersionRecord, 'package' | 'version'> | undefined>
   /** A version as recorded here, regardless of rules. Does not ask the origin. */
   recorded(name: string, version: string): Promise<VersionRecord | undefined>
-  /** Why a version may not be used. Absent if all may be used. */
-  judge?(version: JudgedVersion, atMs?: number): VersionRefusal | undefined
+  /**
+   * The dates of an upstream's file, from records alone. `file` is absent before the file is requested. undefined: they are those of its
+   * version. Remote repositories only.
+   */
+  datesOf?(version: VersionKey, path: string, file?: DatedFile): Promise<FileDates | undefined>
   /** Whether a version of the package could be refused. `ageMs`: no version is younger. */
   concerns?(name: string, ageMs?: number): boolean
   /** Throws `forbidden` if the upstream has withdrawn the package with all its files. */

@@ -8,6 +8,7 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import type { VersionRecord } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { isObject, type JsonObject, own } from '../text/json.js'
+import { isoTime } from '../text/time.js'
 import { jsonIndex, upstreamDocument } from './document.js'
 import { readBinary } from './entry.js'
 import {
@@ -61,7 +62,7 @@ export async function binaryRevisions(
   id: string,
 ): Promise<ListedRevision[]> {
   const offered = await upstreamDocument(repository, pathOfRevisions(revision, id))
-  return merged(await revisionsHere(repository, revision, id), offered)
+  return merged(await revisionsHere(repository, revision, id), listedIn(offered))
 }
 
 async function replyAbout(
@@ -72,10 +73,11 @@ async function replyAbout(
   const { repository } = call
   const { id, ...recipe } = call.params
   const revision = checkRevision(recipe)
-  await requireRecipe(repository, revision.reference, revision.recipe)
+  const known = await requireRecipe(repository, revision.reference, revision.recipe)
   const offered = await upstreamDocument(repository, pathOfRevisions(revision, id))
   const make = async () => {
-    const [latest, ...older] = merged(await revisionsHere(repository, revision, id), offered)
+    const allowed = await oldEnough(repository, known, listedIn(offered))
+    const [latest, ...older] = merged(await revisionsHere(repository, revision, id), allowed)
     if (latest) return shape([latest, ...older])
     throw new RegistryError('missing', `Binary package not found: '${labelOf(revision)}:${id}'`)
   }
@@ -109,12 +111,27 @@ async function revisionsHere(
   return newestFirst(found, (version) => parseVersion(version).binary?.revision ?? '')
 }
 
-function merged(here: ListedRevision[], offered: JsonObject | undefined): ListedRevision[] {
+/** Without a binary that is too young, the client takes an earlier revision of it, or builds it. */
+async function oldEnough(
+  repository: Repository,
+  recipe: VersionRecord,
+  listed: ListedRevision[],
+): Promise<ListedRevision[]> {
+  const members = (await repository.answering?.(recipe.package)) ?? [repository]
+  const upstream = members.find(({ record }) => record.type === 'remote')
+  const dated = (time: string) => ({ ...recipe, publishedAt: isoTime(time) ?? '', seenAt: undefined })
+  return listed.filter(({ time }) => upstream?.judge?.(dated(time)) === undefined)
+}
+
+function listedIn(offered: JsonObject | undefined): ListedRevision[] {
   const listed = Array.isArray(offered?.revisions) ? offered.revisions.filter(isObject) : []
-  const others = listed.flatMap((one) => {
+  return listed.flatMap((one) => {
     const { revision, time } = { revision: own(one, 'revision'), time: own(one, 'time') }
     return typeof revision === 'string' && typeof time === 'string' ? [{ revision, time }] : []
   })
+}
+
+function merged(here: ListedRevision[], others: ListedRevision[]): ListedRevision[] {
   const all = [...here, ...others.filter(({ revision }) => !here.some((known) => known.revision === revision))]
   // Upstreams list the newest first, and often many with one time, so that their order counts.
   return here.length === 0 ? all : all.sort((a, b) => Date.parse(b.time) - Date.parse(a.time))

@@ -20,6 +20,7 @@ const FIRST_REVISION_SECONDS = 86_400
 /** The document is parsed in place. */
 const MOST_VALUES = 300_000
 const NAMES = /^\w\*\/$/
+const BINARY_FILE = /^((?:[^/]+\/){6}packages\/[^/]+\/revisions)\/([^/]+)\/files\//
 const REVISION = /^[\w+.-]{1,100}$/
 
 export const upstream: UpstreamProtocol = {
@@ -45,6 +46,13 @@ export const upstream: UpstreamProtocol = {
     unlisted: (path) => parsePath(path)?.recipe,
   },
   mutable: (path) => parsePath(path)?.changes === true,
+  // A binary can join the revision of a recipe at any time. The list of the binary's own revisions says when.
+  dateBeside: (path) => {
+    const [, list, revision] = BINARY_FILE.exec(path) ?? []
+    const read = (document: Uint8Array) =>
+      parseRevisions(document).versions.find(({ version }) => version === revision)?.publishedAt || undefined
+    return list === undefined ? undefined : { path: list, read }
+  },
 }
 
 /** The listing whose versions are all the upstream's names that begin like this one. It is kept like an index over the whole repository. */

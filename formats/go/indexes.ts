@@ -9,6 +9,7 @@ import type { Reply } from '../../protocol/http/reply.js'
 import type { VersionRecord as Published } from '../../protocol/records/packages.js'
 import type { Repository } from '../../protocol/repository.js'
 import { collect } from '../../protocol/runtime/chunks.js'
+import { isObject, parseJson } from '../text/json.js'
 import { parseModuleFile, pathOf } from './address.js'
 import { findRevision, type KnownVersion, latestVersion, listedVersions } from './choose.js'
 import { isPublishedHere, readEntry } from './entry.js'
@@ -30,10 +31,11 @@ export async function readList(call: ModuleCall): Promise<Reply> {
   })
 }
 
-/** GET /{module}/@latest */
+/** GET /{module}/@latest. If the upstream names a version that is withheld, the answer is the newest one that is allowed. */
 export async function readLatest(call: ModuleCall): Promise<Reply> {
   const module = moduleOf(call)
-  const told = await call.send(`${call.params.module}/@latest`)
+  const path = `${call.params.module}/@latest`
+  const told = (await namesWithheld(call.repository, module, path)) ? undefined : await call.send(path)
   if (told) return told
   return call.index(module, 'latest', async () => {
     const chosen = latestVersion(await knownVersions(call.repository, module))?.version.text
@@ -45,6 +47,23 @@ export async function readLatest(call: ModuleCall): Promise<Reply> {
   })
 }
 
+async function namesWithheld(repository: Repository, module: string, path: string): Promise<boolean> {
+  const file = await repository.file(path)
+  if (!file) return false
+  try {
+    const told = parseJson(await collect((await repository.open(file)).read(), INFO_LIMIT), "The upstream's answer")
+    const version = isObject(told) && typeof told.Version === 'string' ? told.Version : ''
+    // The version may be newer than the list that is recorded.
+    if (parseVersion(version) && !(await repository.version(module, version)))
+      await repository.file(pathOf(module, version, 'mod'))
+    return false
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    // An answer that cannot be checked is passed on, since the files that it leads to are judged anyway.
+    return error.kind === 'forbidden'
+  }
+}
+
 /** Not every upstream has @latest. The go command then reads the .info file of the newest listed version. */
 async function upstreamInfo(
   repository: Repository,
@@ -54,7 +73,7 @@ async function upstreamInfo(
   const file = await repository.file(pathOf(module, version, 'info'))
   if (!file) return undefined
   const body = await collect((await repository.open(file)).read(), INFO_LIMIT)
-  return { contentType: 'application/json', body, modified: file.publishedAt }
+  return { contentType: 'application/json', body, modified: file.upstreamAt || file.publishedAt }
 }
 
 /** GET /{module}/@v/{file}: a stored file, or an .info document rendered from the record. */
@@ -69,7 +88,12 @@ export async function readVersion(call: RouteCall<{ module: string; file: string
 
 async function readInfo(call: RouteCall<unknown>, module: string, version: string): Promise<Reply> {
   return call.index(module, `info ${version}`, async () => {
-    const published = await resolve(call.repository, module, version)
+    const published = await resolve(call.repository, module, version).catch((error: unknown) => {
+      // An .info is a description, like the .mod file that was published with it.
+      const isVulnerable = error instanceof RegistryError && error.code === 'vulnerable'
+      if (!isVulnerable || !parseVersion(version)) throw error
+      return call.repository.file(pathOf(module, version, 'mod'))
+    })
     if (!published)
       throw new RegistryError('missing', `not found: there is no version ${version} of ${module} here`, {
         code: 'version_missing',
@@ -95,7 +119,7 @@ async function publishedHere(repository: Repository, module: string, version: st
   return found && isPublishedHere(found.meta) ? found : undefined
 }
 
-function info({ version, publishedAt }: Published): RenderedIndex {
+function info({ version, publishedAt }: Pick<Published, 'version' | 'publishedAt'>): RenderedIndex {
   return {
     contentType: 'application/json',
     body: JSON.stringify({ Version: version, Time: publishedAt }),

@@ -11,10 +11,10 @@ import { pastLimit } from '../../protocol/reading/budget.js'
 import { pace } from '../../protocol/reading/pace.js'
 import { isObject, parseJson } from '../text/json.js'
 import { isoTime } from '../text/time.js'
-import { parseModuleFile } from './address.js'
+import { parseModuleFile, pathOf } from './address.js'
 import { escapeCase, unescapeCase } from './escape.js'
 import { faultOfModule } from './path.js'
-import { parseVersion, pseudoTime } from './version.js'
+import { parseVersion } from './version.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 const LOOKUP = '/lookup/'
@@ -33,8 +33,13 @@ export const upstream: UpstreamProtocol = {
     parse: parseList,
     packageOf: (path) => fileAt(path)?.package,
     unlisted: (path) => fileAt(path)?.version,
+    datedBy: ({ package: module, version }) => [pathOf(module, version, 'mod'), pathOf(module, version, 'info')],
   },
   mutable: (path) => fileAt(path)?.changes ?? false,
+  dateBeside: (path) =>
+    roleOf(path) === 'pointer'
+      ? undefined
+      : { path: path.replace(/\.(?:zip|mod)$/, '.info'), read: commitTime, isDeclared: true },
 }
 
 /**
@@ -52,8 +57,8 @@ export async function parseList(
   const offers: OfferedVersion[] = []
   for (const line of lines) {
     if (pace.isDue) await pace.rest()
-    const [version = '', time] = line.trim().split(/\s+/, 2)
-    offers.push(...offer(version, isoTime(time)))
+    const [version = ''] = line.trim().split(/\s+/, 1)
+    offers.push(...offer(version))
   }
   if (offers.length === 0 && text.trim() !== '')
     throw new RegistryError('upstream', `The upstream's answer is no list of versions of ${name}`)
@@ -67,16 +72,22 @@ export async function parseList(
   }
 }
 
+function commitTime(info: Uint8Array): string | undefined {
+  const told = parseJson(info, "The upstream's answer")
+  return isObject(told) ? isoTime(told.Time) : undefined
+}
+
 async function latest(name: string, asking: Pick<DocumentSource, 'read'>): Promise<OfferedVersion[]> {
   const document = await asking.read(`${escapeCase(name)}/@latest`, 0)
   const told = document && parseJson(document, "The upstream's answer")
-  const { Version: version, Time: time } = isObject(told) ? told : {}
-  return typeof version === 'string' ? offer(version, isoTime(time)) : []
+  const { Version: version } = isObject(told) ? told : {}
+  return typeof version === 'string' ? offer(version) : []
 }
 
-function offer(text: string, time?: string): OfferedVersion[] {
+/** The times that proxies list, and those in pseudo-versions, are those of commits, and do not date a version. */
+function offer(text: string): OfferedVersion[] {
   const version = text.length > MAX_VERSION ? undefined : parseVersion(text)
-  return version ? [{ version: text, publishedAt: time ?? pseudoTime(version) ?? '', files: [], meta: '{}' }] : []
+  return version ? [{ version: text, publishedAt: '', files: [], meta: '{}' }] : []
 }
 
 /** The module whose checksums a path asks a database for. */
@@ -84,6 +95,13 @@ export function moduleLookedUp(path: string): string[] {
   const at = path.startsWith('sumdb/') ? path.indexOf(LOOKUP) : -1
   const [escaped] = at < 0 ? [] : path.slice(at + LOOKUP.length).split('@', 1)
   return escaped === undefined ? [] : [unescapeCase(escaped) ?? escaped]
+}
+
+/** @latest, queries and the checksum database are pointers. The go command reads the .mod files of versions that it then discards. */
+export function roleOf(path: string): 'description' | 'pointer' | undefined {
+  if (path.endsWith('.zip')) return undefined
+  const file = fileAt(path)
+  return file && (file.changes || file.version === '' ? 'pointer' : 'description')
 }
 
 interface FileAt {

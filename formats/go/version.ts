@@ -53,12 +53,6 @@ export function pseudoOf({ text }: GoVersion): Pseudo | undefined {
   return match?.[1] === undefined || match[2] === undefined ? undefined : { time: match[1], revision: match[2] }
 }
 
-/** The time of the commit that a pseudo-version names, in ISO 8601. Returns undefined for other versions. */
-export function pseudoTime(version: GoVersion): string | undefined {
-  const iso = isoOf(pseudoOf(version)?.time ?? '')
-  return isTime(iso) ? iso : undefined
-}
-
 /** Returns the problem with a version that has the form of a pseudo-version. */
 export function faultOfPseudo(version: GoVersion): string | undefined {
   const pseudo = pseudoOf(version)

@@ -26,6 +26,8 @@ export const upstream: UpstreamProtocol = {
     ask: () => ({ path: INDEX }),
     parts: chartsIn,
     parse: parseCharts,
+    // On a plain web server, `created` is what the publisher's `helm repo index` wrote.
+    hasDeclaredDates: true,
     packageOf: (path) => /^([^/]+)\/[^/]+\.tgz(?:\.prov)?$/.exec(path)?.[1],
     // Indexes do not say which charts have a provenance file.
     unlisted: (path) => /^([^/]+)\/\1-([^/]+)\.tgz\.prov$/.exec(path)?.[2],

@@ -24,7 +24,7 @@ export async function checksumOfFile(call: RouteCall<unknown>, file: FileRecord,
     return call.index(file.package, `${algorithm} of ${file.path}`, async () => ({
       contentType: 'text/plain',
       body: await computeDigest(call.repository, file, algorithm),
-      modified: file.publishedAt,
+      modified: file.upstreamAt || file.publishedAt,
     }))
   const { public: isPublic, redeploy } = call.repository.record
   return {
@@ -32,7 +32,7 @@ export async function checksumOfFile(call: RouteCall<unknown>, file: FileRecord,
     headers: {
       'content-type': 'text/plain',
       etag: `"${algorithm}-${file.digest}"`,
-      'last-modified': new Date(file.publishedAt).toUTCString(),
+      'last-modified': new Date(file.upstreamAt || file.publishedAt).toUTCString(),
       'cache-control': `${isPublic ? 'public' : 'private'}, ${redeploy || isMoving(file.path) ? 'no-cache' : 'max-age=31536000, immutable'}`,
     },
     body: known,

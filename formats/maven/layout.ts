@@ -131,6 +131,13 @@ export function isMoving(path: string): boolean {
   return at !== undefined && at.version === at.base
 }
 
+/** POMs and Gradle's module files are descriptions, also those of parents and BOMs. */
+export function roleOf(path: string): 'description' | 'pointer' | undefined {
+  if (isAboutRepository(path) || metadataFolder(path) !== undefined) return 'pointer'
+  const described = checksumOf(path)?.path ?? path
+  return /\.(?:pom|module)(?:\.(?:asc|sig|sigstore|sigstore\.json))?$/.test(described) ? 'description' : undefined
+}
+
 export function packageOfGroup(group: string): string {
   return packageAt(group.replaceAll('.', '/'))
 }

@@ -27,6 +27,11 @@ export const upstream: UpstreamProtocol = {
     parse: (_, document) => readUpstreamMetadata(document, undefined, { client: 'upstreams' }),
     packageOf: (path) => fileAt(path)?.package,
     unlisted: (path) => fileAt(path)?.version,
+    datedBy: ({ package: name, version }) => {
+      const folder = folderOf(name)
+      const path = `${folder}/${version}/${name.slice(name.indexOf(':') + 1)}-${version}.pom`
+      return folder !== undefined && !isMoving(path) && artifactAt(path) ? [path] : []
+    },
   },
   mutable: isMoving,
   isSpread: true,

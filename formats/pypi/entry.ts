@@ -77,7 +77,7 @@ export function listDistributions({ files, meta, publishedAt }: VersionRecord): 
       const isWheel = file.endsWith('.whl')
       const beside = isWheel ? byPath.get(metadataPath(path)) : undefined
       return {
-        uploaded: publishedAt,
+        uploaded: ('offered' in one && one.publishedAt) || publishedAt,
         ...('size' in one ? { size: one.size } : {}),
         ...(entry.yanked === undefined ? {} : { yanked: entry.yanked }),
         ...own(entry.files, file),

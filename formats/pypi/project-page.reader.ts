@@ -58,7 +58,12 @@ class Release {
   add({ path, kind }: OfferedFile, link: PageLink, urls: Map<string, string>): void {
     const offer = (at: string, url: string, promised: PromisedHashes): void => {
       urls.set(at, url)
-      this.#files.push({ path: at, offered: true, ...(Object.keys(promised).length === 0 ? {} : { promised }) })
+      const file: UpstreamFile = {
+        path: at,
+        offered: true,
+        ...(Object.keys(promised).length === 0 ? {} : { promised }),
+      }
+      this.#files.push(link.uploaded === undefined ? file : { ...file, publishedAt: link.uploaded })
     }
     this.#links.push(link)
     offer(path, link.url.href, link.promised)
@@ -68,20 +73,24 @@ class Release {
   }
 
   offer(): OfferedVersion {
-    const times = this.#links.map(({ uploaded }) => uploaded ?? '').sort()
+    const [publishedAt = ''] = this.#links.map(({ uploaded }) => uploaded ?? '').sort()
     const [first] = this.#links
     const isYanked = this.#links.every(({ yanked }) => yanked !== undefined)
     const files = this.#links.map((link): [string, FileNote] => [link.file, noteOf(link, isYanked)])
     return {
       version: this.#version,
-      publishedAt: times[0] ?? '',
-      files: this.#files,
+      publishedAt,
+      files: this.#files.map((file) => (file.publishedAt === publishedAt ? withoutDate(file) : file)),
       meta: writeEntry({
         files: Object.fromEntries(files),
         ...(isYanked && first?.yanked !== undefined ? { yanked: first.yanked } : {}),
       }),
     }
   }
+}
+
+function withoutDate({ publishedAt: _, ...file }: UpstreamFile): UpstreamFile {
+  return file
 }
 
 function noteOf({ uploaded, requiresPython, size, yanked }: PageLink, isVersionYanked: boolean): FileNote {

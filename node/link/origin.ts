@@ -73,6 +73,14 @@ export class LinkOrigin implements RepositoryOrigin {
     return { known: known === true, stale: stale === true, ...(typeof age === 'number' ? { ageSeconds: age } : {}) }
   }
 
+  /** A primary of the previous version does not know the question, and answers 404. */
+  async askDates({ scope }: RepositoryRecord, name: string, path?: string): Promise<void> {
+    const reply = await this.#get(`dates?${new URLSearchParams({ scope, package: name, ...(path && { path }) })}`)
+    const text = await limited(reply.body, MAX_ANSWER)
+    const { epoch, number }: Record<string, unknown> = reply.status === 200 ? JSON.parse(text) : {}
+    if (typeof epoch === 'number' && typeof number === 'number') await this.#reached({ epoch, number })
+  }
+
   async fetch(
     { scope }: RepositoryRecord,
     { path, held, mustRevalidate }: OriginFileRequest,
@@ -91,8 +99,10 @@ export class LinkOrigin implements RepositoryOrigin {
     }
     const length = Number(reply.headers['content-length'])
     const size = Number.isSafeInteger(length) ? length : undefined
+    const modifiedMs = Date.parse(String(reply.headers['last-modified']))
     return new Arrival({
       size,
+      upstreamAt: Number.isNaN(modifiedMs) ? '' : new Date(modifiedMs).toISOString(),
       body: reply.body,
       take: (body) => this.#take(scope, path, body, size),
       open: (file) => this.#parts.open(file, scope),

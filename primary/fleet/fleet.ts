@@ -184,6 +184,8 @@ export class Fleet {
       }
       case 'GET listing':
         return this.#upstreams.listing(query, sees)
+      case 'GET dates':
+        return this.#upstreams.dates(query, sees)
       case 'GET silence':
         return this.#upstreams.silence(query, sees)
       case 'GET indexes':

@@ -10,6 +10,7 @@ import type { Metadata } from '../../protocol/ports.js'
 import type { FileRecord } from '../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Repository } from '../../protocol/repository.js'
+import { lastModifiedHeader } from '../../protocol/serving/file-reply.js'
 import type { ScopeFilter } from './blobs.js'
 
 export interface FleetUpstreamsParts {
@@ -49,6 +50,12 @@ export class FleetUpstreams {
     return json({ known, stale, age, ...this.#parts.metadata.head })
   }
 
+  /** Asks the upstream for dates that a node's rules depend on, and returns the position of the log at which they are recorded. */
+  async dates(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
+    await this.#remote(query, sees).askDates?.(query.get('package') ?? '', query.get('path') ?? undefined)
+    return json(this.#parts.metadata.head)
+  }
+
   /** Tells a node that waits for an upstream's first index whether that upstream is silent. */
   async silence(query: URLSearchParams, sees: ScopeFilter): Promise<Reply> {
     return json({ silent: (await this.#remote(query, sees).isSilent?.(query.get('package') ?? '')) === true })
@@ -65,7 +72,7 @@ export class FleetUpstreams {
     const read: Bytes['read'] = (range, signal) => found.read(range, signal)
     return {
       status: 200,
-      headers: { 'content-type': 'application/octet-stream' },
+      headers: { 'content-type': 'application/octet-stream', ...lastModifiedHeader(found) },
       body: size === undefined ? read() : { size, source: 'upstream', read },
     }
   }

@@ -6,7 +6,13 @@
 import type { Metadata } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { hasHadScope } from '../restored-repository.js'
-import { labelOf, type ReasonSource, type VersionJudge, type VersionRefusal } from '../rules/reason.js'
+import {
+  type JudgedVersion,
+  labelOf,
+  type ReasonSource,
+  type VersionJudge,
+  type VersionRefusal,
+} from '../rules/reason.js'
 import { matches } from '../runtime/glob.js'
 import { sha256 } from '../runtime/sha256.js'
 import { type Advisory, bySeverity, idKey, isAtLeast } from './advisory.js'
@@ -125,9 +131,11 @@ export class Advisor implements ReasonSource {
     return fixesFor(advisory, this.format, this.#placed(subject))
   }
 
-  readonly #judge = (version: AdvisedVersion): VersionRefusal | undefined => {
+  readonly #judge = (version: JudgedVersion): VersionRefusal | undefined => {
     const subject = subjectOf(this.format, version)
-    const found = this.findingsOn(version.package, subject, this.#state.policy.blockFrom).find(({ blocks }) => blocks)
+    // Resolvers read the descriptions of versions that they then discard, and a vulnerability is in the code.
+    const least = version.isDescription ? 'malware' : this.#state.policy.blockFrom
+    const found = this.findingsOn(version.package, subject, least).find(({ blocks }) => blocks)
     return found && this.#refusal(version, found.advisory, subject)
   }
 

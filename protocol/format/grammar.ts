@@ -39,6 +39,12 @@ export interface Grammar {
    * is asked for the path. Default: none.
    */
   mentioned?(path: string): readonly string[]
+  /**
+   * What a file is, if it is no code. A `description` tells resolvers about a version, which they may then discard, so a vulnerability does
+   * not withhold it; its checksums and signatures count as descriptions, too. A `pointer` belongs to no release and only tells clients
+   * what to ask for, so it has no age either. Default: every file is code.
+   */
+  roleOf?(path: string): 'description' | 'pointer' | undefined
   /** The reverse of `release`: the package with the revisions of a version. */
   revisions?(version: VersionKey): string | undefined
   /**

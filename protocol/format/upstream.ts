@@ -2,7 +2,7 @@
 import type { OfferedVersion, PackageListing } from '../kinds/listing.js'
 import type { OwningVersion } from '../kinds/origin.js'
 import type { PromisedHashes } from '../records/files.js'
-import type { Manifest } from '../records/packages.js'
+import type { Manifest, VersionKey } from '../records/packages.js'
 import type { UpstreamIndexSupport } from './index-set.js'
 
 /** How to read registries of an ecosystem as upstreams. */
@@ -26,7 +26,7 @@ export interface UpstreamProtocol {
     ask(name: string, upstream: URL): DocumentRequest | undefined
     /**
      * Throws `upstream` or `invalid` for a malformed document. If the upstream does not tell when a version was published, its
-     * `publishedAt` is empty, and the time when it was first seen here is used. `urls`: addresses of files by path, as given in the
+     * `publishedAt` is empty, and its files tell the date (kinds/dates.ts). `urls`: addresses of files by path, as given in the
      * document.
      */
     parse(name: string, document: Uint8Array, upstream: DocumentSource): MaybePromise<UpstreamListing>
@@ -42,6 +42,13 @@ export interface UpstreamProtocol {
     parts?(document: Uint8Array): Iterable<DocumentPart> | AsyncIterable<DocumentPart>
     /** The package that a file with this path would belong to. */
     packageOf(path: string): string | undefined
+    /**
+     * For ecosystems whose listings name neither dates nor files: the files that clients ask for first. Last-Modified of the first one is
+     * the date of the version.
+     */
+    datedBy?(version: VersionKey): readonly string[]
+    /** Whether publishers may write the listing's dates themselves. A later Last-Modified of a file then counts instead. Default: no. */
+    readonly hasDeclaredDates?: boolean
     /** Whether an upstream may withdraw a package including all files held here (`UpstreamListing.withdrawn`). Default: never. */
     readonly withdraws?: boolean
     /**
@@ -86,8 +93,18 @@ export interface UpstreamProtocol {
   readonly isSpread?: boolean
   /** The upstream's indexes over all packages, for ecosystems that have any. */
   readonly indexSets?: UpstreamIndexSupport
+  /** Another document that dates a file, for upstreams that send no Last-Modified. Default: there is none. */
+  dateBeside?(path: string): DatingDocument | undefined
   /** Where the upstream publishes a file's hash as text, for replies without a hash in their headers. Default: nowhere. */
   sumBeside?(path: string): { path: string; hash: keyof PromisedHashes } | undefined
+}
+
+export interface DatingDocument {
+  path: string
+  /** ISO 8601; undefined: the document has no date for the file. Throws `invalid` and `upstream`. */
+  read(document: Uint8Array): string | undefined
+  /** The publisher chooses the date, so it can show that a version is young, but never that it is old. */
+  isDeclared?: boolean
 }
 
 /** What a package says about itself. `meta`: the part of its entry that rules read. */

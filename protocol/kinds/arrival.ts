@@ -10,6 +10,8 @@ import type { FileRecord } from '../records/packages.js'
 export interface ArrivalParts {
   /** Number of bytes, if the origin announced it. */
   size: number | undefined
+  /** Same as `RecordedFile.upstreamAt`, if the origin announced it. */
+  upstreamAt?: string | undefined
   /** Each chunk must stay unchanged after the next one is requested. */
   body: AsyncIterable<Uint8Array>
   /** Reads the body to its end, stores and verifies it, and resolves once its record is committed. */
@@ -24,6 +26,8 @@ const CHUNK = 256 * 1024
 
 export class Arrival {
   readonly size: number | undefined
+  /** '': the origin announced no date. */
+  readonly upstreamAt: string
   /** Rejects when the bytes were wrong or did not arrive. */
   readonly done: Promise<FileRecord>
   readonly #open: ArrivalParts['open']
@@ -34,7 +38,8 @@ export class Arrival {
   #state: 'arriving' | 'taken' | 'failed' = 'arriving'
   #waiting: (() => void)[] = []
 
-  constructor({ size, body, take, open }: ArrivalParts) {
+  constructor({ size, upstreamAt = '', body, take, open }: ArrivalParts) {
+    this.upstreamAt = upstreamAt
     this.size = size
     this.#open = open
     this.done = take(this.#watch(body)).then(

@@ -5,11 +5,13 @@
  *     {"created":…,"modified":…,"meta":…,"tags":{…}}
  *     ["1.0.0","2026-01-01T00:00:00.000Z",[{"path":…,"promised":{…}}]] TAB {…the version's entry…}
  *     …
+ *
+ * A version that the upstream does not date has a fourth member, {"seenAt":…,"dateLookup":…}, which nodes of earlier versions pass over.
  */
 
 import { pace } from '../reading/pace.js'
 import type { UpstreamFile } from '../records/files.js'
-import type { Package, VersionRecord } from '../records/packages.js'
+import type { Package, UpstreamDates, VersionRecord } from '../records/packages.js'
 
 /**
  * The name under which the names of all packages are recorded, as tags, if the upstream lists them in one document. It ends with a slash, so
@@ -17,10 +19,8 @@ import type { Package, VersionRecord } from '../records/packages.js'
  */
 export const ALL_PACKAGES = 'all/'
 
-export interface OfferedVersion {
+export interface OfferedVersion extends UpstreamDates {
   version: string
-  /** ISO 8601. */
-  publishedAt: string
   files: UpstreamFile[]
   /** JSON text on one line. */
   meta: string
@@ -61,15 +61,17 @@ export function encodeAbout({ created, modified, meta, tags }: Omit<PackageListi
   return `${JSON.stringify({ created, modified, meta, tags })}\n`
 }
 
-export function encodeOffer({ version, publishedAt, files, meta }: OfferedVersion): string {
-  const offered = files.map(({ path, promised }) => ({ path, promised }))
-  return `${JSON.stringify([version, publishedAt, offered])}\t${meta}\n`
+export function encodeOffer({ version, publishedAt, seenAt, dateLookup, files, meta }: OfferedVersion): string {
+  const offered = files.map((file) => ({ path: file.path, promised: file.promised, publishedAt: file.publishedAt }))
+  const undated = seenAt === undefined && dateLookup === undefined ? [] : [{ seenAt, dateLookup }]
+  return `${JSON.stringify([version, publishedAt, offered, ...undated])}\t${meta}\n`
 }
 
 /** Parses the part of a line before the version's entry. */
 export function readOffer(text: string): Omit<OfferedVersion, 'meta'> {
-  const [version, publishedAt, files] = JSON.parse(text) as [string, string, Omit<UpstreamFile, 'offered'>[]]
-  return { version, publishedAt, files: files.map((file): UpstreamFile => ({ ...file, offered: true })) }
+  type Line = [string, string, Omit<UpstreamFile, 'offered'>[], Omit<UpstreamDates, 'publishedAt'>?]
+  const [version, publishedAt, files, undated] = JSON.parse(text) as Line
+  return { version, publishedAt, files: files.map((file): UpstreamFile => ({ ...file, offered: true })), ...undated }
 }
 
 export function packageOf(

@@ -27,6 +27,8 @@ export interface OwningVersion {
   version: string
   /** Hashes that the bytes must have. */
   promised: PromisedHashes | undefined
+  /** ISO 8601: the date that the upstream's index gives for the file. */
+  publishedAt?: string | undefined
 }
 
 /** How old data from an upstream is. */
@@ -59,6 +61,11 @@ export interface RepositoryOrigin {
    * the package, or the version behind the reference. `mustRevalidate`: the client demands that the upstream is asked now.
    */
   check(repository: RepositoryRecord, name: string, reference?: string, mustRevalidate?: boolean): Promise<OriginCheck>
+  /**
+   * Asks the upstream for the dates that the listing of a package lacks, or for that of the recorded file at `path`. When this resolves,
+   * the answer is recorded here. Absent: nothing can be recorded any more.
+   */
+  askDates?(repository: RepositoryRecord, name: string, path?: string): Promise<void>
   /**
    * Fetches a file. Returns the arriving file, whose record is committed before `done` resolves, or the freshness of the held file if it
    * is still current. undefined: the origin has no such file. Throws `unavailable` when the origin cannot be asked.

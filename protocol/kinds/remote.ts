@@ -11,7 +11,7 @@ import type { Grammar } from '../format/grammar.js'
 import type { PackageIdentity, UpstreamProtocol } from '../format/upstream.js'
 import type { Metadata, PageRequest } from '../ports.js'
 import type { PromisedHashes } from '../records/files.js'
-import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
+import type { FileRecord, Package, VersionKey, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { SingleRepository } from '../repository.js'
 import { hasReviews } from '../rules/review.js'
@@ -19,6 +19,8 @@ import { lru } from '../runtime/lru.js'
 import type { Absences } from './absences.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, OriginChecks, type OriginInquiry, RETRY_MS, type StoredState, unlessLate } from './checks.js'
+import { DateQuestions } from './date-questions.js'
+import { type DatedFile, type FileDates, fileDatesOf, indexDateOf } from './dates.js'
 import { frozenOrigin } from './frozen-origin.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { ListingCache } from './listings.js'
@@ -65,6 +67,7 @@ const NOWHERE: RepositoryOrigin = {
 
 export class RemoteRepository extends RecordedRepository {
   readonly identify: SingleRepository['identify']
+  readonly askDates: SingleRepository['askDates']
   readonly #parts: RemoteParts | undefined
   readonly #nameOf: Grammar['name']
   /** Keys are a package and reference, or a path. */
@@ -73,6 +76,7 @@ export class RemoteRepository extends RecordedRepository {
   /** What files say about themselves, by digest. */
   readonly #identities = lru<{ of: PackageIdentity | undefined }>(REMEMBERED)
   readonly #arriving: Map<string, Promise<Arrival | undefined>>
+  readonly #dateQuestions: DateQuestions
   /** A snapshot has none, since it keeps its bytes. */
   readonly #replaced: ReplacedNotes | undefined
   /** True for the view that clients with a demand for revalidation use. */
@@ -99,9 +103,12 @@ export class RemoteRepository extends RecordedRepository {
     this.#nameOf = nameOf
     this.#mustRevalidate = plain !== undefined
     this.identify = plain ? plain.identify : parts?.upstream.identify && ((file) => this.#identify(file))
+    this.askDates =
+      this.#parts?.origin.askDates && !this.#looksUp ? (name, path) => this.#askDates(name, path) : undefined
     const { nowMs = () => 0, absentMs = ABSENT_MS, remembered = REMEMBERED, patienceMs, onFault } = parts ?? {}
     this.#absent = plain ? plain.#absent : lru(remembered)
     this.#arriving = plain ? plain.#arriving : new Map()
+    this.#dateQuestions = plain ? plain.#dateQuestions : new DateQuestions(nowMs)
     this.#checks = plain
       ? plain.#checks
       : new OriginChecks({
@@ -170,7 +177,10 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   override async *versions(name: string): AsyncIterable<VersionRecord> {
-    if (!this.#lists) return yield* super.versions(name)
+    if (!this.#lists) {
+      for await (const version of super.versions(name)) yield this.#withFileDates(version)
+      return
+    }
     const listing = await this.#listing(name)
     if (!listing) return
     if (!hasReviews(this.record)) return yield* listing.all()
@@ -181,7 +191,7 @@ export class RemoteRepository extends RecordedRepository {
 
   override async version(name: string, version: string): Promise<VersionRecord | undefined> {
     if (this.#looksUp) await this.#refreshIfOld(name, version)
-    if (!this.#lists) return super.version(name, version)
+    if (!this.#lists) return this.recorded(name, version)
     const listed = await (await this.#listing(name))?.version(version)
     return listed && hasReviews(this.record) ? withReviewOf(listed, await super.version(name, version)) : listed
   }
@@ -219,11 +229,30 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   override async recorded(name: string, version: string): Promise<VersionRecord | undefined> {
-    if (!this.#lists) return super.recorded(name, version)
+    if (!this.#lists) return super.recorded(name, version).then((found) => found && this.#withFileDates(found))
     const listed = await (await this.#held(name))?.listing.version(version)
     if (!hasReviews(this.record)) return listed
     const own = await super.recorded(name, version)
     return listed ? withReviewOf(listed, own) : own
+  }
+
+  async datesOf(owner: VersionKey, path: string, file?: DatedFile): Promise<FileDates | undefined> {
+    if (this.#looksUp) return undefined
+    const { upstream = {} } = this.#parts ?? {}
+    const listed = this.#lists ? await (await this.#held(owner.package))?.listing.version(owner.version) : undefined
+    const paths = (file && !file.upstreamAt && upstream.listing?.datedBy?.(owner)) || []
+    const leading = (await Promise.all(paths.map((one) => super.file(one)))).filter((one) => one !== undefined)
+    return fileDatesOf(upstream, { path, file, listed, leading })
+  }
+
+  #askDates(name: string, path: string | undefined): Promise<void> | undefined {
+    const { origin } = this.#requireParts()
+    if (origin.isUnreachable || (path === undefined && !this.#lists)) return undefined
+    const ask = async () => origin.askDates?.(this.record, name, path)
+    if (path !== undefined) return this.#dateQuestions.ask(`file ${path}`, ask)
+    const stamp = this.metadata.stamp(this.record.scope, name)
+    const askAt = (last: number) => this.#dateQuestions.ask(`listing ${last} ${name}`, ask)
+    return typeof stamp === 'number' ? askAt(stamp) : stamp.then(askAt)
   }
 
   override async file(path: string): Promise<FileRecord | undefined> {
@@ -300,6 +329,13 @@ export class RemoteRepository extends RecordedRepository {
 
   #mutable(path: string): boolean {
     return this.record.redeploy || this.#parts?.upstream.mutable?.(path) === true
+  }
+
+  /** An upstream without listings is a folder of plain files, and each of them is recorded as a version. */
+  #withFileDates(version: VersionRecord): VersionRecord {
+    const [file] = version.files
+    if (!this.#parts || this.#parts.upstream.listing || !file || !('digest' in file)) return version
+    return { ...version, ...(file.upstreamAt ? { publishedAt: file.upstreamAt } : { seenAt: version.publishedAt }) }
   }
 
   async #listing(name: string): Promise<ReadableListing | undefined> {
@@ -502,7 +538,10 @@ export class RemoteRepository extends RecordedRepository {
     const named = listing ? undefined : this.#parts?.upstream.listing?.withoutListing?.(path)
     if (named) return { version: named.version, promised: undefined }
     const found = listing?.owner(path) ?? (await this.#lookAgain(name, path))
-    return found && { version: found.version, promised: found.file.promised }
+    if (!found) return undefined
+    const listed = await (await this.#held(name))?.listing.version(found.version)
+    const publishedAt = indexDateOf(this.#requireParts().upstream, listed, path)
+    return { version: found.version, promised: found.file.promised, publishedAt }
   }
 
   async #lookAgain(name: string, path: string): Promise<ReturnType<ReadableListing['owner']>> {

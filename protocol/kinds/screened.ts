@@ -2,6 +2,7 @@
  * A hosted or remote repository without the versions that may not be used: because of its own rules, of those of the virtual repositories on
  * the path to it, or for another reason (rules/reason.ts). Such versions are left out of all lists. When one is requested by name, the
  * request is refused (`forbidden`, with the reason), because a refusal stops a client, while "not found" makes it look elsewhere.
+ * A file of an upstream is judged by its own date (dates.ts), and dates that a verdict depends on are asked for first.
  */
 
 import type { Bytes } from '../blobs/store.js'
@@ -23,6 +24,8 @@ import {
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 import type { AWAY } from './checks.js'
+import type { DatedFile, FileDates } from './dates.js'
+import { withheldFiles } from './joined-files.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
 import { UNKNOWN } from './recorded.js'
 
@@ -33,13 +36,18 @@ interface VersionCounts {
   /** Identifies the reasons. */
   digest: string
   allowed: number
-  /** `stamp` and `digest` with the number of hidden versions. */
+  /** `stamp` and `digest` with the number of hidden versions and files. */
   mark: string
   /** When the first refusal ends. */
   untilMs: number
+  /** A verdict depends on a date that the upstream has not been asked for. */
+  lacksDates: boolean
 }
 
+type JudgedFile = JudgedVersion & FileDates
+
 const REMEMBERED = 20_000
+const AGELESS = '1970-01-01T00:00:00.000Z'
 const FOR_EVER = Number.POSITIVE_INFINITY
 
 export class ScreenedRepository implements SingleRepository {
@@ -88,25 +96,33 @@ export class ScreenedRepository implements SingleRepository {
     )
   }
 
-  /** If the package has versions and all of them are refused, throws the reason at the end. */
+  /** If the package has versions and all of them are refused, throws the reason at the end: for each rule, that of the newest version. */
   async *versions(name: string): AsyncIterable<VersionRecord> {
     if (this.reserves(name)) return
-    let first: VersionRefusal | undefined
+    if (this.#inner.askDates && this.concerns(name)) await this.#tally(name, await this.#inner.stamp(name))
+    const refusals = new Map<VersionRefusal['rule'], VersionRefusal>()
     let isAnyAllowed = false
     for await (const version of this.#inner.versions(name)) {
       const refusal = this.judge(version)
-      first ??= refusal
-      if (refusal) continue
+      if (refusal) {
+        refusals.delete(refusal.rule)
+        refusals.set(refusal.rule, refusal)
+        continue
+      }
       isAnyAllowed = true
-      yield version
+      yield this.#withAllowedFiles(version)
     }
-    if (first && !isAnyAllowed) throw errorOf(first, { package: name, version: '' })
+    const newestFirst = isAnyAllowed ? [] : [...refusals.values()].reverse()
+    const reason = newestFirst.map((one) => one.reason).join('. ')
+    if (newestFirst[0]) throw errorOf({ ...newestFirst[0], reason }, { package: name, version: '' })
   }
 
   async version(name: string, version: string): Promise<VersionRecord | undefined> {
-    const found = this.reserves(name) ? undefined : await this.#inner.version(name, version)
+    let found = this.reserves(name) ? undefined : await this.#inner.version(name, version)
+    const asking = found && this.#lacksDate(found) && this.#inner.askDates?.(name)
+    if (asking) found = await asking.then(() => this.#inner.version(name, version))
     if (found) this.#refuse(found)
-    return found
+    return found && this.#withAllowedFiles(found)
   }
 
   async tags(name: string): Promise<Record<string, string>> {
@@ -139,13 +155,22 @@ export class ScreenedRepository implements SingleRepository {
   async fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
     const expected = await this.#admit(path)
     const found = expected && (await (this.#inner.fileOrArrival?.(path) ?? this.#inner.file(path)))
-    const judged = found && (await this.#judgedAs(expected, found))
-    if (!judged || this.reserves(judged.package)) return undefined
-    this.#refuse(judged)
-    if (!('digest' in found) && this.#answer(judged) !== UNDECIDED) return found
-    // The digest is known now. For versions that were never listed, the age counts from the arrival.
-    const file = 'digest' in found ? found : await found.done
-    this.#refuse({ ...judged, publishedAt: judged.publishedAt || file.publishedAt, files: [file] })
+    const version = found && (await this.#judgedAs(expected, found))
+    if (!version || this.reserves(version.package)) return undefined
+    if (!('digest' in found)) {
+      const arriving = await this.#forFile(version, path, found)
+      this.#refuse(arriving)
+      if (this.#answer(arriving) !== UNDECIDED) return found
+    }
+    let file = 'digest' in found ? found : await found.done
+    let judged = await this.#forFile(version, path, file)
+    const asking = this.#lacksFileDate(judged, file) && this.askDates?.(file.package, path)
+    if (asking) {
+      file = (await asking.then(() => this.#inner.file(path))) ?? file
+      judged = await this.#forFile(version, path, file)
+    }
+    // A block may name the digest of any file of the version, or one that is known only now.
+    this.#refuse({ ...judged, files: [...judged.files, file] })
     return file
   }
 
@@ -188,6 +213,10 @@ export class ScreenedRepository implements SingleRepository {
 
   get identify(): SingleRepository['identify'] {
     return this.#inner.identify
+  }
+
+  get askDates(): SingleRepository['askDates'] {
+    return this.#inner.askDates
   }
 
   held(): SingleRepository {
@@ -287,8 +316,40 @@ export class ScreenedRepository implements SingleRepository {
     const owner = isReserved ? undefined : await this.#inner.owner(path)
     if (!owner) return undefined
     const judged = await this.#judged(owner.package, owner.version)
-    if (!this.identify) this.#refuse(judged)
+    if (!this.identify) this.#refuse(await this.#forFile(judged, path))
     return judged
+  }
+
+  /** A version as it is judged for one of its files. `file` is absent before the file has been requested. */
+  async #forFile(version: JudgedVersion, path: string, file?: DatedFile): Promise<JudgedFile> {
+    if (!this.concerns(version.package)) return version
+    const role = this.#grammar.roleOf?.(path)
+    const dates = role === 'pointer' ? { publishedAt: AGELESS } : await this.#inner.datesOf?.(version, path, file)
+    const judged = { ...version, isDescription: role !== undefined }
+    if (!dates) return { ...judged, publishedAt: version.publishedAt || (file?.publishedAt ?? '') }
+    const isOwnDate = version.version !== '' && dates.publishedAt !== version.publishedAt
+    const datedFile = isOwnDate ? path.slice(path.lastIndexOf('/') + 1) : undefined
+    return { ...judged, seenAt: undefined, dateLookup: undefined, datedFile, ...dates }
+  }
+
+  #withAllowedFiles(version: VersionRecord): VersionRecord {
+    const withheld = withheldFiles(version, (one) => this.judge(one))
+    return withheld.size === 0 ? version : { ...version, files: version.files.filter((file) => !withheld.has(file)) }
+  }
+
+  /** Whether the upstream has not been asked for the date, and the first sighting alone does not prove that the version is old enough. */
+  #lacksDate(judged: JudgedVersion): boolean {
+    return judged.seenAt !== undefined && judged.dateLookup === undefined && this.#isTooYoung(judged, judged.seenAt)
+  }
+
+  /** Builds read many more descriptions than code, so no other document is read to date a description. */
+  #lacksFileDate(judged: JudgedFile, file: FileRecord): boolean {
+    if (!judged.canAsk || (judged.isDescription && file.upstreamAt === '')) return false
+    return this.#isTooYoung(judged, judged.seenAt ?? file.publishedAt)
+  }
+
+  #isTooYoung(judged: JudgedVersion, publishedAt: string): boolean {
+    return this.judge({ ...judged, publishedAt, seenAt: undefined })?.rule === 'cooldown'
   }
 
   /** A package that names itself is judged by that, whatever its path looks like. */
@@ -307,8 +368,7 @@ export class ScreenedRepository implements SingleRepository {
 
   async #judgedOf(file: FileRecord): Promise<JudgedVersion> {
     const judged = await this.#judged(file.package, file.version)
-    const { publishedAt } = judged
-    return { ...judged, publishedAt: publishedAt || file.publishedAt, files: [...judged.files, file] }
+    return this.#forFile({ ...judged, files: [...judged.files, file] }, file.path, file)
   }
 
   /**
@@ -329,7 +389,17 @@ export class ScreenedRepository implements SingleRepository {
     return 'then' in tally ? tally.then(({ mark }) => mark) : tally.mark
   }
 
+  /** The result has a newer stamp if dates were recorded meanwhile. */
   #tally(name: string, stamp: string): VersionCounts | Promise<VersionCounts> {
+    const dated = (tally: VersionCounts) =>
+      (tally.lacksDates &&
+        this.#inner.askDates?.(name)?.then(async () => this.#counted(name, await this.#inner.stamp(name)))) ||
+      tally
+    const tally = this.#counted(name, stamp)
+    return 'then' in tally ? tally.then(dated) : dated(tally)
+  }
+
+  #counted(name: string, stamp: string): VersionCounts | Promise<VersionCounts> {
     const known = this.#tallies.get(name)
     const isCurrent = known?.stamp === stamp && known.digest === this.#reasons.digest && this.#nowMs() < known.untilMs
     return isCurrent ? known : this.#count(name, stamp)
@@ -337,14 +407,16 @@ export class ScreenedRepository implements SingleRepository {
 
   async #count(name: string, stamp: string): Promise<VersionCounts> {
     const { digest } = this.#reasons
-    let [allowed, hidden, untilMs] = [0, 0, FOR_EVER]
+    let [allowed, hidden, untilMs, lacksDates] = [0, 0, FOR_EVER, false]
     for await (const version of this.#inner.versions(name)) {
       const refusal = this.judge(version)
-      if (refusal) hidden++
-      else allowed++
-      untilMs = Math.min(untilMs, refusal?.untilMs ?? FOR_EVER)
+      const refusals = refusal ? [refusal] : [...withheldFiles(version, (one) => this.judge(one)).values()]
+      if (!refusal) allowed++
+      hidden += refusals.length
+      for (const one of refusals) untilMs = Math.min(untilMs, one.untilMs ?? FOR_EVER)
+      lacksDates ||= this.#lacksDate(version)
     }
-    const tally = { stamp, digest, allowed, untilMs, mark: `${stamp}~${digest}.${hidden}` }
+    const tally = { stamp, digest, allowed, untilMs, lacksDates, mark: `${stamp}~${digest}.${hidden}` }
     this.#tallies.set(name, tally)
     return tally
   }

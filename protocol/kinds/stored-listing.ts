@@ -91,8 +91,8 @@ export class StoredListing implements ReadableListing {
     }
   }
 
-  #version({ first, version, publishedAt, files }: ListingLine, entry: Buffer): VersionRecord {
-    return { package: this.#index.name, version, publishedAt, files, meta: entry.toString('utf8'), first }
+  #version({ start: _, end: __, ...offer }: ListingLine, entry: Buffer): VersionRecord {
+    return { package: this.#index.name, meta: entry.toString('utf8'), ...offer }
   }
 }
 

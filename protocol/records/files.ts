@@ -24,6 +24,13 @@ export interface StoredBlob {
 /** A path whose digest is recorded. Blobs knows where the bytes are. */
 export interface RecordedFile extends StoredBlob {
   path: string
+  /**
+   * ISO 8601: the date that the upstream's server gave for the file; '': it gave none. Absent for files that were published here, and in
+   * records that earlier versions wrote.
+   */
+  upstreamAt?: string
+  /** ISO 8601: the date that the publisher chose, where the server gave none. It may have been set back. */
+  declaredAt?: string
 }
 
 /** Hashes that the upstream announces for a file, in lowercase hexadecimal. */
@@ -34,6 +41,8 @@ export interface UpstreamFile {
   path: string
   offered: true
   promised?: PromisedHashes
+  /** ISO 8601. Set if the file joined its version later. */
+  publishedAt?: string
 }
 
 export type PackageFile = RecordedFile | UpstreamFile

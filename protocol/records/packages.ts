@@ -16,8 +16,21 @@ export interface Manifest {
 
 export type VersionKey = Pick<Manifest, 'package' | 'version'>
 
+/** When an upstream got a version or a file, and how that is known (kinds/dates.ts). */
+export interface UpstreamDates {
+  /** ISO 8601; '' if it is not known yet. If it is earlier than `seenAt`, the publisher has chosen it. */
+  publishedAt: string
+  /** ISO 8601: when it was first seen here. Set only if the upstream's server has told no date, and then the age counts from it. */
+  seenAt?: string | undefined
+  /**
+   * The result of asking for the date of a version that its listing does not date. `skipped`: the upstream tells dates, but this version
+   * was not among the newest. Absent: the upstream has not been asked.
+   */
+  dateLookup?: 'found' | 'none' | 'skipped' | undefined
+}
+
 /** A manifest as the metadata store returns it. */
-export interface VersionRecord extends Manifest {
+export interface VersionRecord extends Manifest, UpstreamDates {
   /** Log number of the change that published it. Versions of a package are ordered by it. */
   first: number
   /** Absent if nothing has held the version, or if it was published here and released. */

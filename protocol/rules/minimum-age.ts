@@ -11,12 +11,15 @@ export const DAY_MS = 86_400_000
 export function minimumAgeJudge(key: string, days: number, exceptions: readonly VersionRange[]): VersionJudge {
   return (judged, nowMs) => {
     if (exceptions.some((includes) => includes(judged.version))) return undefined
-    if (judged.publishedAt === '') return UNDECIDED
-    if (judged.seenAt !== undefined && judged.undated === 'allow') return undefined
-    const untilMs = startMs(judged) + days * DAY_MS
+    if (isDateOpen(judged)) return UNDECIDED
+    const isAllowed = judged.seenAt !== undefined && judged.undated === 'allow'
+    if (isAllowed && judged.publishedAt === judged.seenAt) return undefined
+    // A version that its own publisher calls young is not taken for an undated one.
+    const dated = isAllowed ? { ...judged, seenAt: undefined } : judged
+    const untilMs = startMs(dated) + days * DAY_MS
     if (nowMs >= untilMs) return undefined
     const age = days === 1 ? '1 day' : `${days} days`
-    const reason = `${startInWords(judged)} and may be used from ${minute(untilMs)}: ${key} has a minimum age of ${age}`
+    const reason = `${startInWords(dated)} and may be used from ${minute(untilMs)}: ${key} has a minimum age of ${age}`
     return { rule: 'cooldown', reason, untilMs }
   }
 }
@@ -26,7 +29,7 @@ export function freezeJudge(at: string, exceptions: readonly VersionRange[]): Ve
   const atMs = Date.parse(at)
   return (judged) => {
     if (exceptions.some((includes) => includes(judged.version))) return undefined
-    if (judged.publishedAt === '') return UNDECIDED
+    if (isDateOpen(judged)) return UNDECIDED
     if (startMs(judged) <= atMs) return undefined
     const reason = `${startInWords(judged)}, and the registry accepts nothing newer than ${minute(atMs)}`
     return { rule: 'cooldown', reason }
@@ -53,12 +56,18 @@ export function namesPackage(glob: string, name: string, { name: spelled = (text
   return matches(spelled(glob).toLowerCase(), spelled(name).toLowerCase())
 }
 
+/** The date is known once a file of the version has been requested. */
+function isDateOpen({ publishedAt, dateLookup }: JudgedVersion): boolean {
+  return publishedAt === '' || dateLookup === 'skipped'
+}
+
 function startMs({ seenAt, publishedAt }: JudgedVersion): number {
   return Date.parse(seenAt ?? publishedAt)
 }
 
 function startInWords(judged: JudgedVersion): string {
-  const [label, start] = [labelOf(judged), minute(startMs(judged))]
+  const label = judged.datedFile === undefined ? labelOf(judged) : `${judged.datedFile} of ${labelOf(judged)}`
+  const start = minute(startMs(judged))
   return judged.seenAt === undefined
     ? `${label} was published at ${start}`
     : `${label} has no date from its upstream, was first seen here at ${start}`

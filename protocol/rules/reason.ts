@@ -4,7 +4,7 @@
  * versions asks `ScreenedRepository`.
  */
 import type { PackageFile } from '../records/files.js'
-import type { VersionKey, VersionReview } from '../records/packages.js'
+import type { UpstreamDates, VersionKey, VersionReview } from '../records/packages.js'
 import type { UndatedChoice } from '../records/safeguards.js'
 
 /** The kinds of rules that can refuse a version. */
@@ -29,11 +29,11 @@ export interface VersionRefusal {
 }
 
 /** The facts about a version that rules can examine. */
-export interface JudgedVersion extends VersionKey {
-  /** ISO 8601; '' if it is not known yet. */
-  publishedAt: string
-  /** ISO 8601: when it was first seen here. Set only if the upstream's server has told no date, and then the age counts from it. */
-  seenAt?: string | undefined
+export interface JudgedVersion extends VersionKey, UpstreamDates {
+  /** The request is for a description of the version and not for its code (`Grammar.roleOf`). */
+  isDescription?: boolean
+  /** The name of the file that the dates are about, if they are not those of the version. */
+  datedFile?: string | undefined
   /** The administrator's choice for a version with `seenAt`. Default: `wait`. */
   undated?: UndatedChoice
   files: readonly PackageFile[]

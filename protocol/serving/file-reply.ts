@@ -48,7 +48,7 @@ export async function fileReply(
     headers: {
       ...about,
       etag: `"${file.digest}"`,
-      'last-modified': new Date(file.publishedAt).toUTCString(),
+      'last-modified': new Date(file.upstreamAt || file.publishedAt).toUTCString(),
       'x-checksum-sha256': file.digest,
       ...(file.hashes.sha1 ? { 'x-checksum-sha1': file.hashes.sha1 } : {}),
       ...(file.hashes.md5 ? { 'x-checksum-md5': file.hashes.md5 } : {}),
@@ -72,9 +72,14 @@ export function arrivingReply(
   if (request.method === 'GET') count?.(record, path)
   return {
     status: 200,
-    headers: { ...described(format, record, path), 'x-cairn-source': 'upstream' },
+    headers: { ...described(format, record, path), ...lastModifiedHeader(arrival), 'x-cairn-source': 'upstream' },
     body: size === undefined ? read() : { size, source: 'upstream', read },
   }
+}
+
+/** The upstream's date of a file that is arriving, if it told one. */
+export function lastModifiedHeader({ upstreamAt }: Arrival): Record<string, string> {
+  return upstreamAt === '' ? {} : { 'last-modified': new Date(upstreamAt).toUTCString() }
 }
 
 /** The headers that follow from the path alone. */

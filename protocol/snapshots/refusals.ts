@@ -19,7 +19,7 @@ export function frozenReasons(record: SnapshotRecord, grammar: Grammar | undefin
   const takenMs = Date.parse(createdAt)
 
   const byAdvisories: VersionJudge = (judged) =>
-    blocked.get(judged.package)?.includes(judged.version)
+    !judged.isDescription && blocked.get(judged.package)?.includes(judged.version)
       ? { rule: 'blocked', reason: `${labelOf(judged)} is not in the snapshot ${key}: an advisory blocked it` }
       : undefined
   const asThen =

@@ -266,6 +266,7 @@ export class MemoryFleet {
       isSilent: async (record, name) => !this.cutOff && (await repository(record).isSilent?.(name)) === true,
       check: async (record, name, reference, mustRevalidate) =>
         (await repository(record, mustRevalidate).renew?.(name, reference)) ?? { known: false, stale: false },
+      askDates: async (record, name, path) => repository(record).askDates?.(name, path),
       fetch: async (record, { path, mustRevalidate }) => {
         const found = await repository(record, mustRevalidate).fileOrArrival?.(path)
         return found && 'digest' in found ? repository(record).freshness?.(path) : found

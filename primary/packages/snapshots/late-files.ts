@@ -43,8 +43,8 @@ export class LateFiles {
     const fetched = await metadata.file(sourceScope(record), wanted.path)
     if (!fetched || !isPromised(fetched, owner) || !(await blobs.has(fetched.digest)))
       return { ...wanted, owner: async () => owner }
-    const { package: name, version, path, digest, size, root, hashes } = fetched
-    const file = { path, digest, size, root, hashes }
+    const { package: name, version, path, digest, size, root, hashes, upstreamAt = '' } = fetched
+    const file = { path, digest, size, root, hashes, upstreamAt }
     await ledger.commit({ scope, steps: [{ kind: 'hold', package: name, version, file }], by })
     return undefined
   }

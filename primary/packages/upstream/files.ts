@@ -11,7 +11,7 @@ import type { OriginFileRequest, OwningVersion } from '../../../protocol/kinds/o
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { fileUrl } from './addresses.js'
@@ -20,7 +20,7 @@ import type { UpstreamReply } from './client.js'
 import { invalidReply } from './document.js'
 import { type Documents, documentOf } from './documents.js'
 import { isMutable } from './mutable.js'
-import { conditionalHeaders, contentLengthOf, GONE, requireFound, validators } from './reply.js'
+import { conditionalHeaders, contentLengthOf, GONE, lastModifiedOf, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 import type { SideDocuments } from './side-documents.js'
 import { isLabelledAsPage, isNamedAsPage, WebPageError, watchedForPage } from './web-page.js'
@@ -46,7 +46,7 @@ interface FileReply {
   owner: OwningVersion
 }
 
-type OwnedFile = OriginFileRequest & OwningVersion
+type OwnedFile = OriginFileRequest & OwningVersion & Pick<RecordedFile, 'upstreamAt'>
 
 export class UpstreamFiles {
   readonly #parts: UpstreamFilesParts
@@ -74,13 +74,16 @@ export class UpstreamFiles {
       reply.cancel()
       throw refusal
     }
-    const owned = { ...wanted, ...owner }
     const format = this.#parts.requests.formatOf(repository)
+    // A file that versions share, such as a layer, says nothing about their age.
+    const told = format.upstream?.lookup ? undefined : (owner.publishedAt ?? lastModifiedOf(reply, this.#parts.now()))
+    const owned = { ...wanted, ...owner, upstreamAt: told ?? '' }
     const promised = { ...checksumsIn(reply.headers), ...owned.promised }
     const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, owned) : undefined
     const expected = { path: owned.path, size, promised, beside }
     return new Arrival({
       size,
+      upstreamAt: told,
       // An upstream without listings is a folder of plain files, any of which may contain a page.
       body: format.upstream?.listing ? unlessPage(reply, expected) : reply.body,
       take: (body) => this.#store(repository, owned, reply, verifiedBody(body, expected)),
@@ -177,8 +180,8 @@ export class UpstreamFiles {
   async #record(repository: RepositoryRecord, wanted: OwnedFile, stored: StoredBlob, format: Format): Promise<void> {
     const { metadata, ledger, now, by } = this.#parts
     const { scope } = repository
-    const { path } = wanted
-    const file = { path, ...stored }
+    const { path, upstreamAt = '' } = wanted
+    const file = { path, ...stored, upstreamAt }
     const { package: name, version } =
       (await format.upstream?.identify?.((await this.#parts.blobs.open(stored, scope)).read())) ?? wanted
     const step: Step = format.upstream?.listing

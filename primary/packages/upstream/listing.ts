@@ -11,7 +11,7 @@ import type { OriginCheck } from '../../../protocol/kinds/origin.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { StoredBlob } from '../../../protocol/records/files.js'
+import type { StoredBlob, UpstreamFile } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { UpstreamReply } from './client.js'
@@ -19,7 +19,7 @@ import { readDocument } from './document.js'
 import type { Documents, UpstreamDocument } from './documents.js'
 import { CompressedDocument, readLarge } from './large-document.js'
 import type { ReplacedFiles } from './replaced-files.js'
-import { blamingUpstream, conditionalHeaders, GONE, requireFound, validators } from './reply.js'
+import { blamingUpstream, conditionalHeaders, GONE, lastModifiedOf, requireFound, validators } from './reply.js'
 
 export interface ListingParts {
   documents: Documents
@@ -55,7 +55,7 @@ export interface ListingCheck {
 type ParsedListing = Omit<UpstreamListing, 'versions'> & {
   versions: readonly OfferedVersion[] | AsyncIterable<OfferedVersion>
 }
-type TimeOf = (offer: OfferedVersion) => Promise<string>
+type DateOffer = (undated: OfferedVersion) => Promise<OfferedVersion>
 
 const WHOLE_BYTES = 16 * 1024 * 1024
 const PACKED_BYTES = 256 * 1024 * 1024
@@ -104,7 +104,7 @@ export async function checkListing(check: ListingCheck, parts: ListingParts): Pr
   const parsed = await parseReply(check, reply, headers, parts.maxDocumentBytes)
   if (!parsed) return { known: before !== undefined, stale: false, ageSeconds: 0 }
   const blob = await blamingUpstream(reply.url, () =>
-    storeListing(name, parsed, publicationTimes(check, reply, before, parts), parts),
+    storeListing(name, parsed, firstSightings(check, reply, before, parts), parts),
   )
   if (before && blob.digest !== before.digest) await parts.replaced.compareListing(repository, name, blob)
   if (blob.digest !== before?.digest)
@@ -132,7 +132,7 @@ async function parseReply(
 export async function storeListing(
   name: string,
   { versions, created, modified, meta, tags }: ParsedListing,
-  timeOf: TimeOf,
+  dateOffer: DateOffer,
   { blobs, listings }: ListingParts,
 ): Promise<StoredBlob> {
   const about = { created, modified, meta, tags }
@@ -141,10 +141,9 @@ export async function storeListing(
     versions.length > AT_ONCE ||
     versions.reduce((sum, one) => sum + one.meta.length, 0) > CHARACTERS_AT_ONCE
   )
-    return blobs.write(lines(encodeAbout(about), versions, timeOf), { limit: PACKED_BYTES })
+    return blobs.write(lines(encodeAbout(about), versions, dateOffer), { limit: PACKED_BYTES })
   const timed: OfferedVersion[] = []
-  for (const offer of versions)
-    timed.push(offer.publishedAt === '' ? { ...offer, publishedAt: await timeOf(offer) } : offer)
+  for (const offer of versions) timed.push(offer.publishedAt === '' ? await dateOffer(offer) : offer)
   const text = encodeListing({ ...about, versions: timed })
   const bytes = Buffer.from(text)
   const blob = await blobs.write(singleChunk(bytes), { limit: bytes.length })
@@ -155,12 +154,12 @@ export async function storeListing(
 async function* lines(
   head: string,
   versions: ParsedListing['versions'],
-  timeOf: TimeOf,
+  dateOffer: DateOffer,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let chunk = head
   for await (const offer of versions) {
     if (pace.isDue) await pace.rest()
-    chunk += encodeOffer(offer.publishedAt === '' ? { ...offer, publishedAt: await timeOf(offer) } : offer)
+    chunk += encodeOffer(offer.publishedAt === '' ? await dateOffer(offer) : offer)
     if (chunk.length < CHUNK) continue
     yield Buffer.from(chunk)
     chunk = ''
@@ -169,21 +168,29 @@ async function* lines(
 }
 
 /**
- * The time of a version that the upstream gives no time for: the one in the previous listing, else the time when the document was last
- * changed, else now.
+ * Dates a version that the upstream gives no date for. It keeps what the previous listing knew. Otherwise it was first seen now, or at the
+ * latest when the document was last changed. The same applies to a file that joins such a version.
  */
-export function publicationTimes(
+export function firstSightings(
   { repository: { scope }, name }: Pick<ListingCheck, 'repository' | 'name'>,
-  { headers }: UpstreamReply,
+  reply: UpstreamReply,
   before: StoredBlob | undefined,
   { blobs, listings, now }: ListingParts,
-): TimeOf {
-  const changed = Date.parse(headers.get('last-modified') ?? '')
-  const seen = new Date(Math.min(Date.parse(now()), Number.isNaN(changed) ? Number.POSITIVE_INFINITY : changed))
+): DateOffer {
+  const seen = lastModifiedOf(reply, now()) ?? now()
   const known = async () => before && listings.read(name, before, () => blobs.open(before, scope))
   let reading: ReturnType<typeof known> | undefined
-  return async ({ version }) => {
+  return async (offer) => {
     reading ??= known()
-    return (await (await reading)?.version(version))?.publishedAt ?? seen.toISOString()
+    const listing = await reading
+    const previous = await listing?.version(offer.version)
+    if (!listing || !previous) return { ...offer, publishedAt: seen, seenAt: seen }
+    const { publishedAt, seenAt = publishedAt, dateLookup } = previous
+    const files = offer.files.map((file): UpstreamFile => {
+      const listed = listing.owner(file.path)
+      const joined = listed ? listed.file.publishedAt : seen
+      return joined === undefined ? file : { ...file, publishedAt: joined }
+    })
+    return { ...offer, files, publishedAt, dateLookup, seenAt: dateLookup === 'found' ? undefined : seenAt }
   }
 }

@@ -75,6 +75,7 @@ export async function openUpstreams(
     credentials,
     metadata: state,
     ledger: admission,
+    unjudgedLedger: storage.ledger,
     isJudged: (repository, name) => admission.judges(repository, name),
     blobs,
     listings,

@@ -15,6 +15,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { LateFiles } from '../snapshots/late-files.js'
 import { fileUrl, urlsElsewhere } from './addresses.js'
+import { DateLookups } from './date-lookups.js'
 import { readDocument } from './document.js'
 import { type Documents, documentOf } from './documents.js'
 import { UpstreamFiles } from './files.js'
@@ -31,6 +32,8 @@ export interface UpstreamOriginParts extends UpstreamRequestsParts {
   documents: Documents
   metadata: Metadata
   ledger: Ledger
+  /** The ledger behind admission. Default: `ledger`. */
+  unjudgedLedger?: Ledger
   blobs: Blobs
   listings: ListingCache
   formats: readonly Format[]
@@ -51,6 +54,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
   readonly #files: UpstreamFiles
   readonly #indexSets: UpstreamIndexSets
   readonly #wholeDocuments: WholeDocuments
+  readonly #dates: DateLookups
   readonly #late: LateFiles
 
   constructor(given: UpstreamOriginParts) {
@@ -67,11 +71,16 @@ export class UpstreamOrigin implements RepositoryOrigin {
     this.#files = new UpstreamFiles({ ...parts, requests, sideDocuments: this.#sideDocuments })
     this.#indexSets = new UpstreamIndexSets({ ...parts, requests })
     this.#wholeDocuments = new WholeDocuments(parts)
+    this.#dates = new DateLookups({ ...parts, requests, sideDocuments: this.#sideDocuments })
     this.#late = new LateFiles(parts)
   }
 
   check(repository: RepositoryRecord, name: string, reference?: string): Promise<OriginCheck> {
     return reference === undefined ? this.#checkPackage(repository, name) : this.#lookUp(repository, name, reference)
+  }
+
+  askDates(repository: RepositoryRecord, name: string, path?: string): Promise<void> {
+    return path === undefined ? this.#dates.ofListing(repository, name) : this.#dates.ofFile(repository, path)
   }
 
   async isSilent(repository: RepositoryRecord, name: string): Promise<boolean> {

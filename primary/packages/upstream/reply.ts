@@ -28,6 +28,15 @@ export function contentLengthOf({ headers }: UpstreamReply): number | undefined 
   return length !== undefined && /^\d{1,15}$/.test(length) ? Number(length) : undefined
 }
 
+/** Servers that do not know the time of a file send the beginning of 1970, or of 1980. */
+const EARLIEST_MS = Date.UTC(1990, 0)
+
+/** ISO 8601, and not later than `now`. undefined: the reply has no plausible date. */
+export function lastModifiedOf({ headers }: UpstreamReply, now: string): string | undefined {
+  const ms = Date.parse(headers.get('last-modified') ?? '')
+  return ms >= EARLIEST_MS ? new Date(Math.min(ms, Date.parse(now))).toISOString() : undefined
+}
+
 export function requireFound(reply: UpstreamReply): void {
   if (reply.status === 200) return
   reply.cancel()

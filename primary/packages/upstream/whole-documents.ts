@@ -9,7 +9,7 @@ import type { OriginCheck } from '../../../protocol/kinds/origin.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { readDocument } from './document.js'
-import { type ListingCheck, type ListingParts, publicationTimes, requestDocument, storeListing } from './listing.js'
+import { firstSightings, type ListingCheck, type ListingParts, requestDocument, storeListing } from './listing.js'
 import { blamingUpstream, validators } from './reply.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
@@ -46,7 +46,7 @@ export class WholeDocuments {
       if (this.#recorded.get(key) === digest) continue
       const before = await metadata.listing(scope, name)
       const parsed = await blamingUpstream(reply.url, () => listing.parse(name, part, source))
-      const times = publicationTimes({ repository, name }, reply, before?.blob, this.#parts)
+      const times = firstSightings({ repository, name }, reply, before?.blob, this.#parts)
       const blob = await storeListing(name, parsed, times, this.#parts)
       await documents.put(scope, name, { ...validators(repository, reply), urls: check.elsewhere(parsed.urls) })
       if (before && blob.digest !== before.blob.digest)
@@ -73,7 +73,7 @@ export class WholeDocuments {
   #storeNames(names: readonly string[]) {
     const tags = Object.fromEntries(names.toSorted().map((name) => [name, '']))
     const listing = { created: BEGINNING, modified: BEGINNING, meta: '', tags, versions: [] }
-    return storeListing(ALL_PACKAGES, listing, async () => BEGINNING, this.#parts)
+    return storeListing(ALL_PACKAGES, listing, async (offer) => offer, this.#parts)
   }
 
   async #commit(scope: string, steps: Step[]): Promise<void> {

@@ -120,7 +120,7 @@ describe('Go modules from an upstream', () => {
     assert.equal(await fleet.ledger.state.listing('scope-of-remote', 'example.com/Left'), undefined)
   })
 
-  it('invalid versions are left out, duplicates are merged, and times of commits are known', async () => {
+  it('invalid versions are left out, duplicates are merged, and times of commits date nothing', async () => {
     const { versions } = await parseList(
       'example.com/x',
       Buffer.from(`v1\nv1.0.0\nv1.0.0\nv1.0.0+build\nv1.1.0 2020-01-01T00:00:00Z\n../x\n${PSEUDO}\n`),
@@ -130,8 +130,8 @@ describe('Go modules from an upstream', () => {
       versions.map(({ version, publishedAt }) => [version, publishedAt]),
       [
         ['v1.0.0', ''],
-        ['v1.1.0', '2020-01-01T00:00:00.000Z'],
-        [PSEUDO, '2020-01-02T03:04:05.000Z'],
+        ['v1.1.0', ''],
+        [PSEUDO, ''],
       ],
     )
   })
