@@ -27,6 +27,7 @@ import { type DestinationStream, errorFields, type Logger, logger } from '../pro
 import { Metrics } from '../protocol/observe/metrics.js'
 import { openTracing } from '../protocol/observe/open-tracing.js'
 import { observeDownloads, observePart } from '../protocol/observe/part-metrics.js'
+import { RefusalTally } from '../protocol/observe/refusal-tally.js'
 import { DownloadTally } from '../protocol/observe/tally.js'
 import { TrafficTally } from '../protocol/observe/traffic.js'
 import { waitingRoom } from '../protocol/reading/waiting-room.js'
@@ -237,6 +238,7 @@ async function compose(
   )
   const accounts = readOnly(state)
   const downloads = new DownloadTally(MAX_COUNTED_PATHS)
+  const refusals = new RefusalTally()
   const keptDownloads = new KeptDownloads(settings.data, downloads, machineDisk)
   await keptDownloads.load()
   life.onClose(() => keptDownloads.keep())
@@ -289,6 +291,7 @@ async function compose(
       forward: async (request, about) => (about && (await publishes.pass(request, about))) ?? forwarding(request),
       ...publishes.own,
     },
+    refusals,
     count: (record, path, times, by) => {
       const { scope, format } = record
       downloads.add(scope, path, times, by)
@@ -411,6 +414,7 @@ async function compose(
     prefetch,
     follow: logSources.follow,
     downloads,
+    refusals,
     served,
     uses,
     log,

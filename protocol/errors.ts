@@ -36,6 +36,8 @@ export interface RefusedVersion {
   package: string
   /** '' if it is about the whole package. */
   version: string
+  /** The emergency stop refuses it, which has the same code as a minimum age. */
+  isFrozen?: true
 }
 
 export class RegistryError extends Error {

@@ -53,6 +53,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/releases/*/sbom': 'protection/sbom',
   '/admin/rights': 'people/rights',
   '/admin/roles': 'people/rights#roles',
+  '/admin/safeguards/rules': 'protection/trying-rules',
   '/admin/safeguards': 'protection/minimum-age',
   '/admin/second-factor': 'people/logging-in',
   '/admin/stages': 'repositories/stages',

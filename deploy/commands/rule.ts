@@ -5,7 +5,7 @@ import { originInWords } from '../../protocol/api/shapes/rule-words.js'
 import type { RuleInForce } from '../../protocol/api/shapes/rules.js'
 import { printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
-import { ask, type ClientFlags, connect, type Fields, print, type Terminal, table } from '../terminal.js'
+import { ask, type ClientFlags, connect, counted, type Fields, print, type Terminal, table } from '../terminal.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, type Options, rest } from './rest.js'
 
@@ -75,6 +75,21 @@ export function ruleCommand(terminal: Terminal): Command {
       },
       says: addedText,
     }),
+    rest('report <id>', 'GET /rules/{id}/report', {
+      summary: 'show what a rule would have refused among recent downloads',
+      says: reportText,
+    }),
+    rest('stopped', 'GET /refusals', {
+      summary: 'list the versions that guards refused to clients lately',
+      columns: {
+        RULE: 'rule',
+        REPOSITORY: 'repository',
+        PACKAGE: 'package',
+        VERSION: 'version',
+        TIMES: 'count',
+        LAST: 'last_at',
+      },
+    }),
     rest('enforce <id>', 'POST /rules/{id}/enforce', {
       summary: 'turn a rule that only reports into one that refuses',
       says: addedText,
@@ -131,6 +146,26 @@ function addedText({ id, sentence, only_reports: onlyReports, repositories, gaps
     `It applies in ${reached || 'no repository yet'}.`,
     ...records(gaps).map(({ reason }) => `Gap: ${reason}`),
   ])
+}
+
+function reportText({ outcome, total, examined, items, unknown_licences: unknown, gaps, limits }: Fields): string {
+  const cells = (one: Fields) => [
+    `${one.package}@${one.version}`,
+    one.repository,
+    one.downloads,
+    one.last_at,
+    one.reason,
+  ]
+  const rows = [...records(items), ...records(unknown)].map(cells)
+  const nothing = outcome === 'clean' ? 'nothing' : 'nothing that could be examined'
+  const notes = printableLines([
+    `The rule would have refused ${outcome === 'found' ? counted(total, 'version') : nothing}. ${examined}`,
+    ...records(gaps).map(({ reason }) => `Gap: ${reason}`),
+    ...(Array.isArray(limits) ? limits.map(String) : []),
+  ])
+  return rows.length === 0
+    ? notes
+    : `${table(['VERSION', 'REPOSITORY', 'DOWNLOADS', 'LAST', 'REASON'], rows)}\n\n${notes}`
 }
 
 function printableLines(lines: readonly string[]): string {

@@ -11,6 +11,7 @@ import { z } from 'zod'
 import type { TokenUses } from '../../protocol/access/uses.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
+import type { RefusalTally } from '../../protocol/observe/refusal-tally.js'
 import type { DownloadTally } from '../../protocol/observe/tally.js'
 import type { TrafficTally } from '../../protocol/observe/traffic.js'
 import type { Position } from '../../protocol/records/changes.js'
@@ -67,6 +68,8 @@ export interface HeartbeatOptions {
   status: () => NodeStatus
   /** Download statistics; a crash may lose the last few. */
   downloads: DownloadTally
+  /** What guards refused; a restart loses what the primary has not heard of. */
+  refusals: RefusalTally
   /** What clients received; a crash may lose the last few seconds. */
   served: TrafficTally
   uses: TokenUses
@@ -83,6 +86,7 @@ const SOON_MS = 1_000
 const DEADLINE_MS = 10_000
 /** Limit per message. */
 const MOST_COUNTS = 1000
+const MOST_REFUSALS = 100
 
 export class HeartbeatSender {
   readonly #options: HeartbeatOptions
@@ -138,8 +142,9 @@ export class HeartbeatSender {
   }
 
   async #sendHeartbeat(): Promise<HeartbeatReply> {
-    const { link, status, downloads, served, uses } = this.#options
+    const { link, status, downloads, refusals, served, uses } = this.#options
     const counts = downloads.take(MOST_COUNTS)
+    const refused = refusals.take(MOST_REFUSALS)
     const tokenUses = uses.take()
     const sent = served.take()
     try {
@@ -149,12 +154,14 @@ export class HeartbeatSender {
         downloads: counts.filter(({ count }) => count > 0),
         confirmed: counts.filter(({ count }) => count === 0).map(({ scope, path }) => ({ scope, path })),
         hasMoreDownloads: counts.length === MOST_COUNTS,
+        refused,
         tokenUses,
         served: sent,
       }
       return replySchema.parse(await link.json('POST', '/fleet/v1/heartbeat', message, deadline(DEADLINE_MS)))
     } catch (error) {
       for (const { scope, path, count, by } of counts) downloads.add(scope, path, count, by)
+      for (const one of refused) refusals.add(one)
       uses.restore(tokenUses)
       for (const one of sent) served.add(one)
       throw error

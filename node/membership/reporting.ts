@@ -6,6 +6,7 @@ import type { TokenUses } from '../../protocol/access/uses.js'
 import type { Cache } from '../../protocol/cache/cache.js'
 import { witnessOf } from '../../protocol/log/cosignature.js'
 import { errorFields, type Logger } from '../../protocol/observe/log.js'
+import type { RefusalTally } from '../../protocol/observe/refusal-tally.js'
 import type { DownloadTally } from '../../protocol/observe/tally.js'
 import type { TrafficTally } from '../../protocol/observe/traffic.js'
 import type { NodeSettings } from '../../protocol/settings.js'
@@ -40,6 +41,7 @@ export interface ReportingParts {
   prefetch: Prefetch
   follow: LogFollower
   downloads: DownloadTally
+  refusals: RefusalTally
   served: TrafficTally
   uses: TokenUses
   log: Logger
@@ -71,6 +73,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     dir: settings.data,
     link,
     downloads: parts.downloads,
+    refusals: parts.refusals,
     served: parts.served,
     uses: parts.uses,
     removal: parts.removal,

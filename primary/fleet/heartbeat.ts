@@ -1,6 +1,7 @@
 /** The heartbeat: what a node reports every few seconds, and what the primary's list of members answers. */
 import { z } from 'zod'
 import { contradictionShape } from '../../protocol/log/contradiction.js'
+import { LONGEST_REFUSED_NAME, STOPPING } from '../../protocol/observe/refusal-tally.js'
 import { TRAFFIC_SOURCES } from '../../protocol/observe/traffic.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
 
@@ -60,6 +61,19 @@ export const heartbeatSchema = z.object({
     .array(z.object({ scope: z.string(), path: z.string() }))
     .max(1000)
     .default([]),
+  /** What guards refused since the last heartbeat. Older nodes send none, and newer ones may know more rules. */
+  refused: z
+    .array(
+      z.object({
+        scope: z.string().max(64),
+        rule: z.enum(STOPPING).optional().catch(undefined),
+        package: z.string().max(LONGEST_REFUSED_NAME),
+        version: z.string().max(LONGEST_REFUSED_NAME),
+        count: z.int32().positive(),
+      }),
+    )
+    .max(1000)
+    .optional(),
   /** What the node sent to clients since the last heartbeat. Older nodes send none. */
   served: z
     .array(

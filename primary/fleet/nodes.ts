@@ -9,6 +9,7 @@ import { joinTokenText } from '../../protocol/access/join-token.js'
 import { isWithinLimits } from '../../protocol/access/rule.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Ledger } from '../../protocol/ledger.js'
+import type { RefusalTally } from '../../protocol/observe/refusal-tally.js'
 import type { Metadata } from '../../protocol/ports.js'
 import { FLEET, type Position } from '../../protocol/records/changes.js'
 import type { NodeRecord } from '../../protocol/records/fleet.js'
@@ -29,6 +30,7 @@ export interface NodesOptions {
   ledger: Ledger
   metadata: Metadata
   downloads: Downloads
+  refusals?: RefusalTally
   traffic?: Pick<FleetTraffic, 'report'>
   lastUses?: Pick<TokenLastUses, 'merge'>
   /** The address and keys that join tokens pin; both keys in base64url. */
@@ -142,7 +144,7 @@ export class Nodes implements FleetMembers {
   }
 
   async heartbeat(node: NodeRecord, status: Heartbeat, { remote }: { remote: string }): Promise<void> {
-    const { downloads, confirmed, served, tokenUses, ...kept } = status
+    const { downloads, confirmed, refused = [], served, tokenUses, ...kept } = status
     this.#options.traffic?.report(served)
     this.#options.lastUses?.merge(tokenUses, this.#nowMs())
     this.#watch(node, alarmOf(status, this.#options.metadata.head) ?? this.#doubled(node, status, remote))
@@ -155,6 +157,11 @@ export class Nodes implements FleetMembers {
       // Counts for repositories that the node may not hold are ignored.
       if (repository && isWithinLimits(node.repositories, repository))
         this.#options.downloads.count(scope, path, count, by)
+    }
+    for (const { rule, ...refusal } of refused) {
+      const repository = this.#options.metadata.scope(refusal.scope)
+      if (rule && repository && isWithinLimits(node.repositories, repository))
+        this.#options.refusals?.add({ ...refusal, rule })
     }
   }
 

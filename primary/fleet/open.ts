@@ -49,7 +49,8 @@ export interface OpenFleet {
   blobBytes: () => number
 }
 
-export interface OpenFleetParts extends Pick<OpenRepositories, 'registry' | 'downloads' | 'traffic' | 'indexer'> {
+export interface OpenFleetParts
+  extends Pick<OpenRepositories, 'registry' | 'downloads' | 'refusals' | 'traffic' | 'indexer'> {
   storage: PrimaryStorage
   access: AccessControl
   upstreams: PrimaryUpstreams
@@ -78,6 +79,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     ledger,
     metadata: state,
     downloads,
+    refusals: parts.refusals.pending,
     traffic,
     lastUses: accounts.lastUses,
     primary,

@@ -17,6 +17,8 @@ import type { Metadata, Principal } from '../ports.js'
 import type { VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
+import { unknownLicence } from '../rules/block.js'
+import { enforcedBlocks } from '../rules/review.js'
 import { refusalJson } from './refusal.js'
 import { type explanationShape, type memberShape, rule } from './shapes/explanation.js'
 
@@ -46,6 +48,8 @@ interface AskedVersion {
   version: string | undefined
   /** The name of what the package is a version of (`Grammar.release`). A local member that has it answers for the package, too. */
   released?: string | undefined
+  /** The repository that was asked. */
+  through: RepositoryRecord
 }
 
 export async function explain(
@@ -57,7 +61,7 @@ export async function explain(
   const { gate, formats } = over
   const grammar = formats.find(({ name }) => name === record.format)?.grammar
   const name = grammar?.name?.(query.package) ?? query.package
-  const asked = { name, version: query.version, released: grammar?.release?.(name)?.package }
+  const asked = { name, version: query.version, released: grammar?.release?.(name)?.package, through: record }
   const path = grammar?.path ? grammar.path(asked.name) : asked.name
   const { allowed, reason } = gate.decide(principal, 'read', record, path)
   if (allowed) over.open(record, principal)
@@ -185,8 +189,10 @@ async function judgement(
   }
   const files = await filesOf(over, record, version)
   const refusal = repository.judge?.(version)
-  if (!refusal) return { ...files, allowed: true, reason: `${label(asked)} is given out by ${record.key}` }
-  return { ...files, ...refusalJson(refusal) }
+  if (refusal) return { ...files, ...refusalJson(refusal) }
+  const blocks = [record, asked.through].flatMap(({ rules }) => enforcedBlocks(rules))
+  const gap = unknownLicence(blocks, version, grammar ?? {})
+  return { ...files, allowed: true, reason: `${label(asked)} is given out by ${record.key}${gap ? `. ${gap}` : ''}` }
 }
 
 /** The newest version of a package, if rules refuse it. */

@@ -426,8 +426,14 @@ function isSame(one: PackageFile, file: FileRecord): boolean {
   return 'digest' in one && one.digest === file.digest && one.path === file.path
 }
 
-export function errorOf({ rule, reason }: VersionRefusal, { package: name, version }: RefusedVersion): RegistryError {
-  return new RegistryError('forbidden', reason, { code: rule, about: { package: name, version } })
+export function errorOf(
+  { rule, reason, isFrozen }: VersionRefusal,
+  { package: name, version }: RefusedVersion,
+): RegistryError {
+  return new RegistryError('forbidden', reason, {
+    code: rule,
+    about: { package: name, version, ...(isFrozen && { isFrozen }) },
+  })
 }
 
 /** Reads until a page of visible entries is full or there are no more. */

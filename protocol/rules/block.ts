@@ -1,10 +1,12 @@
 /** Blocked versions, named by administrators and by the verdicts of webhooks. */
 import type { Grammar } from '../format/grammar.js'
+import { normalLicence } from '../licences/normal.js'
 import type { PackageFile } from '../records/files.js'
 import type { BlockRule } from '../records/repositories.js'
 import { namesLicence } from './licence.js'
+import { namesPackage } from './minimum-age.js'
 import { parseRange } from './range.js'
-import { labelOf, UNDECIDED, type VersionJudge } from './reason.js'
+import { type JudgedVersion, labelOf, UNDECIDED, type VersionJudge } from './reason.js'
 
 /** Refuses the versions of a package that match everything but the name. `key`: the repository that has the rule. */
 export function blockJudge(key: string, block: BlockRule, grammar: Grammar): VersionJudge {
@@ -23,4 +25,27 @@ export function blockJudge(key: string, block: BlockRule, grammar: Grammar): Ver
 
 function digestOf(file: PackageFile): string | undefined {
   return 'offered' in file ? file.promised?.sha256 : file.digest
+}
+
+/** Says that a version passed a licence block only because its licence is not known. undefined: it is known, or no such block concerns it. */
+export function unknownLicence(
+  blocks: readonly BlockRule[],
+  recorded: JudgedVersion,
+  grammar: Grammar,
+): string | undefined {
+  const version = grammar.version?.(recorded.meta) ?? recorded.version
+  const judged = { ...recorded, version, ...grammar.release?.(recorded.package) }
+  const concerning = blocks.find(
+    ({ licence, ...others }) =>
+      licence !== undefined &&
+      namesPackage(others.name ?? '*', judged.package, grammar) &&
+      blockJudge('', others, grammar)(judged, 0) !== undefined,
+  )
+  const written = concerning && (grammar.licence?.(judged.meta) ?? '')
+  if (written === undefined || normalLicence(written) !== undefined) return undefined
+  const why =
+    written === ''
+      ? 'Its licence is not known'
+      : `Its licence, ${JSON.stringify(written.slice(0, 100))}, is not recognised`
+  return `${why}, so the block of ${concerning?.licence} could not examine it`
 }

@@ -20,6 +20,8 @@ export function reaches({ terms, format, project, scope }: RuleRecord, record: R
   if (format !== undefined && format !== record.format) return false
   if (record.type === 'local' && (terms.kind === 'reserved_name' || terms.kind === 'minimum_age')) return false
   if (scope !== undefined) return scope === record.scope
+  // A repository's own minimum age replaces the registry's, and a snapshot has none.
+  if (terms.kind === 'minimum_age' && (record.rules?.cooldownDays || record.snapshot)) return false
   return project === undefined ? record.type !== 'virtual' : project === record.project
 }
 

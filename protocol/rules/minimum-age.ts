@@ -32,7 +32,7 @@ export function freezeJudge(at: string, exceptions: readonly VersionRange[]): Ve
     if (isDateOpen(judged)) return UNDECIDED
     if (startMs(judged) <= atMs) return undefined
     const reason = `${startInWords(judged)}, and the registry accepts nothing newer than ${minute(atMs)}`
-    return { rule: 'cooldown', reason }
+    return { rule: 'cooldown', reason, isFrozen: true }
   }
 }
 

@@ -26,6 +26,8 @@ export interface VersionRefusal {
   reason: string
   /** When the version may be used. Absent: the refusal does not end by itself. */
   untilMs?: number
+  /** The emergency stop refuses it. */
+  isFrozen?: true
 }
 
 /** The facts about a version that rules can examine. */

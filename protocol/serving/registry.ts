@@ -22,6 +22,7 @@ import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, isRead } from '../http/request.js'
+import type { RefusalTally } from '../observe/refusal-tally.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Digest } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
@@ -59,6 +60,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   /** At a node: where requests that change something go. */
   primary?: PrimaryForwarder
   count?: CountDownload
+  /** Counts what guards refuse. */
+  refusals?: RefusalTally
   /** Where a digest is recorded, visible files only. Needed where formats write. */
   holders?: (digest: Digest) => Promise<{ scope: string; path: string }[]>
   /** At the primary: asks upstreams what only they can answer. */
@@ -231,6 +234,8 @@ export class Registry {
         throw formatMissingError(record)
       throw hiddenRepositoryError(access, principal, address.name ?? 'at this address')
     } catch (error) {
+      const asked = this.#options.metadata.repository(address.key)
+      if (asked) this.#options.refusals?.note(asked.scope, error)
       const explained = withExplanation(error, request, address.key)
       return this.#refuse(explained, request, named ?? this.#formatSeenBy(principal, address))
     }

@@ -133,6 +133,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     shows: 'authenticated',
     does: all('administrator', 'freeze thaw age downloaders block reserve threshold enforce remove'),
   },
+  '/admin/safeguards/rules/{name}': { shows: 'auditor', does: { enforce: 'administrator' } },
   '/admin/who-uses': { shows: 'authenticated', does: all('administrator', 'block unblock') },
   '/admin/builds': { shows: 'authenticated', does: {} },
   '/admin/builds/{name}': { shows: 'authenticated', does: {} },

@@ -21,6 +21,7 @@ import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { Audit } from '../../primary/people/accounts/audit.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
 import type { Advisories } from '../../primary/protection/advisories/advisories.js'
+import type { KnownAdvisories } from '../../protocol/advisories/known.js'
 import type { Inventory } from '../../primary/protection/inventory/inventory.js'
 import type { RulesInForce } from '../../primary/protection/rules/in-force.js'
 import type { RuleBook } from '../../primary/protection/rules/rule-book.js'
@@ -760,6 +761,8 @@ async function build({ pool }: TestDatabase) {
     advisories: over({}) as Advisories,
     rulesInForce: over({}) as RulesInForce,
     ruleBook: over({}) as RuleBook,
+    refusals: { lately: async () => [] },
+    knownAdvisories: over({}) as KnownAdvisories,
     builds: over({}) as OpenBuilds,
     whoUses: over({}) as WhoUses,
     inventory: over({}) as Inventory,

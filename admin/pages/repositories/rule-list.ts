@@ -32,8 +32,8 @@ export async function removeRule(rest: RestClient, id: string, redirect: string)
   return { redirect, notice: 'Removed the rule.' }
 }
 
-/** The page that says what a rule which only reports would have refused. */
-export function reportPath(id: string): string {
+/** The page that says what a rule would have refused among recent downloads. */
+function reportPath(id: string): string {
   return adminPath`/safeguards/rules/${id}`
 }
 

@@ -11,6 +11,7 @@ import type { AdminPage, FormResult, FormSubmission } from '../page.js'
 import { ONLY_REPORT, SAFEGUARDS as PATH, ruleSentences } from '../repositories/rule-list.js'
 import { closed, inWords } from '../repositories/sections.js'
 import { addRule, registryBlockEffect, registryRuleHandlers, registryRuleSections } from './registry-rules.js'
+import { ruleReportPage } from './rule-report.js'
 
 const UNDATED = [
   [
@@ -93,7 +94,7 @@ ${administers && closed('Change what is recorded', downloaders(), forms.wasRefus
   },
 }
 
-export const safeguardPages: readonly AdminPage[] = [safeguards]
+export const safeguardPages: readonly AdminPage[] = [safeguards, ruleReportPage]
 
 async function change({ rest }: FormSubmission, notice: string, body: object): Promise<FormResult> {
   await rest.send('PATCH', api`/safeguards`, body)

@@ -51,6 +51,7 @@ export const repositoriesFeature = feature({
       // A repository that is restored signs with the key that it had.
       signing_key: { is: 'carried', parcel: 'signing-key', by: 'scope', repository: 'kept' },
       download: { ...STATISTICS, repository: { adopted: ['path', 'day'] } },
+      refusal: { ...STATISTICS, repository: 'deleted' },
       downloader: { ...STATISTICS, user: 'kept', repository: { adopted: ['path', 'day', 'user_name', 'address'] } },
     },
   },

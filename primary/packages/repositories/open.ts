@@ -30,6 +30,7 @@ import { PostgresSigningKeys } from '../index-sets/signing-keys.js'
 import type { PrimaryUpstreams } from '../upstream/open.js'
 import { Downloaders } from './downloaders.js'
 import { type DownloadSums, Downloads } from './downloads.js'
+import { Refusals } from './refusals.js'
 import { Repositories } from './repositories.js'
 import { restorableMs } from './store-maintenance.js'
 import { upkeepJob } from './upkeep.js'
@@ -44,6 +45,8 @@ export interface OpenRepositories {
   /** Serves them. */
   registry: Registry
   downloads: Downloads
+  /** What the guards stopped lately. */
+  refusals: Refusals
   traffic: FleetTraffic
   indexer: Indexer
   signingKeys: PostgresSigningKeys
@@ -79,6 +82,8 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
   }
   const downloads = new Downloads(pool, Date.now, sums, new Downloaders({ pool, metadata: state, nowMs: Date.now }))
   life.regularly(() => downloads.flush(), DOWNLOADS_FLUSH_MS, 'download counts were not written')
+  const refusals = new Refusals(pool, state, Date.now)
+  life.regularly(() => refusals.flush(), DOWNLOADS_FLUSH_MS, 'refusals were not counted')
   const traffic = new FleetTraffic(pool)
   life.regularly(() => traffic.flush(), DOWNLOADS_FLUSH_MS, 'traffic was not recorded')
 
@@ -113,6 +118,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     formats,
     open,
     count: (record, path, times, by) => downloads.count(record.scope, path, times, by),
+    refusals: refusals.pending,
     holders: holdersIn(pool),
     gateway: upstreams.gateway,
     advisories: parts.knownAdvisories,
@@ -141,7 +147,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
       await indexer.signAgain(repositoryAfter(state, scope)?.scope ?? scope)
   }
   life.regularly(endKeys, ENDED_KEYS_MS, 'replaced signing keys were not deleted')
-  return { repositories, registry, downloads, traffic, indexer, signingKeys, openSingle: open }
+  return { repositories, registry, downloads, refusals, traffic, indexer, signingKeys, openSingle: open }
 }
 
 /** Opens local and remote repositories. */

@@ -7,6 +7,7 @@ import type { Admission } from '../../packages/admission/admission.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { RulesInForce } from './in-force.js'
+import { ruleReportEndpoints } from './report.endpoints.js'
 import { RuleBook } from './rule-book.js'
 import { ruleEndpoints } from './rules.endpoints.js'
 import { safeguardEndpoints } from './safeguards.endpoints.js'
@@ -29,5 +30,5 @@ export const rulesFeature = feature({
       ruleBook: new RuleBook({ metadata, repositories, now }),
     }
   },
-  endpoints: [ruleEndpoints, safeguardEndpoints, withheldEndpoint],
+  endpoints: [ruleEndpoints, ruleReportEndpoints, safeguardEndpoints, withheldEndpoint],
 })

@@ -3,10 +3,13 @@ import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
 import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { tellsDates } from '../../../protocol/rules/undated.js'
 import { whyUnfit, whyUnfitName } from '../../../protocol/rules/unfit.js'
 
 export interface RuleGapParts {
+  metadata: Pick<Metadata, 'access'>
   formats: readonly Format[]
   knownAdvisories: KnownAdvisories
 }
@@ -15,7 +18,8 @@ export interface RuleGapParts {
 export function gapsOf(parts: RuleGapParts, rule: RuleInForce, record: RepositoryRecord): Gap[] {
   const format = parts.formats.find(({ name }) => name === record.format)
   if (!format) return []
-  if (rule.kind === 'advisories') return advisoryGaps(parts, record)
+  if (rule.kind === 'advisories') return advisoryGaps(parts, rule, record)
+  if (rule.kind === 'minimum_age' && !record.snapshot) return ageGaps(parts, format)
   const unfit =
     (rule.block && whyUnfit(rule.block, format, record.type)) ??
     (rule.kind === 'reserved_name' ? whyUnfitName(rule.name ?? '', format) : undefined)
@@ -30,7 +34,25 @@ export function gapsOf(parts: RuleGapParts, rule: RuleInForce, record: Repositor
   ]
 }
 
-function advisoryGaps({ knownAdvisories }: RuleGapParts, record: RepositoryRecord): Gap[] {
-  if (knownAdvisories.advisor(record)) return []
-  return [{ kind: 'no_source', reason: `No source of advisories covers ${record.format}.` }]
+function advisoryGaps(
+  { knownAdvisories }: RuleGapParts,
+  { block_from: least }: RuleInForce,
+  record: RepositoryRecord,
+): Gap[] {
+  const gaps = [...new Set(['malware', least] as const)].flatMap(
+    (one) => knownAdvisories.coverage(record.format, { least: one, releases: ['*'] }).gap ?? [],
+  )
+  if (least !== 'malware' && gaps.length === 0)
+    gaps.push({ kind: 'unrated', reason: 'Advisories whose severity nobody has rated block nothing' })
+  return gaps.map(({ kind, reason }) => ({ kind, reason: `${reason}.` }))
+}
+
+function ageGaps({ metadata }: RuleGapParts, format: Format): Gap[] {
+  if (tellsDates(format) || metadata.access('safeguards', 'registry')?.undated !== 'allow') return []
+  return [
+    {
+      kind: 'uncertain',
+      reason: `Most ${format.name} upstreams tell no dates, and versions without one are served at once.`,
+    },
+  ]
 }

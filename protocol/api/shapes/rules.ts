@@ -1,8 +1,11 @@
-/** Rules in REST: those that are in force, with their origin, and new ones. */
+/** Rules in REST: those that are in force, with their origin, new ones, and what rules refuse or would refuse. */
 import { z } from 'zod'
 import { GAP_KINDS } from '../../advisories/outcome.js'
 import { BLOCKING_SEVERITIES } from '../../advisories/records.js'
+import { STOPPING } from '../../observe/refusal-tally.js'
+import { pageOf } from '../page.js'
 import { blockFields, ruleGlob } from '../rules.js'
+import { time } from '../shapes.js'
 
 /** In the order in which lists show them. */
 export const RULE_KINDS = [
@@ -24,6 +27,10 @@ const originShape = z.object({
   key: z.string().nullable().meta({ description: 'The key of the project or repository' }),
 })
 
+const gaps = z
+  .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
+  .meta({ description: 'What the rule cannot examine' })
+
 export const ruleShape = z
   .object({
     id: z.string().nullable().meta({ description: 'null: the rule is a setting, which is changed at its origin' }),
@@ -32,9 +39,7 @@ export const ruleShape = z
     only_reports: z.boolean().meta({ description: 'The rule refuses nothing' }),
     origin: originShape,
     repositories: z.array(z.string()).meta({ description: 'The keys of the repositories where it applies' }),
-    gaps: z
-      .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
-      .meta({ description: 'What the rule cannot examine' }),
+    gaps,
     format: z.string().optional().meta({ description: 'The only format that the rule applies to' }),
     block: z.object(blockFields).optional(),
     name: z.string().optional().meta({ description: 'The reserved name, or the name of the plugin' }),
@@ -85,3 +90,39 @@ export type NewRule =
   | ({ kind: 'reserved_name' } & z.output<typeof newReservedName>)
   | ({ kind: 'minimum_age' } & z.output<typeof newMinimumAge>)
   | ({ kind: 'advisories' } & z.output<typeof newThreshold>)
+
+const reportedShape = z.object({
+  repository: z.string(),
+  package: z.string(),
+  version: z.string(),
+  reason: z.string(),
+  downloads: z.number().meta({ description: 'Downloads of all its files' }),
+  last_at: time,
+})
+
+export const ruleReportShape = z
+  .object({
+    rule: ruleShape,
+    outcome: z.enum(['found', 'clean', 'unknown']),
+    examined: z.string(),
+    gaps,
+    total: z.number().meta({ description: 'The number of versions that the rule would have refused' }),
+    items: z.array(reportedShape).meta({ description: 'Up to 500 of them, the last download first' }),
+    unknown_licences: z.array(reportedShape).meta({ description: 'Versions that a licence block could not examine' }),
+    limits: z.array(z.string()).meta({ description: 'What the counts of downloads cannot see' }),
+  })
+  .meta({ id: 'RuleReport' })
+
+export type RuleReport = z.output<typeof ruleReportShape>
+export type ReportedVersion = z.output<typeof reportedShape>
+
+export const refusalList = pageOf(
+  z.object({
+    rule: z.enum(STOPPING),
+    repository: z.string().meta({ description: 'The one that clients asked' }),
+    package: z.string(),
+    version: z.string().meta({ description: 'Empty if all versions were refused' }),
+    count: z.number(),
+    last_at: time,
+  }),
+)

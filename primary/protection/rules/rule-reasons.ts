@@ -1,0 +1,50 @@
+/** Makes the guard that one rule would be in a repository, from the same judges that enforce rules. Only reports use it (report.ts). */
+import { Advisor } from '../../../protocol/advisories/advisor.js'
+import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
+import { blockOf } from '../../../protocol/api/rules.js'
+import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { ReasonSource } from '../../../protocol/rules/reason.js'
+import { NO_RULES } from '../../../protocol/rules/review.js'
+import { RuleSet } from '../../../protocol/rules/rule-set.js'
+import { NO_SAFEGUARDS, safeguardReasons } from '../../../protocol/rules/safeguards.js'
+import { withUndated } from '../../../protocol/rules/undated.js'
+
+export interface RuleReasonParts {
+  metadata: Pick<Metadata, 'access' | 'accessAll' | 'configured' | 'repository'>
+  knownAdvisories: Pick<KnownAdvisories, 'lists'>
+  nowMs: () => number
+}
+
+/** `holder`: a repository where the rule applies. undefined: it can refuse nothing there. */
+export function reasonsOfRule(
+  { metadata, knownAdvisories, nowMs }: RuleReasonParts,
+  rule: RuleInForce,
+  holder: RepositoryRecord,
+  format: Format,
+): ReasonSource | undefined {
+  const { block, name, days, exceptions = [], block_from: blockFrom, origin } = rule
+  const ruleSet = (rules: Partial<typeof NO_RULES>) =>
+    new RuleSet(holder.key, { ...NO_RULES, ...rules }, format.grammar)
+  if (block) return ruleSet({ blocked: [blockOf(block)] })
+  if (name !== undefined) return ruleSet({ reservedNames: [name] })
+  if (blockFrom !== undefined) {
+    const policy = { ...(metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY), blockFrom }
+    return new Advisor(holder, format, { lists: knownAdvisories.lists, metadata, nowMs, policy })
+  }
+  if (days === undefined) return undefined
+  // Enforcing a minimum age adds its exceptions to the existing ones.
+  const { frozenAt: _, ...safeguards } = metadata.access('safeguards', 'registry') ?? NO_SAFEGUARDS
+  const tried = { ...safeguards, minimumAgeDays: days, exceptions: [...safeguards.exceptions, ...exceptions] }
+  const source =
+    origin.kind === 'registry'
+      ? safeguardReasons(tried, holder, format.grammar)
+      : ruleSet({
+          cooldownDays: days,
+          cooldownExceptions: [...(holder.rules?.cooldownExceptions ?? []), ...exceptions],
+        })
+  return source && withUndated(source, safeguards.undated ?? 'wait')
+}
