@@ -20,6 +20,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'repositories/builds': ['build'],
   'protection/overview': ['explain', 'repo withheld'],
   'protection/rules': ['rule'],
+  'protection/trying-rules': ['rule report', 'rule enforce', 'rule stopped'],
   'protection/minimum-age': ['safeguards'],
   'protection/quarantine': ['quarantine'],
   'protection/advisories': ['advisory'],
