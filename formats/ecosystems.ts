@@ -1,5 +1,6 @@
 /** The ecosystems whose packages are found in images: those of the formats, and those that Cairn has no repositories for. */
 import type { Format } from '../protocol/format.js'
+import { advisories } from './alpine/advisories.js'
 import { installed } from './alpine/installed.js'
 import { compareVersions } from './alpine/version.js'
 
@@ -9,6 +10,7 @@ const WITHOUT_REPOSITORIES: readonly Format[] = [
     routes: [],
     hashes: [],
     installed,
+    advisories,
     grammar: { compare: compareVersions },
     purl: {
       type: 'apk',

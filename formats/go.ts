@@ -45,7 +45,12 @@ export const go: Format = {
   facts,
   retractions,
   installed,
-  advisories: { ecosystems: ['Go'], comparable: (version) => version.replace(/\+incompatible$/, '') },
+  // The hosts of most modules ignore case, so a proxy serves a module under each spelling.
+  advisories: {
+    ecosystems: ['Go'],
+    ignoresCase: true,
+    comparable: (version) => version.replace(/\+incompatible$/, ''),
+  },
   purl: { type: 'golang' },
   lock,
 

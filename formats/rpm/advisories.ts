@@ -19,6 +19,8 @@ export const advisories: AdvisorySupport = {
     releasesOf: (version) => {
       const [, el] = /\.(?:module[+_])?el(\d+)/.exec(version) ?? []
       if (el !== undefined) return [`AlmaLinux:${el}`, `Rocky Linux:${el}`, `Red Hat:enterprise_linux:${el}*`]
+      const [, fedora] = /\.fc(\d+)/.exec(version) ?? []
+      if (fedora !== undefined) return [`Fedora:${fedora}`]
       const [, mageia] = /\.mga(\d+)/.exec(version) ?? []
       return mageia === undefined ? undefined : [`Mageia:${mageia}`]
     },

@@ -24,6 +24,7 @@ import {
   entriesFor,
   fixesFor,
   isEveryVersion,
+  spellingsOf,
   subjectOf,
   verdictOn,
 } from './affects.js'
@@ -79,7 +80,7 @@ export class Advisor implements ReasonSource {
   about(name: string): VersionJudge | undefined {
     // Only the entry of a distribution's package tells which source package it is built from.
     if (this.format.advisories?.distribution) return this.#judge
-    const [worst] = this.#parts.lists.about(this.format.name, canonicalName(this.format, name))
+    const [worst] = this.#naming(canonicalName(this.format, name))
     return worst && isAtLeast(worst.severity, this.#state.policy.blockFrom) ? this.#judge : undefined
   }
 
@@ -91,7 +92,7 @@ export class Advisor implements ReasonSource {
   /** The advisories about any version of a package. */
   advisories(name: string): Advisory[] {
     const subject = subjectOf(this.format, { package: name, version: '' })
-    const all = this.#parts.lists.about(this.format.name, canonicalName(this.format, name))
+    const all = this.#naming(canonicalName(this.format, name))
     return all.filter((advisory) => !(this.isOwnName(name) && this.#mayBeNamesake(advisory, subject)))
   }
 
@@ -104,7 +105,7 @@ export class Advisor implements ReasonSource {
   findingsOn(name: string, known: AdvisorySubject, least: Advisory['severity'] = 'unknown'): AdvisoryFinding[] {
     const { policy } = this.#state
     const subject = this.#placed(known)
-    const named = subject.knownAs.flatMap((one) => this.#parts.lists.about(this.format.name, one.package))
+    const named = subject.knownAs.flatMap((one) => this.#naming(one.package))
     const advisories = new Map(named.map((advisory) => [advisory.id, advisory]))
     return [...advisories.values()].sort(bySeverity).flatMap((advisory) => {
       const verdict = isAtLeast(advisory.severity, least) ? verdictOn(advisory, this.format, subject) : 'clear'
@@ -129,6 +130,16 @@ export class Advisor implements ReasonSource {
   /** Returns the versions that fix the advisory's ranges which contain this version. */
   fixes(advisory: Advisory, subject: AdvisorySubject): string[] {
     return fixesFor(advisory, this.format, this.#placed(subject))
+  }
+
+  /** The advisories that name a package in any of its spellings, the most severe one first. */
+  #naming(name: string): readonly Advisory[] {
+    const { lists } = this.#parts
+    const exact = lists.about(this.format.name, name)
+    const [, lower] = spellingsOf(this.format, name)
+    if (lower === undefined) return exact
+    const others = lists.about(this.format.name, lower).filter(({ id }) => !exact.some((one) => one.id === id))
+    return [...exact, ...others].sort(bySeverity)
   }
 
   readonly #judge = (version: JudgedVersion): VersionRefusal | undefined => {

@@ -46,6 +46,12 @@ export function canonicalName({ grammar }: AdvisedFormat, name: string): string 
   return grammar?.name?.(name) ?? name
 }
 
+/** The spellings under which a canonical name is stored and looked up. */
+export function spellingsOf({ advisories }: AdvisedFormat, name: string): string[] {
+  const lower = advisories?.ignoresCase ? name.toLowerCase() : name
+  return lower === name ? [name] : [name, lower]
+}
+
 export function orderOf({ grammar, advisories }: AdvisedFormat): VersionOrder {
   const compare = grammar?.compare ?? (() => undefined)
   const comparable = advisories?.comparable
@@ -60,7 +66,8 @@ export function entriesFor(
 ): { entry: AffectedPackage; version: string }[] {
   if (advisory.withdrawn !== undefined) return []
   return advisory.affected.flatMap((entry) => {
-    const known = entry.format === format.name ? knownAs.find((one) => one.package === entry.name) : undefined
+    const isNamed = (one: VersionKey) => spellingsOf(format, one.package).includes(entry.name)
+    const known = entry.format === format.name ? knownAs.find(isNamed) : undefined
     const isOtherRelease = entry.release !== undefined && releases !== undefined && !matchesAny(releases, entry.release)
     return known && !isOtherRelease ? [{ entry, version: known.version }] : []
   })

@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { refuseStale } from '../access/refusal.js'
-import type { Advisory, AffectedPackage } from '../advisories/advisory.js'
+import { type Advisory, type AffectedPackage, idKey } from '../advisories/advisory.js'
 import { subjectOf } from '../advisories/affects.js'
 import { advisoryJson, findingJson, rangeText } from '../advisories/json.js'
 import type { KnownAdvisories } from '../advisories/known.js'
@@ -27,17 +27,24 @@ export function advisoryReads(parts: AdvisoryReadParts & ViewParts): ApiEndpoint
   return [advisoryEndpoint(parts), versionAdvisoriesEndpoint(parts)]
 }
 
-/** The advisories with an id or alias. Throws `missing`. */
+/** The advisories with an id or alias, and those that refer to it. Throws `missing`. */
 export function visibleAdvisories(
   parts: AdvisoryReadParts,
   principal: Principal,
   id: string,
 ): [Advisory, ...Advisory[]] {
-  const { gate, metadata, knownAdvisories } = parts
-  const all = knownAdvisories?.lists.withId(id) ?? []
+  const { gate, metadata, formats, knownAdvisories } = parts
+  const all = knownAdvisories?.lists.withAnyId(id) ?? []
   const repositories = metadata.repositories()
+  const seesImages = () =>
+    repositories.some(
+      (record) => formats.some((one) => one.name === record.format && one.images) && gate.sees(principal, record),
+    )
+  // No repository has the packages of an ecosystem that is found only in images, so none of them is private.
   const sees = ({ format, name }: AffectedPackage) =>
-    repositories.some((record) => record.format === format && seesPackage(parts, principal, record, name) === true)
+    formats.some((one) => one.name === format)
+      ? repositories.some((record) => record.format === format && seesPackage(parts, principal, record, name) === true)
+      : seesImages()
   const seen = (advisory: Advisory) => {
     const affected = advisory.affected.filter(sees)
     return affected.length > 0 ? { ...advisory, affected } : []
@@ -63,15 +70,18 @@ function advisoryEndpoint(parts: AdvisoryReadParts): ApiEndpoint {
     name: 'advisories.get',
     method: 'GET',
     path: '/api/v1/advisories/{id}',
-    summary: 'Returns an advisory by its id or an alias, such as a CVE',
+    summary: 'Returns an advisory by its id, an alias such as a CVE, or an id that it refers to',
     access: 'anyone',
     reply: advisoryShape,
     handle: async ({ principal, params }) => {
       const [advisory, ...others] = visibleAdvisories(parts, principal, params.id)
+      const isSame = ({ id, aliases }: Advisory) => [id, ...aliases].some((one) => idKey(one) === idKey(params.id))
       return {
         ...advisoryJson(advisory),
         withdrawn_at: advisory.withdrawn ?? null,
-        same_as: others.map(({ id }) => id),
+        same_as: others.filter(isSame).map(({ id }) => id),
+        related: advisory.related ?? [],
+        referred_to_by: others.filter((other) => !isSame(other)).map(({ id }) => id),
         affected: advisory.affected.map(({ format, name, release, spans, versions, isPartial }) => ({
           format,
           package: name,

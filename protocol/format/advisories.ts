@@ -6,6 +6,8 @@ export interface AdvisorySupport {
   readonly ecosystems: readonly string[]
   /** A version as it is compared with those in advisories, and the reverse. Default: as it is. */
   comparable?(version: string): string
+  /** Names that differ only in case lead to the same code, although the format tells them apart. */
+  readonly ignoresCase?: true
   /** For distributions, whose advisories are about one release each, and name source packages. */
   readonly distribution?: {
     /** The names and versions by which advisories know a package. Its entry may be ''. */

@@ -10,6 +10,7 @@ import { credentialsOf } from '../format.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, withRequestView } from '../http/request.js'
 import type { RepositoryRecord } from '../records/repositories.js'
+import { ReplayableStream } from '../runtime/replayable.js'
 import { asPending } from './pending-reply.js'
 import type { RequestTarget } from './resolver.js'
 
@@ -45,6 +46,9 @@ export interface KeptBody {
 
 type Answer = (request: HttpRequest) => Promise<Reply>
 
+/** The audit of a project with thousands of packages has a few hundred kilobytes. */
+const REPLAYED_BYTES = 4 * 1024 * 1024
+
 export class Forwarding {
   readonly #primary: PrimaryForwarder | undefined
   readonly #access: Gate
@@ -72,7 +76,8 @@ export class Forwarding {
     if (this.#isForPrimary(primary, route, subject, request)) {
       // Cut off, the answer is the same for everybody who sees the repository: no credentials would help.
       if (primary.reachable) this.#refuseStrangers(request, target, route)
-      return primary.forward(request, subject)
+      const isQuestion = isKnown && asksUpstreams(route, request)
+      return isQuestion ? thereOrHere(request, subject, primary, here) : primary.forward(request, subject)
     }
     if (!isKnown) return this.send(request)
     if (!route.writes) return here(request)
@@ -92,8 +97,7 @@ export class Forwarding {
     { record, name }: ChangeSubject,
     request: HttpRequest,
   ): boolean {
-    const { asksUpstreams: asks } = route
-    if (typeof asks === 'function' ? asks(request) : asks) return primary.reachable && this.#hasUpstream(record)
+    if (asksUpstreams(route, request)) return primary.reachable && this.#hasUpstream(record)
     return route.writes && !primary.takes?.(record, name)
   }
 
@@ -103,6 +107,27 @@ export class Forwarding {
     const { anonymous } = this.#access
     if (route.checksAccess && this.#access.allowedPrefixes(anonymous, record, ['write', 'delete']).length > 0) return
     requireAccess(this.#access, anonymous, route.action, record, route.subject?.(params) ?? path.slice(1))
+  }
+}
+
+function asksUpstreams({ asksUpstreams: asks = false }: FormatRoute, request: HttpRequest): boolean {
+  return typeof asks === 'function' ? asks(request) : asks
+}
+
+/** The question that finds the primary gone is answered like those after it, from what this node knows. */
+async function thereOrHere(
+  request: HttpRequest,
+  subject: ChangeSubject,
+  primary: PrimaryForwarder,
+  here: Answer,
+): Promise<Reply> {
+  const body = new ReplayableStream(request.body, REPLAYED_BYTES)
+  const again = (): HttpRequest => ({ ...withRequestView(request), body: body.read() })
+  try {
+    return await primary.forward(again(), subject)
+  } catch (error) {
+    if (!(error instanceof RegistryError) || error.kind !== 'unavailable' || !body.canReplay) throw error
+    return here(again())
   }
 }
 

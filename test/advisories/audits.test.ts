@@ -190,7 +190,6 @@ describe('audits', () => {
     before(async () => {
       await until(async () => (await fetch(`${node}/api/v1/advisories/TEST-snake`)).ok)
       await fleet.stopPrimary()
-      await until(async () => typeof (await ask(`npm-all${BULK}`, {}, node)) === 'object')
     })
 
     for (const [label, args] of Object.entries(AUDITS)) {

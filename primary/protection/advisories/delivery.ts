@@ -18,7 +18,7 @@ import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isOverBudget } from '../../../protocol/reading/budget.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import { type AdvisoryRows, MOST_FILE_BYTES, readAdvisoryFile, rowsOf } from './documents.reader.js'
+import { type AdvisoryRows, MOST_FILE_BYTES, RATINGS_TOLD, readAdvisoryFile, rowsOf } from './documents.reader.js'
 
 const MIB = 1024 * 1024
 const MAX_DELIVERY_BYTES = 4096 * MIB
@@ -45,6 +45,10 @@ export class AdvisoryDelivery {
   /** Advisories that name only packages of other ecosystems. */
   foreign = 0
   unreadable = 0
+  /** Advisories without a severity that are not withdrawn. */
+  unrated = 0
+  /** The first ratings that were not understood. */
+  readonly unknownRatings = new Set<string>()
   /** The errors of the first unreadable documents. */
   readonly problems: string[] = []
   readonly #formats: string[]
@@ -111,9 +115,10 @@ export class AdvisoryDelivery {
       )
   }
 
-  #add({ rows, foreign, problems }: AdvisoryRows): void {
+  #add({ rows, foreign, problems, unknownRatings }: AdvisoryRows): void {
     for (const row of rows) this.#keep(row)
     for (const problem of problems) this.#skip(problem)
+    for (const rating of unknownRatings) if (this.unknownRatings.size < RATINGS_TOLD) this.unknownRatings.add(rating)
     this.foreign += foreign
   }
 
@@ -135,7 +140,9 @@ export class AdvisoryDelivery {
     if (this.#characters > MAX_ROWS)
       throw new RegistryError('too_large', 'The archive has too many advisories for one source')
     this.buckets[bucketOf(row)]?.push(row)
-    this.tally.add(advisoryIn(row))
+    const advisory = advisoryIn(row)
+    this.tally.add(advisory)
+    if (advisory.severity === 'unknown' && advisory.withdrawn === undefined) this.unrated++
     this.advisories++
   }
 

@@ -1,11 +1,13 @@
 /** Reads one file of advisories, which holds an OSV document or an array of them, into rows for a table. */
 
+import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats, isBuiltIn } from '../../../formats/index.js'
 import { rowOf } from '../../../protocol/advisories/table.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { Budget, isOverBudget } from '../../../protocol/reading/budget.js'
 import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
 import { reader } from '../../../protocol/reading/reader.js'
+import { describeJsonError } from '../../../protocol/runtime/json-error.js'
 import { printable } from '../../../protocol/runtime/printable.js'
 import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
 import { readOsv } from './osv.js'
@@ -23,8 +25,11 @@ export interface AdvisoryRows {
   foreign: number
   /** A sentence for each document that cannot be read. */
   problems: string[]
+  /** The first few ratings that were not understood, in advisories that have no other. */
+  unknownRatings: string[]
 }
 
+export const RATINGS_TOLD = 5
 export const MOST_FILE_BYTES = 32 * 1024 * 1024
 
 /** Throws `too_large`. */
@@ -32,7 +37,7 @@ export const readAdvisoryFile = reader({
   module: new URL('./documents.reader.js', import.meta.url),
   what: 'The file of advisories',
   mostBytes: MOST_FILE_BYTES,
-  needsModule: (file: AdvisoryFile) => !file.formats.every(isBuiltIn),
+  needsModule: (file: AdvisoryFile) => formats.some(({ name }) => file.formats.includes(name) && !isBuiltIn(name)),
   read: rowsOf,
 })
 
@@ -40,20 +45,27 @@ export const readAdvisoryFile = reader({
 export function rowsOf(bytes: Buffer, file: AdvisoryFile): AdvisoryRows {
   const { name = 'The file' } = file
   let parsed: unknown
+  let text = ''
   try {
-    const text = decodeSavedText(bytes, name)
+    text = decodeSavedText(bytes, name)
     checkJsonBudget(text, name)
     parsed = printable(JSON.parse(text), text)
   } catch (error) {
     if (isOverBudget(error)) throw error
-    return { rows: [], foreign: 0, problems: [`${name} is ${file.name ? 'not' : 'neither a zip archive nor'} JSON`] }
+    const cause = error instanceof SyntaxError ? ` (${describeJsonError(text)})` : ''
+    const notJson = `${name} is ${file.name ? 'not' : 'neither a zip archive nor'} JSON${cause}`
+    return { rows: [], foreign: 0, problems: [notJson], unknownRatings: [] }
   }
-  const wanted = formats.filter((format) => file.formats.includes(format.name))
+  const wanted = ecosystemsOf(formats).filter((format) => file.formats.includes(format.name))
   const budget = new Budget(name, { 'entries that cannot be read': 1000 })
-  const read: AdvisoryRows = { rows: [], foreign: 0, problems: [] }
+  const read: AdvisoryRows = { rows: [], foreign: 0, problems: [], unknownRatings: [] }
+  const noteRating = (rating: string) => {
+    if (read.unknownRatings.length < RATINGS_TOLD && !read.unknownRatings.includes(rating))
+      read.unknownRatings.push(rating)
+  }
   for (const document of Array.isArray(parsed) ? parsed : [parsed]) {
     try {
-      const advisory = readOsv(document, wanted)
+      const advisory = readOsv(document, wanted, noteRating)
       if (advisory) read.rows.push(rowOf(advisory))
       else read.foreign++
     } catch (error) {

@@ -162,14 +162,14 @@ export class AdvisoryMatcher {
       const matched = await this.#match(watched, page)
       const differs = (held: StoredSubject, i: number) =>
         JSON.stringify(held.findings) !== JSON.stringify(page[i]?.findings)
-      await this.table.put(watched.record.format, matched.filter(differs))
+      await this.table.put(watched.advisor.format, matched.filter(differs))
     }
   }
 
   async #add(watched: Watched, page: readonly StoredSubject[]): Promise<void> {
     const known = new Map((await this.table.affectedAmong(page)).map((held) => [keyText(held), held.findings]))
     const withKnown = page.map((held) => ({ ...held, findings: known.get(keyText(held)) ?? {} }))
-    await this.table.put(watched.record.format, await this.#match(watched, withKnown))
+    await this.table.put(watched.advisor.format, await this.#match(watched, withKnown))
   }
 
   /** Returns the versions with their present findings, after it has announced the new ones. */

@@ -16,18 +16,30 @@ const WORDS = new Map<string, Severity>([
   ['high', 'high'],
   ['critical', 'critical'],
 ])
+/** With these words, a database says that it has no rating. */
+const NO_RATINGS = ['', 'unknown', 'none', 'not yet assigned', 'end-of-life', 'untriaged', 'unspecified', 'n/a']
 /** Most advisories share a few hundred vectors. NaN: no valid vector. */
 const scores = lru<number>(5000)
 
 /** `ratings`: severity labels and CVSS vectors, in any order. Other strings are ignored. */
 export function severityOf(ratings: readonly string[]): Pick<Advisory, 'severity' | 'cvss'> {
-  const words = ratings.flatMap((rating) => WORDS.get(rating.toLowerCase()) ?? [])
+  const words = ratings.flatMap((rating) => WORDS.get(wordIn(rating)) ?? [])
   const word = words.find((one) => words.every((other) => isAtLeast(one, other)))
   const [scored] = ratings
-    .map((vector) => ({ vector, score: scoreOf(vector) }))
+    .map((rating) => ({ vector: rating.trim(), score: scoreOf(rating.trim()) }))
     .filter(({ score }) => !Number.isNaN(score))
     .sort((a, b) => versionOf(b.vector) - versionOf(a.vector) || b.score - a.score)
   return scored ? { severity: word ?? rated(scored), cvss: scored } : { severity: word ?? 'unknown' }
+}
+
+/** Whether a text that gave an advisory no severity was meant to give one. */
+export function isMeantAsRating(text: string): boolean {
+  return !NO_RATINGS.includes(wordIn(text))
+}
+
+/** Debian marks an urgency that it took from elsewhere with asterisks. */
+function wordIn(rating: string): string {
+  return rating.replaceAll('*', '').trim().toLowerCase()
 }
 
 function rated({ vector, score }: { vector: string; score: number }): Severity {

@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import { packageKey, type Severity } from '../../../protocol/advisories/advisory.js'
-import type { AdvisorySubject } from '../../../protocol/advisories/affects.js'
+import { type AdvisedFormat, type AdvisorySubject, spellingsOf } from '../../../protocol/advisories/affects.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 
 /** A version as it is recorded in a repository. */
@@ -78,10 +78,10 @@ export class SubjectTable {
   }
 
   /** `subjects` must not contain a version twice. */
-  async put(format: string, subjects: readonly StoredSubject[]): Promise<void> {
+  async put(format: AdvisedFormat, subjects: readonly StoredSubject[]): Promise<void> {
     if (subjects.length === 0) return
-    const keyAt = (at: number) =>
-      subjects.map(({ subject: { knownAs } }) => (knownAs[at] ? packageKey(format, knownAs[at].package) : null))
+    const names = subjects.map(({ subject }) => subject.knownAs.flatMap((one) => spellingsOf(format, one.package)))
+    const keyAt = (at: number) => names.map((all) => (all[at] === undefined ? null : packageKey(format.name, all[at])))
     await this.#pool.query(
       `insert into advisory_subject (scope, package, version, key, other_key, subject, findings)
        select * from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[])

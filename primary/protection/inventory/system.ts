@@ -16,8 +16,34 @@ export function systemIn(text: string): ImageSystem | undefined {
   return id ? { id, version: field('VERSION_ID'), title: field('PRETTY_NAME') } : undefined
 }
 
-/** A glob over the names that OSV has for the release. */
+/** For each `id`: a glob over OSV's names of the release, from the numbers of its version. */
+const OSV_RELEASES = new Map<string, (major: string, minor: string) => string>([
+  ['debian', (major) => `Debian:${major}`],
+  ['ubuntu', (major, minor) => `Ubuntu:*${major}.${minor}*`],
+  ['alpine', (major, minor) => `Alpine:v${major}.${minor}`],
+  ['almalinux', (major) => `AlmaLinux:${major}`],
+  ['rocky', (major) => `Rocky Linux:${major}`],
+  ['rhel', (major) => `Red Hat:enterprise_linux:${major}*`],
+  ['sles', (major, minor) => `SUSE:Linux Enterprise * ${major}${suseUpdate(major, minor)}`],
+  ['opensuse-leap', (major, minor) => `openSUSE:Leap ${major}.${minor}*`],
+  ['opensuse-tumbleweed', () => 'openSUSE:Tumbleweed'],
+  ['mageia', (major) => `Mageia:${major}`],
+  ['openEuler', (major, minor) => `openEuler:${major}.${minor}*`],
+  ['photon', (major, minor) => `Photon OS:${major}.${minor}`],
+  // OSV has no advisories about these systems, and those about their relatives name other versions.
+  ['fedora', (major) => `Fedora:${major}`],
+  ['amzn', (major) => `Amazon Linux:${major}`],
+  ['wolfi', () => 'Wolfi'],
+  ['chainguard', () => 'Chainguard'],
+])
+
+/** A glob over the names that OSV has for the release. undefined: only the versions of the packages can tell. */
 export function osvRelease({ id, version = '' }: ImageSystem): string | undefined {
-  if (!/^[\d.]+$/.test(version)) return undefined
-  return id === 'debian' ? `Debian:${version}` : id === 'ubuntu' ? `Ubuntu:*${version}*` : undefined
+  const [, major, minor = '0'] = /^(\d+)(?:\.(\d+))?(?:\.\d+)?$/.exec(version) ?? []
+  return major === undefined ? undefined : OSV_RELEASES.get(id)?.(major, minor)
+}
+
+function suseUpdate(major: string, minor: string): string {
+  if (Number(major) >= 16) return `.${minor}*`
+  return minor === '0' ? '' : ` SP${minor}*`
 }

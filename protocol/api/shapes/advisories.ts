@@ -33,6 +33,14 @@ export const advisoryShape = z
     same_as: z
       .array(z.string())
       .meta({ description: 'Other known advisories with the id or alias that was asked for' }),
+    related: z
+      .array(z.string())
+      .default([])
+      .meta({ description: 'Ids that it refers to, such as the CVEs that an erratum fixes' }),
+    referred_to_by: z
+      .array(z.string())
+      .default([])
+      .meta({ description: 'Other known advisories that refer to the id that was asked for' }),
     affected: z
       .array(
         z.object({
