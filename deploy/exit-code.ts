@@ -10,10 +10,15 @@ export const EXIT = {
   conflict: 5,
   unavailable: 6,
   mismatch: 7,
+  /** The answers of a guard that are not `clean`. */
+  found: 8,
+  unknown: 9,
 } as const
 
 export const EXIT_HELP = `Exit codes: 0 done, 1 failed, 2 wrong usage, 3 not found, 4 not allowed, 5 conflict, 6 not reachable or busy,
-7 digest mismatch.`
+7 digest mismatch, 8 a check has found something, 9 a check could not tell.`
+
+export const OUTCOME_EXIT = { clean: EXIT.ok, found: EXIT.found, unknown: EXIT.unknown } as const
 
 /** The command line is wrong: the program ends with 2. */
 export function usageError(sentence: string, cause?: unknown): RegistryError {

@@ -93,7 +93,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     trustRootCommand(terminal),
     ruleCommand(terminal),
     safeguardsCommand(terminal),
-    advisoryCommand(terminal),
+    advisoryCommand(terminal, ended),
     upstreamCommand(terminal),
     tokenCommand(terminal),
     leaseCommand(terminal),

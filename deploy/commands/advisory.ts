@@ -3,34 +3,21 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { SEVERITIES } from '../../protocol/advisories/advisory.js'
-import { BLOCKING_SEVERITIES } from '../../protocol/advisories/records.js'
+import { coverageInWords } from '../../protocol/advisories/json.js'
+import { BLOCKING_SEVERITIES, COVERED_TOPICS } from '../../protocol/advisories/records.js'
 import { type Client, printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, type Fields, print, type Terminal } from '../terminal.js'
+import { advisoryListCommand } from './advisory-list.js'
 import { awaitJob } from './await-job.js'
 import { clientCommand, repeatable } from './options.js'
 import { commandGroup, rest } from './rest.js'
 
 const SOURCES = '/api/v1/advisory-sources'
 
-export function advisoryCommand(terminal: Terminal): Command {
+export function advisoryCommand(terminal: Terminal, ended: (code: number) => void): Command {
   return commandGroup('advisory', 'vulnerabilities and malware: their sources, and what they block', terminal, [
-    rest('list', 'GET /advisories?limit=1000', {
-      summary: 'list the advisories that affect versions stored here',
-      options: {
-        '--repository <key>': 'only in this repository',
-        '--severity <lowest>': { about: 'only from this severity', choices: SEVERITIES },
-      },
-      columns: {
-        ID: 'id',
-        SEVERITY: 'severity',
-        VERSIONS: 'versions',
-        BLOCKED: 'blocked',
-        UNDECIDED: 'undecided',
-        PACKAGES: ({ packages }) => joined(packages),
-      },
-    }),
+    advisoryListCommand(terminal, ended),
     rest('show <id>', 'GET /advisories/{id}', {
       summary: 'show an advisory, by its id or an alias such as a CVE',
       says: described,
@@ -54,11 +41,13 @@ export function advisoryCommand(terminal: Terminal): Command {
         MALWARE: 'malware',
         PARTIAL: 'partial',
         UPDATED: ({ checked_at, changed_at }) => String(checked_at ?? changed_at ?? ''),
-        PROBLEM: 'problem',
+        COVERS: ({ coverage }) => coverageInWords(records(coverage)),
+        PROBLEM: ({ problem, warning }) => [problem, warning].filter(Boolean).join('. '),
       },
     }),
     addCommand(terminal),
     importCommand(terminal),
+    coverCommand(terminal),
     clientCommand('update', 'update all sources that have a URL now').action(async (flags: ClientFlags) => {
       const client = await connect(flags, terminal)
       await printUpdate(
@@ -136,14 +125,40 @@ function importLines({
   blocked_local,
   other_ecosystems,
   unreadable,
+  unrated,
   problems,
+  coverage,
 }: Fields): string[] {
   return [
     `Advisories added: ${added}, changed: ${changed}. Versions here newly affected: ${affected}, blocked: ${blocked}`,
     ...records(blocked_local).map((one) => `${one.package} is blocked in the local repository ${one.repository}`),
     ...(other_ecosystems ? [`Advisories about other ecosystems, left out: ${other_ecosystems}`] : []),
-    ...(unreadable ? [`Documents that could not be read: ${unreadable}`, ...[problems].flat().map(String)] : []),
+    ...(unreadable ? [`Documents that could not be read: ${unreadable}`] : []),
+    ...(unrated ? [`Advisories that are not rated, and so never block: ${unrated}`] : []),
+    ...[problems].flat().map(String),
+    ...(coverage ? [`The source covers ${coverageInWords(records(coverage))}`] : []),
   ]
+}
+
+function coverCommand(terminal: Terminal): Command {
+  return clientCommand('cover', "declare what a source covers, where Cairn's own judgement is wrong")
+    .argument('<name>', 'of the source')
+    .argument(
+      '[ecosystem=topics...]',
+      `such as npm=all; the topics are ${COVERED_TOPICS.join(', ')}. Without any, Cairn judges again`,
+    )
+    .action(async (name: string, given: string[], flags: ClientFlags) => {
+      const declared = given.map((text) => {
+        const sides = text.split('=')
+        if (sides.length !== 2 || !COVERED_TOPICS.some((topics) => topics === sides[1]))
+ throw usageError(`${text} is not of the form npm=${COVERED_TOPICS.join('|')}`)
+        return sides
+      })
+      const client = await connect(flags, terminal)
+      const address = `${SOURCES}/${encodeURIComponent(name)}/coverage`
+      const source = record(await client.json('PUT', address, { declared: Object.fromEntries(declared) }))
+      print(terminal, flags, source, () => printable(`${name} covers ${coverageInWords(records(source.coverage))}`))
+    })
 }
 
 type PolicyFlags = ClientFlags & { blockFrom?: string; ownName?: string[]; release?: string[] }
@@ -196,7 +211,7 @@ function releasesIn(given: readonly string[]): Record<string, string[]> {
   return Object.fromEntries(releases)
 }
 
-function described({ id, severity, summary, aliases, url, withdrawn_at, affected }: Fields): string {
+function described({ id, severity, summary, aliases, referred_to_by, url, withdrawn_at, affected }: Fields): string {
   const packages = records(affected).map(({ format, release, package: name, ranges, versions, is_partial }) => {
     const named = joined([ranges, versions, is_partial ? 'a part that cannot be evaluated' : []].flat())
     return `  ${name} (${release ?? format}): ${named}`
@@ -205,6 +220,7 @@ function described({ id, severity, summary, aliases, url, withdrawn_at, affected
     `${id} (${severity}): ${summary}`,
     withdrawn_at && `Withdrawn at ${withdrawn_at}`,
     joined(aliases),
+    joined(referred_to_by) && `See also ${joined(referred_to_by)}`,
     url,
     ...packages,
   ]

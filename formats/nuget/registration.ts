@@ -11,6 +11,7 @@ import { type KnownVersion, knownVersion, knownVersions, noPackage } from './kno
 import { idOf, packagePath } from './name.js'
 import { shownFields } from './shown.js'
 import { compareVersions } from './version.js'
+import { vulnerabilitiesOf } from './vulnerabilities.js'
 
 type RegistrationCall = RouteCall<{ registration: string; id: string }>
 
@@ -20,24 +21,28 @@ const PAGE = 64
 
 export async function readRegistration(call: RegistrationCall): Promise<Reply> {
   const id = idOf(call.params.id)
-  return call.index(id, call.params.registration, async () => {
+  return call.index(id, variantOf(call), async () => {
     const { about, versions } = await registered(call, id)
     const size = versions.length > MAX_INLINE ? PAGE : MAX_INLINE
     const items = []
     for (let at = 0; at < versions.length; at += size)
-      items.push(pageOf(call, versions.slice(at, at + size), versions.length <= MAX_INLINE))
+      items.push(await pageOf(call, versions.slice(at, at + size), versions.length <= MAX_INLINE))
     const url = `${urlOf(call, id)}/index.json`
     // The time tells readers that a page has changed.
     const document = { '@id': url, commitTimeStamp: about.modified, count: items.length, items }
-    return { contentType: 'application/json', body: JSON.stringify(document), modified: about.modified }
+    return {
+      contentType: 'application/json',
+      body: JSON.stringify(document),
+      modified: changedAt(call, about.modified),
+    }
   })
 }
 
 /** GET …/{id}/page/{lower}/{upper} */
 export async function readPage(call: RouteCall<{ registration: string; id: string; lower: string; upper: string }>) {
-  const { registration, lower, upper } = call.params
+  const { lower, upper } = call.params
   const id = idOf(call.params.id)
-  return call.index(id, `${registration} ${lower} ${upper}`, async () => {
+  return call.index(id, `${variantOf(call)} ${lower} ${upper}`, async () => {
     const { about, versions } = await registered(call, id)
     const isWithin = ({ record: { version } }: KnownVersion) =>
       (compareVersions(lower, version) ?? 1) <= 0 && (compareVersions(version, upper) ?? 1) <= 0
@@ -45,8 +50,8 @@ export async function readPage(call: RouteCall<{ registration: string; id: strin
     if (within.length === 0) throw noPackage(id)
     return {
       contentType: 'application/json',
-      body: JSON.stringify(pageOf(call, within, true)),
-      modified: about.modified,
+      body: JSON.stringify(await pageOf(call, within, true)),
+      modified: changedAt(call, about.modified),
     }
   })
 }
@@ -55,16 +60,27 @@ export async function readPage(call: RouteCall<{ registration: string; id: strin
 export async function readLeaf(call: RouteCall<{ registration: string; id: string; leaf: string }>): Promise<Reply> {
   const asked = call.params.leaf.replace(/\.json$/, '')
   const { package: id, version } = await knownVersion(call.repository, call.params.id, asked)
-  return call.index(id, `${call.params.registration} ${version}`, async () => {
+  return call.index(id, `${variantOf(call)} ${version}`, async () => {
     const record = await knownVersion(call.repository, id, version)
-    const { catalogEntry, ...leaf } = leafOf(call, { record, entry: readEntry(record.meta) })
+    const { catalogEntry, ...leaf } = await leafOf(call, { record, entry: readEntry(record.meta) })
     const { listed, published } = catalogEntry
     return {
       contentType: 'application/json',
       body: JSON.stringify({ ...leaf, listed, published, catalogEntry }),
-      modified: record.publishedAt,
+      modified: changedAt(call, record.publishedAt),
     }
   })
+}
+
+/** A registration names the advisories of its versions, so it changes with them. */
+function variantOf(call: RegistrationCall): string {
+  const audit = call.audit({ allowsGap: true })
+  return audit ? `${call.params.registration} ${audit.stamp}` : call.params.registration
+}
+
+function changedAt(call: RegistrationCall, modified: string): string {
+  const advised = call.audit({ allowsGap: true })?.changedAt ?? ''
+  return advised > modified ? advised : modified
 }
 
 /** Throws `missing` when the client can use no version. */
@@ -76,7 +92,7 @@ async function registered(call: RegistrationCall, id: string): Promise<{ about: 
   return { about, versions }
 }
 
-function pageOf(call: RegistrationCall, versions: KnownVersion[], isInline: boolean) {
+async function pageOf(call: RegistrationCall, versions: KnownVersion[], isInline: boolean) {
   const [first, last] = [versions[0], versions.at(-1)]
   if (!first || !last) throw new Error('a page has at least one version')
   const { package: id, version: lower } = first.record
@@ -89,11 +105,11 @@ function pageOf(call: RegistrationCall, versions: KnownVersion[], isInline: bool
     lower,
     upper,
     parent: `${url}/index.json`,
-    ...(isInline ? { items: versions.map((version) => leafOf(call, version)) } : {}),
+    ...(isInline ? { items: await Promise.all(versions.map((version) => leafOf(call, version))) } : {}),
   }
 }
 
-function leafOf(call: RegistrationCall, { record, entry }: KnownVersion) {
+async function leafOf(call: RegistrationCall, { record, entry }: KnownVersion) {
   const { package: id, version, publishedAt } = record
   const url = urlOf(call, id)
   const packageContent = contentUrl(call, packagePath(id, version))
@@ -106,6 +122,7 @@ function leafOf(call: RegistrationCall, { record, entry }: KnownVersion) {
       '@type': 'PackageDetails',
       published: publishedAt,
       packageContent,
+      vulnerabilities: await vulnerabilitiesOf(call, id, version),
     },
     packageContent,
     registration: `${url}/index.json`,

@@ -71,16 +71,30 @@ export async function readVulnerabilityIndex(call: RouteCall<unknown>): Promise<
 export async function readVulnerabilities(call: RouteCall<unknown>): Promise<Reply> {
   const asking = call.consult([], async (ask) => {
     const pages = await askPages(ask)
-    return pages && Promise.all(pages.map(async (page) => parseAnswer(await ask({ path: stringIn(page['@id']) }))))
+    return pages && Promise.all(pages.map((page) => askPage(ask, page)))
   })
   const answers = await AuditAnswers.of(call, asking)
   const headers = await headersOf(answers)
   const all = new Map<string, unknown[]>()
   for (const page of answers.reports.flat())
-    for (const [id, vulnerabilities] of Object.entries(isObject(page) ? page : {}))
+    for (const [id, vulnerabilities] of Object.entries(page))
       if (Array.isArray(vulnerabilities)) all.set(id, [...(all.get(id) ?? []), ...vulnerabilities])
   await addKnown(call, all)
   return longJson(all, headers)
+}
+
+/** The field of a registration that `dotnet list package --vulnerable` reads. undefined: the registry knows no advisory about the version. */
+export async function vulnerabilitiesOf(
+  call: RouteCall<unknown>,
+  id: string,
+  version: string,
+): Promise<JsonObject[] | undefined> {
+  const findings = (await call.audit({ allowsGap: true })?.findings(id, version)) ?? []
+  const listed = findings.map(({ advisory }) => ({
+    advisoryUrl: advisoryUrl(advisory, call.request),
+    severity: String(CLIENT_SEVERITIES.indexOf(clientSeverity(advisory))),
+  }))
+  return listed.length === 0 ? undefined : listed
 }
 
 /** Adds the advisories of the registry that the upstreams have not told. */
@@ -114,6 +128,13 @@ async function askPages(ask: AskUpstream): Promise<JsonObject[] | undefined> {
   const url = resourceAt(await askServiceIndex(ask), RESOURCE)
   const pages = url && (await parseAnswer(await ask({ path: url.href })))
   return Array.isArray(pages) ? pages.filter(isObject).slice(0, MAX_PAGES) : undefined
+}
+
+/** Throws `upstream` for a page that is missing, since the list would seem complete without it. */
+async function askPage(ask: AskUpstream, page: JsonObject): Promise<JsonObject> {
+  const answer = await parseAnswer(await ask({ path: stringIn(page['@id']) }))
+  if (isObject(answer)) return answer
+  throw new RegistryError('upstream', 'The upstream does not have a page of vulnerabilities that its index names')
 }
 
 /** Throws if neither the upstreams nor the registry know vulnerabilities. */

@@ -146,7 +146,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/jobs/schedules/{name}': { shows: 'auditor', does: all('administrator', 'edit run') },
   '/advisories': { shows: 'anyone', does: {} },
   '/advisories/{id}': { shows: 'anyone', does: { create: 'administrator' } },
-  '/admin/advisories': { shows: 'auditor', does: all('administrator', 'create update upload remove policy end') },
+  '/admin/advisories': { shows: 'auditor', does: all('administrator', 'create update upload cover remove policy end') },
   '/admin/webhooks': { shows: 'auditor', does: { create: 'administrator' } },
   '/admin/webhooks/{name}': {
     shows: 'auditor',

@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test'
 import { fails, missing, newHome, ofPython, succeeds } from '../clients/client.js'
 import { INSTALLERS } from '../clients/installers.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { packageOf } from '../support/nuget-package.js'
 import { FORM_TYPE, uploadForm, wheel } from '../support/python-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
 import { affected, archiveOf, imported, osv, publishNpm, rated, wholeEcosystems } from './osv.js'
@@ -184,6 +185,15 @@ describe('audits', () => {
       400,
     )
     assert.equal(await ask('pypi-own/v1/vulns/TEST-sieve'), 404)
+  })
+
+  it('names vulnerabilities in the registration of a NuGet package', async () => {
+    const body = new Uint8Array(packageOf({ id: 'Moss.Leaf', version: '1.1.0' }))
+    const put = { method: 'PUT', headers: { authorization: fleet.admin }, body }
+    assert.ok((await fetch(`${fleet.primaryUrl}/repository/nuget-own/v3/publish`, put)).ok)
+    const { items } = await ask('nuget-own/v3/registration-semver1/moss.leaf/index.json')
+    const advisoryUrl = `${fleet.primaryUrl}/advisories/TEST-moss`
+    assert.deepEqual(items[0].items[0].catalogEntry.vulnerabilities, [{ advisoryUrl, severity: '0' }])
   })
 
   describe('at a node that is cut off', () => {

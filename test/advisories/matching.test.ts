@@ -133,12 +133,25 @@ describe('the severity of an advisory', () => {
       undefined,
     ],
     [[], { aliases: ['MAL-0000-1'] }, 'malware', undefined],
+    [[], { database_specific: { severity: 'HIGH', cwe_ids: ['CWE-506', 'CWE-829'] } }, 'malware', undefined],
+    [[], rated(' High\n'), 'high', undefined],
+    [[` ${V4} `], {}, 'critical', 9.3],
+    [[], { summary: 'Important: only errata begin with their rating' }, 'unknown', undefined],
   ] as const)
     it(`is ${severity} for ${vectors.join(' and ')} ${JSON.stringify(more)}`, () => {
       const rating = { severity: vectors.map((vector) => ({ score: vector })), ...more }
       const advisory = read(osv('TEST-1', affected('npm', 'fern', 'introduced:0'), rating))
       assert.deepEqual([advisory.severity, advisory.cvss?.score], [severity, score])
     })
+})
+
+it('reads the ratings of errata from their titles and references', () => {
+  const severity = (ecosystem: string, more: object) =>
+    read(osv('TEST-1', affected(ecosystem, 'fern', 'introduced:0'), more)).severity
+  assert.equal(severity('AlmaLinux:9', { summary: 'Important: fern security update' }), 'high')
+  assert.equal(severity('Rocky Linux:8', { summary: 'Moderate: fern security update' }), 'moderate')
+  const references = [{ type: 'ARTICLE', url: 'https://errata.example/security/updates/classification/#critical' }]
+  assert.equal(severity('Red Hat:enterprise_linux:9::baseos', { references }), 'critical')
 })
 
 it('keeps an advisory whose time is malformed', () => {

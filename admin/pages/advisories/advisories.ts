@@ -3,7 +3,12 @@
  * which repositories store affected versions.
  */
 import type { z } from 'zod'
-import { advisoryShape, affectedVersionList, heldAdvisoryList } from '../../../protocol/api/shapes/advisories.js'
+import {
+  advisoryShape,
+  affectedVersionList,
+  heldAdvisoryList,
+  type heldAdvisoryShape,
+} from '../../../protocol/api/shapes/advisories.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
@@ -32,6 +37,7 @@ const FILTERS = [
   ['high', 'High or higher'],
   ['critical', 'Critical or malware'],
   ['malware', 'Malware'],
+  ['unrated', 'Not rated'],
 ] as const
 
 const list: AdminPage = {
@@ -53,13 +59,15 @@ const one: AdminPage = {
     const { rest, params, administers, hasAccounts } = context
     const advisory = await rest.get(api`/advisories/${params.id ?? ''}`, advisoryShape)
     const { id, summary, withdrawn_at } = advisory
-    const mayExcept = administers && withdrawn_at === null
+    // An exception is made for the id in the address, which must not be one that the advisory only refers to.
+    const isNamed = [id, ...advisory.aliases].some((one) => one.toUpperCase() === params.id?.toUpperCase())
+    const mayExcept = administers && withdrawn_at === null && isNamed
     return {
       title: id,
       ...(mayExcept && { create: { text: 'New exception', form: exceptionForm(context) } }),
       content: html`${withdrawn_at !== null && html`<p class="notice">It was withdrawn on ${moment(withdrawn_at)}, and affects nothing.</p>`}
 ${summary !== '' && html`<p class="lead">${summary}</p>`}${properties(...factsOf(advisory, context))}
-${hasAccounts && (await storedVersions(context, id))}${affectedPackages(advisory, context)}`,
+${hasAccounts && (await storedVersions(context, params.id ?? id))}${affectedPackages(advisory, context)}`,
     }
   },
   handlers: {
@@ -80,11 +88,11 @@ ${hasAccounts && (await storedVersions(context, id))}${affectedPackages(advisory
 
 export const advisoryPages: readonly AdminPage[] = [list, one]
 
-async function heldAdvisories({ rest, query, path, forms, audits, formats }: PageContext): Promise<Html> {
+async function heldAdvisories({ rest, query, path, forms, audits, formats, visitor }: PageContext): Promise<Html> {
   const [after, wanted] = [query.get('after'), filledValue(query, 'id')]
   const filter = { severity: filledValue(query, 'severity'), repository: filledValue(query, 'repository') }
   const page = await rest.get(api`/advisories`, heldAdvisoryList, {
-    ...filter,
+    ...(filter.severity === 'unrated' ? { repository: filter.repository, only: 'unrated' } : filter),
     limit: PER_PAGE,
     after: after ?? undefined,
   })
@@ -93,7 +101,7 @@ async function heldAdvisories({ rest, query, path, forms, audits, formats }: Pag
     row(
       html`${advisoryLink(held.id)}${brief(held.summary)}`,
       severityTag(held.severity),
-      held.packages.join(', '),
+      examplesOf(held, visitor.principal.user !== undefined),
       html`${grouped(held.versions)}${held.undecided > 0 && html` <small>and maybe ${grouped(held.undecided)}</small>`}`,
       grouped(held.blocked),
     ),
@@ -110,23 +118,44 @@ ${forms.searchForm('Show', query, (fields) => [
     (found
       ? html`<p class="said">${advisoryLink(found.id)} ${found.summary}</p>`
       : html`<p class="notice">No source has ${wanted}.</p>`),
+  page.unrated > 0 &&
+    html`<p class="notice">The filter hides ${count(page.unrated, 'more advisory', 'more advisories')} that nobody has rated. <a href="${path}?${queryOf({ ...filter, severity: 'unrated' })}">Show what is not rated</a></p>`,
   table(
-    ['Advisory', 'Severity', 'Packages', numbers('Versions here'), numbers('Blocked')],
+    ['Advisory', 'Severity', 'Affected', numbers('Versions here'), numbers('Blocked')],
     rows,
-    'No such advisory affects a version that you may see.',
+    page.examined === null
+      ? 'No such advisory was found, but not everything could be checked.'
+      : `No such advisory affects a version that you may see. ${page.examined}.`,
   ),
+  page.gaps.length > 0 &&
+    html`<h2>Not covered</h2><ul>${page.gaps.map(({ reason }) => html`<li>${reason}.</li>`)}</ul>`,
   pager(path, filter, page, after),
 )}`
 }
 
+/** `mayAskUsers`: who-uses answers only people who have logged in. */
+function examplesOf(
+  { id, examples, versions, undecided }: z.output<typeof heldAdvisoryShape>,
+  mayAskUsers: boolean,
+): Html {
+  const links = examples.map(({ repository, package: name, version, is_blocked }, at) => {
+    const link = (is_blocked ? address.why : address.package)(repository, name, version)
+    return html`${at > 0 && ', '}<a href="${link}" title="In ${repository}">${name} ${version}</a>`
+  })
+  const more = versions + undecided - examples.length
+  return html`${links}${more > 0 && ` and ${grouped(more)} more`}${mayAskUsers && html` <small><a href="/admin/who-uses?${queryOf({ q: id })}" aria-label="Who uses them? ${id}">Who uses them?</a></small>`}`
+}
+
 function factsOf(
-  { severity, cvss, aliases, same_as, url, published_at, modified_at }: ShownAdvisory,
+  { severity, cvss, aliases, same_as, related, referred_to_by, url, published_at, modified_at }: ShownAdvisory,
   { nowMs }: PageContext,
 ) {
   const facts: [string, Content][] = [['Severity', severityTag(severity)]]
   if (cvss) facts.push(['CVSS score', html`<span title="${cvss.vector}">${cvss.score}</span>`])
   if (aliases.length > 0) facts.push(['Also known as', aliases.join(', ')])
   if (same_as.length > 0) facts.push(['Described again in', same_as.map((id) => html`${advisoryLink(id)} `)])
+  if (related.length > 0) facts.push(['Refers to', related.join(', ')])
+  if (referred_to_by.length > 0) facts.push(['See also', referred_to_by.map((id) => html`${advisoryLink(id)} `)])
   facts.push(['Published', ago(published_at, nowMs)], ['Changed', ago(modified_at, nowMs)])
   if (url !== null)
     facts.push(['Details', html`<a href="${url}" rel="noopener noreferrer nofollow">${new URL(url).host}</a>`])
@@ -151,7 +180,7 @@ async function storedVersions({ rest, query, path, visitor }: PageContext, id: s
   const hint = page.items.some(({ state }) => state === 'undecided') && html`<p class="note">${UNDECIDED_HINT}</p>`
   const users =
     visitor.principal.user && html`<p><a href="/admin/who-uses?${queryOf({ q: id })}">Who uses them?</a></p>`
-  return html`<section><h2>Versions here</h2>${users}${table(['Version', 'Repository', 'State', 'Fixed in'], rows, 'It affects no version that you may see here.')}${hint}${pager(path, {}, page, after)}</section>`
+  return html`<section><h2>Versions here</h2>${users}${table(['Version', 'Repository', 'State', 'Fixed in'], rows, 'It affects no version that you may see here. This list leaves out the packages inside images and other packages.')}${hint}${pager(path, {}, page, after)}</section>`
 }
 
 function affectedPackages({ affected }: ShownAdvisory, { formatOf }: PageContext): Html {

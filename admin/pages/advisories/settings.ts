@@ -1,6 +1,7 @@
 /** Where advisories come from, which of them block, and the exceptions from that. */
 
 import type { z } from 'zod'
+import { coverageInWords } from '../../../protocol/advisories/json.js'
 import {
   advisoryExceptionList,
   advisoryImportShape,
@@ -18,11 +19,12 @@ import { ago, moment, numbers, pager, row, table } from '../../table.js'
 import { count, grouped } from '../../units.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { closed, inWords } from '../repositories/sections.js'
+import { NAME_HINT, newSourceForm } from './new-source.js'
 import { ADVISORIES, ADVISORY_SETTINGS, advisoryLink } from './words.js'
 
+type ShownSource = z.output<typeof advisorySourceShape>
 type AdvisoryPolicy = z.output<typeof advisoryPolicyShape>
 
-const NAME_HINT = 'Small letters, digits and hyphens'
 const BLOCKED = {
   malware: 'Malware only',
   critical: 'Malware and critical vulnerabilities',
@@ -41,7 +43,15 @@ export const advisorySettingsPages: readonly AdminPage[] = [
       const policy = await rest.get(api`/advisory-policy`, advisoryPolicyShape)
       return {
         title: 'Advisory sources',
-        ...(administers && { create: { text: 'New source', form: sourceForm(context) } }),
+        ...(administers && {
+          create: {
+            text: 'New source',
+            form: newSourceForm(
+              context,
+              items.map(({ name }) => name),
+            ),
+          },
+        }),
         content: html`${sources(items, context)}${policySection(policy, context)}${await exceptions(context)}`,
       }
     },
@@ -57,6 +67,7 @@ export const advisorySettingsPages: readonly AdminPage[] = [
         return { redirect: adminPath`/jobs/${id}`, notice: 'Started the update.' }
       },
       upload,
+      cover: saveCoverage,
       remove: async ({ rest, of }) => {
         await rest.send('DELETE', api`/advisory-sources/${of}`)
         return { redirect: ADVISORY_SETTINGS, notice: `Removed the source ${of} with its advisories.` }
@@ -70,19 +81,20 @@ export const advisorySettingsPages: readonly AdminPage[] = [
   },
 ]
 
-function sources(all: readonly z.output<typeof advisorySourceShape>[], context: PageContext): Html {
-  const { forms, administers, nowMs, formatOf } = context
-  const rows = all.map(({ name, url, formats, advisories, malware, partial, changed_at, checked_at, problem }) =>
-    row(
+function sources(all: readonly ShownSource[], context: PageContext): Html {
+  const { forms, administers, nowMs } = context
+  const rows = all.map((source) => {
+    const { name, url, advisories, malware, partial, changed_at, checked_at, problem, warning } = source
+    return row(
       html`${name} <small>${url === null ? 'uploaded files' : new URL(url).host}</small>`,
-      formats.length === 0 ? '—' : formats.map((format) => html`${formatOf(format)} `),
+      html`${coverageInWords(source.coverage)}${administers && coverageForm(source, context)}`,
       grouped(advisories),
       grouped(malware),
       grouped(partial),
-      html`${ago(checked_at ?? changed_at, nowMs)}${problem !== null && html` <span class="tag bad">problem</span> <small>${problem}</small>`}`,
+      html`${ago(checked_at ?? changed_at, nowMs)}${problem !== null && html` <span class="tag bad">problem</span> <small>${problem}</small>`}${warning !== null && html` <span class="tag wait">outdated</span> <small>${warning}</small>`}`,
       administers && forms.form('remove', { button: 'Remove', of: name, label: `Remove ${name}`, danger: 'Remove' }),
-    ),
-  )
+    )
+  })
   const columns = [
     'Source',
     'Covers',
@@ -100,14 +112,30 @@ ${administers && all.some(({ url }) => url !== null) && forms.form('update', { b
 ${administers && closed('Upload a file', uploadForm(context), forms.wasRefused('upload'))}</section>`
 }
 
-function sourceForm({ forms }: PageContext): Html {
-  return forms.form('create', { button: 'Add source' }, (fields) => [
-    fields.text('name', 'Name', { required: true, hint: NAME_HINT }),
-    fields.text('url', 'URL', {
-      required: true,
-      hint: 'The all.zip of an ecosystem at OSV or a mirror, or one document. It is read every hour. Malware is blocked at once, in local repositories too: name your own packages in the policy first',
-    }),
-  ])
+function coverageForm({ name, coverage }: ShownSource, { forms }: PageContext): Html {
+  const declared = coverage.flatMap(({ ecosystem, covers, is_declared }) =>
+    is_declared ? `${ecosystem} = ${covers}` : [],
+  )
+  return forms.form(
+    'cover',
+    { button: 'Save', of: name, label: `Save what ${name} covers`, closed: 'Declare' },
+    (fields) =>
+      fields.area('declared', 'What it covers', {
+        value: declared.join('\n'),
+        rows: 2,
+        hint: 'One ecosystem on each line, such as npm = all or AlmaLinux = none. The others are vulnerabilities and malware. Empty: Cairn judges by the size of the archive',
+      }),
+  )
+}
+
+async function saveCoverage({ rest, form, of }: FormSubmission): Promise<FormResult> {
+  const declared = linesOf(form, 'declared').map((line) => {
+    const sides = line.split('=').map((side) => side.trim())
+    if (sides.length !== 2) throw new RegistryError('invalid', `“${line}” is not of the form npm = all`)
+    return sides
+  })
+  await rest.send('PUT', api`/advisory-sources/${of}/coverage`, { declared: Object.fromEntries(declared) })
+  return { redirect: ADVISORY_SETTINGS, notice: `Saved what ${of} covers.` }
 }
 
 function uploadForm({ forms }: PageContext): Html {
@@ -130,6 +158,8 @@ async function upload({ rest, form, file }: FormSubmission): Promise<FormResult>
   const sentences = [
     `Imported ${grouped(added)} new and ${grouped(changed)} changed advisories.`,
     unreadable > 0 && `${count(unreadable, 'document')} could not be read.`,
+    ...report.problems.map((problem) => `${problem}.`),
+    `The source covers ${coverageInWords(report.coverage)}.`,
     `Newly affected: ${count(affected, 'version')}, ${grouped(blocked)} of them blocked.`,
     local && `Blocked in local repositories, among others: ${local}.`,
   ]

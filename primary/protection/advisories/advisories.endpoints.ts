@@ -23,6 +23,7 @@ import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { RepositoryMember } from '../../../protocol/repository.js'
 import type { Advisories, AffectedVersion } from './advisories.js'
+import { outcomeOfList } from './list-outcome.js'
 
 export interface AdvisoryParts {
   advisories: Advisories
@@ -46,18 +47,38 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
       query: pageQuery.extend({
         repository: z.string().max(128).optional(),
         severity: severityShape.default('unknown').meta({ description: 'The lowest one' }),
+        only: z.literal('unrated').optional().meta({ description: 'Only advisories without a severity' }),
       }),
       reply: heldAdvisoryList,
       handle: async ({ principal, query }) => {
-        const held = await tally(visibleVersions(parts, principal, { key: query.repository }))
+        const repositories = visibleRepositories(parts, principal, query.repository)
+        const held = await tally(visibleVersions(parts, principal, repositories))
         const place = ({ severity, id }: (typeof held)[number]) =>
           `${SEVERITIES.length - SEVERITIES.indexOf(severity)} ${id}`
-        const all = held.filter(({ severity }) => isAtLeast(severity, query.severity))
+        const unrated = held.filter(({ severity }) => severity === 'unknown')
+        const least = query.only ? 'unknown' : query.severity
+        const all = query.only ? unrated : held.filter(({ severity }) => isAtLeast(severity, least))
+        // Malware is recognised without a rating.
+        const hidden = least === 'unknown' || least === 'malware' ? 0 : unrated.length
+        const answer = outcomeOfList(parts.advisories.known, parts.formats, {
+          repositories,
+          least,
+          listed: all,
+          unrated: hidden,
+        })
         all.sort((a, b) => (place(a) < place(b) ? -1 : 1))
         const covered = parts.formats.filter(
           ({ name }) => !parts.advisories.known.coverage(name, { releases: ['*'] }).gap,
         )
-        return { ...pageFrom(all, place, query), total: all.length, formats: covered.map(({ name }) => name) }
+        return {
+          ...pageFrom(all, place, query),
+          total: all.length,
+          formats: covered.map(({ name }) => name),
+          unrated: least === 'unknown' ? 0 : unrated.length,
+          outcome: answer.outcome,
+          gaps: answer.outcome === 'clean' ? [] : [...answer.gaps],
+          examined: answer.outcome === 'clean' ? answer.examined : null,
+        }
       },
     }),
     endpoint({
@@ -71,7 +92,8 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
       handle: async ({ principal, params, query }) => {
         const of = visibleAdvisories({ ...parts, knownAdvisories: parts.advisories.known }, principal, params.id)
         const all: z.input<typeof affectedVersionShape>[] = []
-        for await (const one of visibleVersions(parts, principal, { of })) all.push(...versionJson(one))
+        const repositories = visibleRepositories(parts, principal, undefined)
+        for await (const one of visibleVersions(parts, principal, repositories, of)) all.push(...versionJson(one))
         const place = (one: (typeof all)[number]) => `${one.repository} ${one.package} ${one.version}`
         all.sort((a, b) => (place(a) < place(b) ? -1 : 1))
         return pageFrom(all, place, query)
@@ -80,18 +102,27 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
   ]
 }
 
-/** The affected versions that a principal may see. `key`: only in this repository, or in its members. Throws `missing`. */
-async function* visibleVersions(
-  parts: AdvisoryParts,
+/** The local and remote repositories that a principal may see. `key`: only this one, or its members. Throws `missing`. */
+function visibleRepositories(
+  { metadata, gate, members }: AdvisoryParts,
   principal: Principal,
-  { key, of }: { key?: string | undefined; of?: readonly Advisory[] },
-): AsyncIterable<AffectedVersion> {
-  const { advisories, metadata, gate, members } = parts
+  key: string | undefined,
+): RepositoryRecord[] {
   const named = key === undefined ? undefined : metadata.repository(key)
   if (key !== undefined && !(named && gate.sees(principal, named))) throw noRepository(key)
   const all = named ? members(named).map(({ record }) => record) : metadata.repositories()
-  const seen = all.filter((record) => record.type !== 'virtual' && gate.sees(principal, record))
-  for await (const one of advisories.affected(seen, of))
+  return all.filter((record) => record.type !== 'virtual' && gate.sees(principal, record))
+}
+
+/** The affected versions in these repositories that a principal may see. */
+async function* visibleVersions(
+  parts: AdvisoryParts,
+  principal: Principal,
+  repositories: readonly RepositoryRecord[],
+  of?: readonly Advisory[],
+): AsyncIterable<AffectedVersion> {
+  const { advisories, gate } = parts
+  for await (const one of advisories.affected(repositories, of))
     if (
       seesPackage(parts, principal, one.repository, one.package) ??
       gate.maySeeMetadata(principal, one.repository, one.path)
@@ -101,11 +132,12 @@ async function* visibleVersions(
 
 async function tally(versions: AsyncIterable<AffectedVersion>): Promise<z.input<typeof heldAdvisoryShape>[]> {
   const byId = new Map<string, z.input<typeof heldAdvisoryShape>>()
-  for await (const { package: name, findings } of versions)
+  for await (const { repository, package: name, version, findings } of versions)
     for (const { advisory, isCertain, blocks } of findings) {
       const held = byId.get(advisory.id) ?? {
         ...advisoryJson(advisory),
         packages: [],
+        examples: [],
         versions: 0,
         blocked: 0,
         undecided: 0,
@@ -113,6 +145,8 @@ async function tally(versions: AsyncIterable<AffectedVersion>): Promise<z.input<
       byId.set(advisory.id, held)
       held[isCertain ? 'versions' : 'undecided']++
       if (blocks) held.blocked++
+      if (held.examples.length < PACKAGES_TOLD)
+        held.examples.push({ repository: repository.key, package: name, version, is_blocked: blocks })
       if (held.packages.length < PACKAGES_TOLD && !held.packages.includes(name)) held.packages.push(name)
     }
   return [...byId.values()]

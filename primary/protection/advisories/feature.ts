@@ -1,6 +1,6 @@
 /** Advisories. Repositories are opened with their lists, while everything else needs repositories, so the list of features has two entries. */
 
-import { failure } from '../../../protocol/doctor/examine.js'
+import { failure, warning } from '../../../protocol/doctor/examine.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { KeepingMetadata, KeptBlob } from '../../database/feature-state.js'
 import type { ProcessParts } from '../../feature.js'
@@ -10,6 +10,7 @@ import { advisoryEndpoints } from './advisories.endpoints.js'
 import type { OpenAdvisoriesParts } from './open.js'
 import { openAdvisories, readAdvisories } from './open.js'
 import { advisoryExceptionEndpoints, advisoryPolicyEndpoints } from './policy.endpoints.js'
+import { sourceWarning } from './source-state.js'
 import { advisorySourceEndpoints } from './sources.endpoints.js'
 
 export const advisoryListsFeature = feature({
@@ -21,6 +22,9 @@ export const advisoryListsFeature = feature({
 const UNREADABLE =
   'Start a node that has the list, or run `cairn advisory update`. Otherwise remove the source, and add it again'
 
+const OUTDATED =
+  'Run `cairn advisory update` or `cairn advisory import`. `cairn advisory sources` shows why an update fails'
+
 export const advisoriesFeature = feature({
   open: async (parts: ProcessParts & OpenAdvisoriesParts) => ({
     advisories: await openAdvisories(parts.settings, parts),
@@ -28,7 +32,15 @@ export const advisoriesFeature = feature({
   endpoints: [advisoryEndpoints, advisorySourceEndpoints, advisoryPolicyEndpoints, advisoryExceptionEndpoints],
   observe: ({ advisories }, metrics) => advisories.observe(metrics),
   checks: ({ advisories }) => ({
-    advisories: () => (advisories.problem === undefined ? [] : [failure(advisories.problem, UNREADABLE)]),
+    advisories: () => [
+      ...(advisories.problem === undefined ? [] : [failure(advisories.problem, UNREADABLE)]),
+      ...advisories.sources.all().flatMap((source) => {
+        const text = sourceWarning(source, Date.now())
+        return text === undefined
+          ? []
+          : warning(`The source of advisories ${source.id} needs attention. ${text}`, OUTDATED)
+      }),
+    ],
   }),
   impairment: ({ advisories }) => advisories.problem,
   state: {

@@ -1,18 +1,19 @@
 /** The sources of advisories: archives at URLs, which a job keeps up to date, and uploaded files. */
 import { z } from 'zod'
-import type { AdvisorySourceRecord } from '../../../protocol/advisories/records.js'
+import { type AdvisorySourceRecord, COVERED_TOPICS } from '../../../protocol/advisories/records.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API } from '../../../protocol/api/reads.js'
 import {
   advisoryImportShape,
   advisorySourceList,
-  type advisorySourceShape,
+  advisorySourceShape,
   savedAdvisorySourceShape,
 } from '../../../protocol/api/shapes/advisories.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Advisories } from './advisories.js'
+import { coverageJson, sourceWarning } from './source-state.js'
 import { type SourceCheck, UPDATE_JOB, UPDATE_SECONDS } from './updates.js'
 
 const PATH = `${API}/advisory-sources` as const
@@ -82,11 +83,34 @@ export function advisorySourceEndpoints({ advisories, jobs }: { advisories: Advi
         Object.assign(note, counts)
         return {
           ...counts,
-          problems,
+          unrated: report.unrated,
+          problems: [...problems, ...report.remarks],
+          coverage: coverageJson(advisories.sources.get(params.name)),
           other_ecosystems: report.foreign,
           blocked_local: report.blockedLocal,
           match_ms: report.matchMs,
         }
+      },
+    }),
+    endpoint({
+      name: 'advisory_sources.declare',
+      method: 'PUT',
+      path: `${PATH}/{name}/coverage`,
+      summary:
+        "Declares what a source covers, where Cairn's own judgement is wrong. It replaces the earlier declaration",
+      access: 'administrator',
+      body: z.strictObject({
+        declared: z
+          .record(z.string().max(64), z.enum(COVERED_TOPICS))
+          .meta({ description: 'By format, or by distribution such as AlmaLinux' }),
+      }),
+      reply: advisorySourceShape,
+      handle: async ({ params, body, principal, note }) => {
+        await advisories.sources.declare(params.name, body.declared, principal.name)
+        note.declared = Object.entries(body.declared)
+          .map((entry) => entry.join('='))
+          .join(', ')
+        return sourceJson(advisories.sources.get(params.name), (await advisories.updates.checks()).get(params.name))
       },
     }),
     endpoint({
@@ -106,15 +130,14 @@ function checkedName(name: string): string {
   throw new RegistryError('invalid', 'The name of a source has up to 64 lowercase letters, digits, "-" and "_"')
 }
 
-function sourceJson(
-  { id, url, list }: AdvisorySourceRecord,
-  check: SourceCheck | undefined,
-): z.input<typeof advisorySourceShape> {
+function sourceJson(source: AdvisorySourceRecord, check: SourceCheck | undefined): z.input<typeof advisorySourceShape> {
+  const { id, url, list } = source
   const { advisories = 0, malware = 0, withdrawn = 0, partial = 0, exclusive = {} } = list?.counts ?? {}
   return {
     name: id,
     url: url === undefined ? null : withoutQuery(url),
     formats: Object.keys(exclusive).sort(),
+    coverage: coverageJson(source),
     advisories,
     malware,
     withdrawn,
@@ -123,6 +146,7 @@ function sourceJson(
     changed_at: list?.at ?? null,
     checked_at: check?.checked_at.toISOString() ?? null,
     problem: check?.problem ?? null,
+    warning: sourceWarning(source, Date.now()) ?? null,
   }
 }
 

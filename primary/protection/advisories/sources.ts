@@ -3,9 +3,15 @@
  * it cannot be read or it has lost more than half of it: then the missing advisories stay. Nothing that fails changes a list.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { quoted } from '../../../formats/text/quoted.js'
 import { archivesIn, publishedAt, withArchives } from '../../../protocol/advisories/archives.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import { type AdvisorySourceRecord, type ImportedList, LIST_REVISION } from '../../../protocol/advisories/records.js'
+import {
+  type AdvisorySourceRecord,
+  type CoveredTopics,
+  type ImportedList,
+  LIST_REVISION,
+} from '../../../protocol/advisories/records.js'
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
@@ -17,6 +23,7 @@ import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { AdvisoryDelivery } from './delivery.js'
 import type { AdvisoryMatcher } from './matcher.js'
 import type { MergedList } from './merge.js'
+import { ecosystemNamed } from './source-state.js'
 
 export interface AdvisorySourcesParts {
   metadata: Pick<Metadata, 'access' | 'accessAll'>
@@ -35,7 +42,10 @@ export interface ImportReport extends Pick<MergedList, 'added' | 'changed' | 're
   read: number
   foreign: number
   unreadable: number
-  /** False: it has less than half of the source's advisories, so it is no new edition of them. */
+  unrated: number
+  /** Sentences about ratings that were not understood. They are no fault of the source. */
+  remarks: string[]
+  /** False: it has less than half of the source's advisories, or a tenth of it is unreadable, so it is no new edition of them. */
   isWhole: boolean
   /** Sentences about what was left out, or kept. */
   problems: string[]
@@ -83,8 +93,10 @@ export class AdvisorySources {
     await this.#change(() => this.#commit(name, { ...this.get(name), confirmed: now }, by))
   }
 
-  /** Says what a source covers, in place of Cairn's judgement. It replaces the earlier declaration. Throws `missing`. */
-  declare(name: string, declared: NonNullable<AdvisorySourceRecord['declared']>, by: string): Promise<void> {
+  /** Says what a source covers, in place of Cairn's judgement. It replaces the earlier declaration. Throws `missing`, `invalid`. */
+  declare(name: string, typed: Record<string, CoveredTopics>, by: string): Promise<void> {
+    const named = Object.entries(typed).map(([one, covers]) => [ecosystemNamed(one, this.#parts.formats), covers])
+    const declared: Record<string, CoveredTopics> = Object.fromEntries(named)
     return this.#change(() => this.#commit(name, { ...this.get(name), declared }, by))
   }
 
@@ -118,11 +130,15 @@ export class AdvisorySources {
     current()
     const { AdvisoryDelivery } = await import('./delivery.js')
     const delivery = await AdvisoryDelivery.read(body, { folder, formats, signal })
-    const { advisories: read, foreign, unreadable, problems } = delivery
+    const { advisories: read, foreign, unreadable, unrated, problems } = delivery
     const report: ImportReport = {
       read,
       foreign,
       unreadable,
+      unrated,
+      remarks: [...delivery.unknownRatings].map(
+        (rating) => `The severity ${quoted(rating)} is not known, so its advisories count as not rated`,
+      ),
       problems,
       isWhole: true,
       added: 0,
@@ -164,17 +180,18 @@ export class AdvisorySources {
       )
     const before = table && { table, counts: list.counts }
     const known = before ? before.counts.advisories + before.counts.withdrawn : 0
-    const isWhole = delivery.advisories * 2 >= known
+    const isReadable = delivery.unreadable * 10 <= delivery.advisories
+    const isWhole = isReadable && delivery.advisories * 2 >= known
     const isSuspect = delivery.unreadable > 0 || !isWhole
     if (url !== undefined && before && isSuspect)
       delivery.problems.push('The delivery seems incomplete, so advisories that it lacks were kept')
     const isReplaced = url !== undefined && !isSuspect
     const merged = await mergeRows(before, delivery.buckets, isReplaced)
-    const delivered = delivery.tally.archives(now(), url && publishedAt(url, formats))
+    const delivered = isReadable ? delivery.tally.archives(now(), url && publishedAt(url, formats)) : {}
     const facts = {
       hasArchive: delivery.isArchive || list?.hasArchive === true,
       archives: before && !isReplaced ? withArchives(archivesIn(list), delivered) : delivered,
-      revision: isWhole ? LIST_REVISION : (list?.revision ?? 0),
+      revision: isWhole || !before ? LIST_REVISION : (list.revision ?? 0),
     }
     const isSame = before && merged.added + merged.changed + merged.removed === 0
     if (isSame && isDeepStrictEqual({ ...list, ...facts }, list)) return { ...merged, isWhole }

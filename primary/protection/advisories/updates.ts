@@ -161,6 +161,7 @@ function linesOf(report: ImportReport): string[] {
     `Advisories added: ${added}, changed: ${changed}, removed: ${removed}. Versions here newly affected: ${affected}, blocked: ${blocked}`,
     ...blockedLocal.map((one) => `${one.package} is blocked in the local repository ${one.repository}`),
     ...problemsOf(report),
+    ...report.remarks,
   ]
 }
 

@@ -1,7 +1,8 @@
 /** Replies of REST about advisories, their sources, the policy and its exceptions. */
 import { z } from 'zod'
 import { SEVERITIES } from '../../advisories/advisory.js'
-import { BLOCKING_SEVERITIES } from '../../advisories/records.js'
+import { GAP_KINDS } from '../../advisories/outcome.js'
+import { BLOCKING_SEVERITIES, COVERED_TOPICS } from '../../advisories/records.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
 
@@ -60,6 +61,9 @@ export const heldAdvisoryShape = z
   .object({
     ...advisoryFields,
     packages: z.array(z.string()).meta({ description: 'The first few' }),
+    examples: z
+      .array(z.object({ repository: z.string(), package: z.string(), version: z.string(), is_blocked: z.boolean() }))
+      .meta({ description: 'The first few versions' }),
     versions: z.number().meta({ description: 'Affected versions that you may see' }),
     blocked: z.number(),
     undecided: z.number().meta({ description: 'Further versions that may be affected' }),
@@ -68,7 +72,15 @@ export const heldAdvisoryShape = z
 
 export const heldAdvisoryList = pageOf(heldAdvisoryShape).extend({
   total: z.number(),
-  formats: z.array(z.string()).meta({ description: 'The formats for which advisories are known' }),
+  formats: z.array(z.string()).meta({ description: 'The formats whose vulnerabilities a source covers' }),
+  unrated: z.number().meta({ description: 'Advisories without a severity, which the filter by severity has left out' }),
+  outcome: z
+    .enum(['found', 'clean', 'unknown'])
+    .meta({ description: '`unknown`: nothing was found, but there are gaps' }),
+  gaps: z
+    .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
+    .meta({ description: 'What could not be examined or decided' }),
+  examined: z.string().nullable().meta({ description: 'If it is clean: what was compared with which data' }),
 })
 
 export const affectedVersionShape = z
@@ -84,11 +96,22 @@ export const versionAdvisoryList = z.object({
   items: z.array(versionAdvisoryShape),
 })
 
+export const sourceCoverageShape = z
+  .array(
+    z.object({
+      ecosystem: z.string().meta({ description: 'A format, or a distribution such as AlmaLinux' }),
+      covers: z.enum(COVERED_TOPICS),
+      is_declared: z.boolean().meta({ description: 'An administrator has said so' }),
+    }),
+  )
+  .meta({ description: 'Where the source shows that a package has no advisory. Elsewhere it only adds findings' })
+
 export const advisorySourceShape = z
   .object({
     name: z.string(),
     url: z.string().nullable().meta({ description: 'Null for uploaded files. Without its query' }),
-    formats: z.array(z.string()).meta({ description: 'The formats that it covers' }),
+    formats: z.array(z.string()).meta({ description: 'The formats that it has advisories about' }),
+    coverage: sourceCoverageShape,
     advisories: z.number(),
     malware: z.number(),
     withdrawn: z.number(),
@@ -97,6 +120,7 @@ export const advisorySourceShape = z
     changed_at: time.nullable(),
     checked_at: time.nullable(),
     problem: z.string().nullable().meta({ description: 'What went wrong at the last update' }),
+    warning: z.string().nullable().meta({ description: 'Its list is stale, or needs a new import' }),
   })
   .meta({ id: 'AdvisorySource' })
 
@@ -115,7 +139,9 @@ export const advisoryImportShape = z
       .number()
       .meta({ description: 'Advisories that were left out, since no format has their packages' }),
     unreadable: z.number(),
+    unrated: z.number().meta({ description: 'Advisories in the file that have no severity' }),
     problems: z.array(z.string()),
+    coverage: sourceCoverageShape,
     affected: z.number().meta({ description: 'Versions here that have become affected' }),
     blocked: z.number().meta({ description: 'Those of them that are blocked' }),
     blocked_local: z

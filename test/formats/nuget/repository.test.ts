@@ -173,8 +173,10 @@ describe('NuGet repositories', () => {
     const [own] = (await get('far/v3/vulnerabilities/index.json')).document as unknown as [typeof page]
     assert.deepEqual(own, { '@name': 'all', '@id': url, '@updated': page['@updated'] })
     assert.deepEqual((await get(url)).document, known)
-    upstream.answer('/base', status(500))
-    assert.ok((await get(url)).status >= 500)
+    for (const code of [404, 500]) {
+      upstream.answer('/base', status(code))
+      assert.ok((await get(url)).status >= 500)
+    }
   })
 
   it('offer vulnerabilities only where an upstream tells them', async () => {

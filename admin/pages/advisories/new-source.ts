@@ -1,0 +1,40 @@
+/** The form for a new source of advisories, with a tile for each archive that OSV publishes. */
+import { ADVISORY_RECIPES, OSV_ARCHIVES } from '../../../protocol/advisories/recipes.js'
+import { type Html, html } from '../../html.js'
+import type { PageContext } from '../page.js'
+import { ADVISORY_SETTINGS } from './words.js'
+
+export const NAME_HINT = 'Small letters, digits and hyphens'
+
+const URL_HINT =
+  'The all.zip of an ecosystem at OSV or a mirror, or one document. It is read every hour. Malware is blocked at once, in local repositories too: name your own packages in the policy first'
+
+const TILES = [
+  ...ADVISORY_RECIPES.map(({ name, ecosystem, format, url }) => ({
+    name,
+    url,
+    title: ecosystem,
+    about: format === 'alpine' ? 'Packages inside images' : 'Packages in repositories and inside images',
+  })),
+  {
+    name: 'osv-other',
+    url: `${OSV_ARCHIVES}ECOSYSTEM/all.zip`,
+    title: 'Cargo and others',
+    about: 'Put the name that OSV has for the ecosystem into the URL',
+  },
+]
+
+/** `taken`: the names of the sources that exist. */
+export function newSourceForm({ forms, query }: PageContext, taken: readonly string[]): Html {
+  const chosen = TILES.find(({ name }) => name === query.get('recipe'))
+  const tiles = TILES.map(({ name, title, about }) => {
+    const address = `${ADVISORY_SETTINGS}?${new URLSearchParams({ new: 'yes', recipe: name })}`
+    return html`<li><a href="${address}"${name === chosen?.name && html` aria-current="true"`}><strong>${title}</strong><span>${taken.includes(name) ? 'Already a source' : about}</span></a></li>`
+  })
+  const options = { button: 'Add source', ...(chosen && { query: { new: 'yes', recipe: chosen.name } }) }
+  const form = forms.form('create', options, (fields) => [
+    fields.text('name', 'Name', { required: true, hint: NAME_HINT, value: chosen?.name }),
+    fields.text('url', 'URL', { required: true, hint: URL_HINT, value: chosen?.url }),
+  ])
+  return html`<p>Choose an archive that OSV publishes, or enter the address of another one.</p><ul class="choices">${tiles}</ul>${form}`
+}

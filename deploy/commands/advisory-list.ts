@@ -1,0 +1,55 @@
+/** `cairn advisory list`: the advisories that affect stored versions, and what an empty list proves. */
+import { type Command, Option } from 'commander'
+import { SEVERITIES } from '../../protocol/advisories/advisory.js'
+import { printable, record, records } from '../client.js'
+import { EXIT } from '../exit-code.js'
+import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'
+import { clientCommand } from './options.js'
+
+interface ListFlags extends ClientFlags {
+  repository?: string
+  severity?: string
+  unrated?: true
+  check?: true
+}
+
+const EXIT_CODES = `
+The command ends with 9 if it lists nothing for certain although something could not be checked, and otherwise with 0. With --check, it
+ends with 8 if it finds an advisory.`
+
+export function advisoryListCommand(terminal: Terminal, ended: (code: number) => void): Command {
+  return clientCommand('list', 'list the advisories that affect versions stored here')
+    .option('--repository <key>', 'only in this repository')
+    .addOption(new Option('--severity <lowest>', 'only from this severity').choices(SEVERITIES))
+    .addOption(new Option('--unrated', 'only those without a severity').conflicts('severity'))
+    .option('--check', 'fail if an advisory is found')
+    .addHelpText('after', EXIT_CODES)
+    .action(async (flags: ListFlags) => {
+      const { repository, severity, unrated, check } = flags
+      const filter = {
+        ...(repository && { repository }),
+        ...(severity && { severity }),
+        ...(unrated && { only: 'unrated' }),
+      }
+      const path = `/api/v1/advisories?${new URLSearchParams({ limit: '1000', ...filter })}`
+      const client = await connect(flags, terminal)
+      const first = record(await client.json('GET', path))
+      const items = typeof first.next === 'string' ? await client.all(path, Infinity) : records(first.items)
+      print(terminal, flags, items, () => tableOf(COLUMNS, items))
+      // The standard output has only the list, which scripts read.
+      const notes = records(first.gaps).map(({ reason }) => `Gap: ${reason}.`)
+      for (const note of first.examined ? [`Clean. ${first.examined}.`] : notes)
+        terminal.err.write(`${printable(note)}\n`)
+      if (first.outcome === 'unknown') ended(EXIT.unknown)
+      else if (check && items.length > 0) ended(EXIT.found)
+    })
+}
+
+const COLUMNS = {
+  ID: 'id',
+  SEVERITY: 'severity',
+  VERSIONS: 'versions',
+  BLOCKED: 'blocked',
+  UNDECIDED: 'undecided',
+  PACKAGES: ({ packages }: Record<string, unknown>) => (Array.isArray(packages) ? packages.join(', ') : ''),
+}

@@ -1,0 +1,60 @@
+/** Decides what a list of the advisories in some repositories proves. An empty list is clean only if sources cover all of them. */
+import type { Severity } from '../../../protocol/advisories/advisory.js'
+import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import { type Gap, type Outcome, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import type { Format } from '../../../protocol/format.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+export interface ListedAdvisories<Listed> {
+  /** Local and remote ones. */
+  repositories: readonly RepositoryRecord[]
+  least: Severity
+  /** `versions`: how many are certainly affected. */
+  listed: readonly (Listed & { versions: number })[]
+  /** The number of unrated advisories that `least` hides. */
+  unrated: number
+}
+
+const INSIDE_IMAGES: Gap = {
+  kind: 'unread',
+  reason: 'This list leaves out the packages inside images; the page of an image and who-uses show their advisories',
+}
+
+const IN_SNAPSHOTS: Gap = {
+  kind: 'unread',
+  reason: 'This list leaves out snapshots; audits and the pages of their versions show their advisories',
+}
+
+export function outcomeOfList<Listed>(
+  known: KnownAdvisories,
+  formats: readonly Format[],
+  { repositories, least, listed, unrated }: ListedAdvisories<Listed>,
+): Outcome<Listed> {
+  const used = formats.filter(({ name }) => repositories.some(({ format }) => format === name))
+  const advised = used.filter(({ advisories }) => advisories)
+  // Without packages that databases name, the reason for that is the answer.
+  const asked = advised.length > 0 ? advised : used.filter(({ images }) => !images)
+  const coverages = repositories
+    .filter(({ format }) => asked.some(({ name }) => name === format))
+    // A repository of a distribution may hold any release, unless an administrator has named its releases.
+    .map((one) => known.advisor(one)?.coverage({ knownAs: [], releases: [] }, least) ?? known.coverage(one.format))
+  const found = listed.filter(({ versions }) => versions > 0)
+  const gaps: Gap[] = [
+    ...new Map(coverages.flatMap(({ gap }) => (gap ? [[gap.reason, gap]] : []))).values(),
+    ...(used.some(({ images }) => images) ? [INSIDE_IMAGES] : []),
+    ...(repositories.length > 0 && repositories.every(({ snapshot }) => snapshot) ? [IN_SNAPSHOTS] : []),
+    ...counted('unrated', unrated, 'is not rated, and may be this severe', 'are not rated, and may be this severe'),
+    ...counted('uncertain', listed.length - found.length, 'cannot be evaluated', 'cannot be evaluated'),
+    ...(used.length === 0 ? [{ kind: 'no_source', reason: 'You may see no repository to check' } as const] : []),
+  ]
+  const compared = new Set(coverages.flatMap((coverage) => (coverage.gap ? [] : coverage.examined)))
+  const scope = `The stored versions of ${advised.map(({ name }) => name).join(', ')} were checked, without the packages inside them and without snapshots`
+  return outcomeOf(found, gaps, [scope, ...compared].join('. '))
+}
+
+function counted(kind: Gap['kind'], count: number, one: string, several: string): Gap[] {
+  if (count === 0) return []
+  const reason =
+    count === 1 ? `1 advisory about versions here ${one}` : `${count} advisories about versions here ${several}`
+  return [{ kind, reason }]
+}
