@@ -22,7 +22,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/browse/*/why': 'protection/overview',
   '/browse/*/withheld': 'protection/overview',
   '/admin/account': 'people/logging-in',
-  '/admin/advisories': 'protection/advisories',
+  '/admin/advisories': 'protection/advisory-sources',
   '/admin/audit': 'people/audit',
   '/admin/backups': 'operating/backup',
   '/admin/builds': 'repositories/builds',

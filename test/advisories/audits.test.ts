@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test'
 import { fails, missing, newHome, ofPython, succeeds } from '../clients/client.js'
 import { INSTALLERS } from '../clients/installers.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
-import { packageOf } from '../support/nuget-package.js'
+import { PUSH_TYPE, packageOf, pushForm } from '../support/nuget-package.js'
 import { FORM_TYPE, uploadForm, wheel } from '../support/python-package.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
 import { affected, archiveOf, imported, osv, publishNpm, rated, wholeEcosystems } from './osv.js'
@@ -188,8 +188,8 @@ describe('audits', () => {
   })
 
   it('names vulnerabilities in the registration of a NuGet package', async () => {
-    const body = new Uint8Array(packageOf({ id: 'Moss.Leaf', version: '1.1.0' }))
-    const put = { method: 'PUT', headers: { authorization: fleet.admin }, body }
+    const body = new Uint8Array(pushForm(packageOf({ id: 'Moss.Leaf', version: '1.1.0' })))
+    const put = { method: 'PUT', headers: { authorization: fleet.admin, 'content-type': PUSH_TYPE }, body }
     assert.ok((await fetch(`${fleet.primaryUrl}/repository/nuget-own/v3/publish`, put)).ok)
     const { items } = await ask('nuget-own/v3/registration-semver1/moss.leaf/index.json')
     const advisoryUrl = `${fleet.primaryUrl}/advisories/TEST-moss`
