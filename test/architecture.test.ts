@@ -102,6 +102,8 @@ it('a page of the console has no way to anything but REST, and describes no repl
   ].map((name) => `admin/${name}.ts`)
   const pure = [
     'access/path',
+    'advisories/coverage-words',
+    'advisories/recipes',
     'amount',
     'api/shapes',
     'errors',

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { coverageInWords } from '../../protocol/advisories/json.js'
+import { coverageInWords } from '../../protocol/advisories/coverage-words.js'
 import { BLOCKING_SEVERITIES, COVERED_TOPICS } from '../../protocol/advisories/records.js'
 import { type Client, printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
@@ -151,7 +151,7 @@ function coverCommand(terminal: Terminal): Command {
       const declared = given.map((text) => {
         const sides = text.split('=')
         if (sides.length !== 2 || !COVERED_TOPICS.some((topics) => topics === sides[1]))
- throw usageError(`${text} is not of the form npm=${COVERED_TOPICS.join('|')}`)
+          throw usageError(`${text} is not of the form npm=${COVERED_TOPICS.join('|')}`)
         return sides
       })
       const client = await connect(flags, terminal)

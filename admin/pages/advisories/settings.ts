@@ -1,7 +1,7 @@
 /** Where advisories come from, which of them block, and the exceptions from that. */
 
 import type { z } from 'zod'
-import { coverageInWords } from '../../../protocol/advisories/json.js'
+import { coverageInWords } from '../../../protocol/advisories/coverage-words.js'
 import {
   advisoryExceptionList,
   advisoryImportShape,
