@@ -9,6 +9,7 @@ import type { AdvisorySupport } from './format/advisories.js'
 import type { BareFileSupport } from './format/bare-file.js'
 import type { ClientEnvironment, ClientTarget } from './format/client-environment.js'
 import type { ClientGuide, GuideTarget } from './format/client-guide.js'
+import type { Composition } from './format/composition.js'
 import type { VersionFacts } from './format/facts.js'
 import type { Grammar } from './format/grammar.js'
 import type { ImageSupport } from './format/images.js'
@@ -127,6 +128,8 @@ export interface Format {
     packageOf(recorded: string): string
     /** All names under which the package is recorded. */
     namesOf(packageName: string): string[]
+    /** Default: rules judge each record by itself. */
+    readonly composition?: Composition
     /** The other versions of its package that a version consists of, such as the images of an index. Never throws. Default: none. */
     within?(version: Pick<Manifest, 'meta'>): readonly string[]
   }

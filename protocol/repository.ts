@@ -114,6 +114,10 @@ export interface SingleRepository extends Repository {
    * version. Remote repositories only.
    */
   datesOf?(version: VersionKey, path: string, file?: DatedFile): Promise<FileDates | undefined>
+  /** Like `judge`, where the verdict on a record depends on the other versions of its package. Absent: it does not. */
+  judgeOf?(name: string): Promise<(version: JudgedVersion) => VersionRefusal | undefined>
+  /** Says why `tag` does not give the version that the tag is recorded with; undefined: it does. */
+  withheldTag?(name: string, tag: string): Promise<WithheldTag | undefined>
   /** Whether a version of the package could be refused. `ageMs`: no version is younger. */
   concerns?(name: string, ageMs?: number): boolean
   /** Throws `forbidden` if the upstream has withdrawn the package with all its files. */
@@ -122,6 +126,14 @@ export interface SingleRepository extends Repository {
   reserves?(name: string): boolean
   /** Whether a recorded file is refused for good. */
   blocks?(file: FileRecord): Promise<boolean>
+}
+
+export interface WithheldTag {
+  /** The version that the tag is recorded with. */
+  version: string
+  refusal: VersionRefusal
+  /** The last allowed version that the tag has named, which clients get instead. */
+  staysWith: string | undefined
 }
 
 export interface RepositoryMember {

@@ -38,6 +38,8 @@ export const INDEX = 'application/vnd.oci.image.index.v1+json'
 export const INDEXES = [INDEX, 'application/vnd.docker.distribution.manifest.list.v2+json']
 /** All supported media types, for the Accept header. */
 export const MANIFESTS = [...IMAGES, ...INDEXES]
+/** The media types of the configuration of an image, as opposed to that of another artifact. */
+export const IMAGE_CONFIG = /^application\/vnd\.(?:oci\.image\.config\.v1|docker\.container\.image\.v1)\+json$/
 const FOREIGN = /^application\/vnd\.(?:oci\.image\.layer\.nondistributable\.|docker\.image\.rootfs\.foreign\.)/
 export const MAX_REFERENCES = 10_000
 const MAX_ANNOTATIONS = 10_000

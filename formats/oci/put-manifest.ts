@@ -17,6 +17,7 @@ import { entryOf } from './entry.js'
 import { failure, VERSION_HEADER } from './failure.js'
 import {
   type Descriptor,
+  IMAGE_CONFIG,
   listingRefusal,
   MANIFEST_LIMIT,
   MANIFEST_VALUES,
@@ -84,7 +85,6 @@ async function changeFor(call: ManifestCall, pushed: PushedManifest): Promise<Pa
 
 /** In bytes. Larger configurations are not read, nor are those of artifacts other than images. */
 const CONFIG_LIMIT = 1024 * 1024
-const CONFIG = /^application\/vnd\.(?:oci\.image\.config\.v1|docker\.container\.image\.v1)\+json$/
 
 /** The configuration of an image, which names its platform. A malformed one is accepted, because registries do not check it. */
 async function readConfig(
@@ -92,7 +92,7 @@ async function readConfig(
   name: string,
   { blobs: [config] }: ParsedManifest,
 ): Promise<JsonObject | undefined> {
-  if (!config || !CONFIG.test(config.mediaType) || config.size > CONFIG_LIMIT) return undefined
+  if (!config || !IMAGE_CONFIG.test(config.mediaType) || config.size > CONFIG_LIMIT) return undefined
   const file = await repository.file(blobPath(name, config.digest))
   const bytes = file && (await collect((await repository.open(file)).read(), CONFIG_LIMIT))
   if (pace.isDue) await pace.rest()

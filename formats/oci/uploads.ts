@@ -4,10 +4,10 @@
  */
 
 import { randomBytes } from 'node:crypto'
+import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
-import { isReviewRefusal } from '../../protocol/rules/review.js'
 import { acceptBlob, BLOB_LIMIT, blobReply } from './accept.js'
 import { blobName, checkDigest, hashesFor } from './digest.js'
 import { blobPath, checkName, imageOf } from './name.js'
@@ -77,8 +77,8 @@ async function mountedFrom(call: ImageCall, digest: string, from: string): Promi
   try {
     return await call.elsewhere(key, blobPath(name, digest))?.file(blobPath(name, digest))
   } catch (error) {
-    // The layer is quarantined there. The client has its bytes, and uploads them instead.
-    if (isReviewRefusal(error)) return undefined
+    // The layer is withheld there. The client uploads it instead, if it has the bytes.
+    if (error instanceof RegistryError && error.kind === 'forbidden') return undefined
     throw error
   }
 }

@@ -21,6 +21,11 @@ export function referrersReference(subject: string): string {
   return REFERRERS + subject
 }
 
+/** The manifest whose referrers a reference lists; undefined for other references. */
+export function listedSubject(reference: string): string | undefined {
+  return reference.startsWith(REFERRERS) ? reference.slice(REFERRERS.length) : undefined
+}
+
 export const upstream: UpstreamProtocol = {
   whereToFind: 'https:// and the host of the registry, such as https://registry.example',
   isUndated: true,
@@ -63,7 +68,7 @@ export const upstream: UpstreamProtocol = {
  * "Referrers Tag Schema").
  */
 export function questions(name: string, reference: string): DocumentRequest[] {
-  const subject = reference.startsWith(REFERRERS) ? reference.slice(REFERRERS.length) : undefined
+  const subject = listedSubject(reference)
   if (subject === undefined)
     return isDigest(reference) || isTag(reference)
       ? [{ path: `${name}/manifests/${reference}`, headers: { accept: MANIFESTS.join(', ') } }]

@@ -7,7 +7,7 @@ import type { Gate } from '../access/gate.js'
 import type { Blobs } from '../blobs/store.js'
 import { newestOf } from '../catalogue/newest.js'
 import type { ShownVersion } from '../catalogue/reader.js'
-import { judgedVersions, type RefusedParts, reservedName } from '../catalogue/refused.js'
+import { judgedVersions, judgeOf, type RefusedParts, reservedName } from '../catalogue/refused.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { Format } from '../format.js'
@@ -188,11 +188,25 @@ async function judgement(
     return { allowed: usable > 0, reason: `${usable} of its versions may be used, from ${record.key}` }
   }
   const files = await filesOf(over, record, version)
-  const refusal = repository.judge?.(version)
+  const refusal = (await judgeOf(repository, asked.name))(version)
   if (refusal) return { ...files, ...refusalJson(refusal) }
   const blocks = [record, asked.through].flatMap(({ rules }) => enforcedBlocks(rules))
-  const gap = unknownLicence(blocks, version, grammar ?? {})
-  return { ...files, allowed: true, reason: `${label(asked)} is given out by ${record.key}${gap ? `. ${gap}` : ''}` }
+  const sentences = [
+    `${label(asked)} is given out by ${record.key}`,
+    await whyTagStays(repository, asked, version),
+    unknownLicence(blocks, version, grammar ?? {}),
+  ]
+  return { ...files, allowed: true, reason: sentences.filter(Boolean).join('. ') }
+}
+
+/** undefined: the question names no tag, or the tag gives the version that it is recorded with. */
+async function whyTagStays(
+  repository: SingleRepository,
+  { name, version: tag }: AskedVersion,
+  { version }: VersionRecord,
+): Promise<string | undefined> {
+  const withheld = tag === undefined || tag === version ? undefined : await repository.withheldTag?.(name, tag)
+  return withheld && `The tag stays with ${version}, because its newer target is withheld: ${withheld.refusal.reason}`
 }
 
 /** The newest version of a package, if rules refuse it. */

@@ -7,7 +7,7 @@ import type { Format } from '../format.js'
 import type { VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, SingleRepository } from '../repository.js'
-import type { VersionRefusal } from '../rules/reason.js'
+import type { JudgedVersion, VersionRefusal } from '../rules/reason.js'
 import { type OfferedPackages, withOffers } from './offers.js'
 import { type ReadPackage, readPackage, type ShownVersion } from './reader.js'
 
@@ -27,7 +27,8 @@ export async function judgedVersions(
   const { record } = repository
   const offered = record.type === 'remote' ? await catalogue.offers.versions(record.scope, name) : undefined
   const reserved = repository.reserves?.(name) && reservedName(name)
-  const refusalOf = (version: VersionRecord) => reserved || repository.judge?.(version)
+  const judge = await judgeOf(repository, name)
+  const refusalOf = (version: VersionRecord) => reserved || judge(version)
   const isRefused = (version: VersionRecord) => refusalOf(version) !== undefined
   const all = withOffers(
     format,
@@ -41,6 +42,14 @@ export async function judgedVersions(
     return refusal ? [{ ...version, refusal }] : []
   })
   return { all, refused }
+}
+
+/** Says why a version of the package is refused to clients, also as a part of another one. */
+export async function judgeOf(
+  repository: Pick<SingleRepository, 'judge' | 'judgeOf'> | undefined,
+  name: string,
+): Promise<(version: JudgedVersion) => VersionRefusal | undefined> {
+  return (await repository?.judgeOf?.(name)) ?? ((version) => repository?.judge?.(version))
 }
 
 export function reservedName(name: string): VersionRefusal {

@@ -437,7 +437,7 @@ export function errorOf(
 }
 
 /** Reads until a page of visible entries is full or there are no more. */
-async function fill<T>(
+export async function fill<T>(
   page: PageRequest,
   read: (page: PageRequest) => Promise<T[]>,
   name: (entry: T) => string,

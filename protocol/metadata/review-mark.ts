@@ -34,6 +34,6 @@ export function unmarked(row: VersionRecord): VersionRecord {
 }
 
 /** The manifest that publishes a version as it is, with its review. */
-export function marked({ first: _, review, ...manifest }: VersionRecord): Manifest {
+export function marked({ first: _, formerTags: __, review, ...manifest }: VersionRecord): Manifest {
   return review ? { ...manifest, files: [...manifest.files, markOf(review)] } : manifest
 }

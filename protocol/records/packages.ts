@@ -35,6 +35,14 @@ export interface VersionRecord extends Manifest, UpstreamDates {
   first: number
   /** Absent if nothing has held the version, or if it was published here and released. */
   review?: VersionReview
+  /** Tags that have moved on to other versions. Only versions that are digests have them, since nothing else orders those. */
+  formerTags?: FormerTag[]
+}
+
+interface FormerTag {
+  tag: string
+  /** Log number of the change that moved the tag. */
+  until: number
 }
 
 /** Why a version waits for a reviewer, and what was decided. It is stored as a mark among the files (metadata/review-mark.ts). */

@@ -42,6 +42,12 @@ export function asksForOwnPart({ about }: RegistryError, call: PublisherCall, { 
   return whole !== undefined && whole !== about?.package && isProbe(call)
 }
 
+/** A version that is being pushed may share parts with a refused one. Its client asks whether they are there, and gives up if that is refused. */
+export function asksForSharedPart(error: unknown, call: PublisherCall, { record, format }: RequestTarget): boolean {
+  const isRefusal = error instanceof RegistryError && error.kind === 'forbidden' && error.about !== undefined
+  return isRefusal && record.type === 'local' && format.parts?.composition !== undefined && isProbe(call)
+}
+
 /** A version that waits for its signature cannot be signed without its manifest. Its layers stay withheld. */
 export function asksAsSigner(
   { code, about }: RegistryError,

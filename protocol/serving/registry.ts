@@ -38,7 +38,13 @@ import { type CountDownload, fileReply } from './file-reply.js'
 import { Forwarding, type PrimaryForwarder } from './forwarding.js'
 import { HotReplies } from './hot.js'
 import { asOutdated, type IndexProgress } from './index-progress.js'
-import { asksAsSigner, asksForOwnPart, forPublishers, withQuarantineNotice } from './quarantine-notice.js'
+import {
+  asksAsSigner,
+  asksForOwnPart,
+  asksForSharedPart,
+  forPublishers,
+  withQuarantineNotice,
+} from './quarantine-notice.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
 import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
@@ -102,6 +108,11 @@ export class Registry {
       ...options,
       lacksFormat: ({ format }) => this.#resolver.format(format) === undefined,
       grammar: ({ format }) => this.#resolver.format(format)?.grammar,
+      parts: ({ format, type }) => {
+        const { parts, upstream } = this.#resolver.format(format) ?? {}
+        // The versions in an upstream's listing have files instead of parts.
+        return type === 'local' || upstream?.lookup ? parts : undefined
+      },
       hasIndexSets: ({ format }) => this.#resolver.format(format)?.indexSets !== undefined,
       mergedIndexes: ({ format }) => {
         const { indexSets } = this.#resolver.format(format)?.upstream ?? {}
@@ -268,7 +279,10 @@ export class Registry {
     try {
       reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     } catch (error) {
-      if (!isReviewRefusal(error)) throw error
+      if (!isReviewRefusal(error)) {
+        if (!route || route.writes || !asksForSharedPart(error, call, target)) throw error
+        return route.handle(this.#call(request, address, target, principal, true))
+      }
       const isSigner = asksAsSigner(error, call, target)
       // Nodes do not get the bytes of held versions.
       if (isSigner && this.#options.primary) return this.#forwarding.send(request)

@@ -8,7 +8,9 @@ import type { KnownAdvisories } from '../advisories/known.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { UpstreamIndexSupport } from '../format/index-set.js'
-import { formatMissingError } from '../format.js'
+import { type Format, formatMissingError } from '../format.js'
+import { type ComposedParts, ComposedRepository } from '../kinds/composed.js'
+import { ComposedForWriters } from '../kinds/for-writers.js'
 import { ListedFiles } from '../kinds/listed-files.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
 import { ScreenedRepository } from '../kinds/screened.js'
@@ -27,12 +29,15 @@ import { frozenReasons } from '../snapshots/refusals.js'
 import { isSnapshot } from '../snapshots/snapshot.js'
 
 export interface ViewOptions {
-  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots'>
+  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots'> &
+    ComposedParts['metadata']
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
   /** Whether the format comes from a module that is not loaded. Default: all formats are known. */
   lacksFormat?: (record: RepositoryRecord) => boolean
   grammar: (record: RepositoryRecord) => Grammar | undefined
+  /** How the versions in the repository consist of parts. Default: they have none. */
+  parts?: (record: RepositoryRecord) => Format['parts']
   nowMs: () => number
   /**
    * Why versions in a repository that is not virtual may not be used, besides rules. It gives the same sources until the configuration
@@ -65,7 +70,6 @@ interface Opened {
 
 /** Number of wrappers that one repository keeps. Those for outdated reasons count too. */
 const VIEWS = 64
-const ALL_REASONS = { withReviews: true }
 
 export class RepositoryViews {
   readonly #options: ViewOptions
@@ -111,10 +115,10 @@ export class RepositoryViews {
     return new VirtualRepository(record, { members, hidden, merges, grammar, indexes, merging })
   }
 
-  /** A repository for clients that change it. They see its held versions, to which they may add files. */
+  /** A repository for clients that change it. They see its held versions, to which they may add files, and the parts of refused ones. */
   writable(record: RepositoryRecord, principal: Principal): Repository {
     const seen = this.repository(record, principal)
-    return record.type === 'local' && hasReviews(record) ? this.#screened(record, [], { withReviews: false }) : seen
+    return record.type === 'local' ? this.#screened(record, [], { isForWriter: true }) : seen
   }
 
   /** What is recorded for a repository itself, without its rules. */
@@ -202,24 +206,33 @@ export class RepositoryViews {
   #screened(
     record: RepositoryRecord,
     above: readonly ReasonSource[] = [],
-    { withReviews } = ALL_REASONS,
+    { isForWriter = false } = {},
   ): SingleRepository {
-    const { metadata, grammar, nowMs, reasons } = this.#options
+    const { metadata, reasons } = this.#options
     const { repository, screened } = this.#open(record)
     const sources = [...above, ...this.#ownReasons(record), ...(reasons?.(record) ?? []), ...this.#safeguardsOf(record)]
     const advisor = this.#options.advisories?.advisor(record)
     // Malware is the first thing to say about a version.
     if (advisor) sources.unshift(advisor)
     if (sources.length === 0) return repository
-    if (withReviews && hasReviews(record)) sources.push(reviewReasons(record.key))
+    if (!isForWriter && hasReviews(record)) sources.push(reviewReasons(record.key))
     const allowsUndated = record.type === 'remote' && metadata.access('safeguards', 'registry')?.undated === 'allow'
     const joined = allowsUndated ? withUndated(joinReasons(sources), 'allow') : joinReasons(sources)
-    const digests = joined.digest
+    const digests = isForWriter ? `${joined.digest} for writers` : joined.digest
     const known = screened.get(digests)
     if (known) return known
-    const made = new ScreenedRepository(repository, joined, grammar(record) ?? {}, nowMs)
+    const made = this.#behind(repository, joined, isForWriter)
     screened.set(digests, made)
     return made
+  }
+
+  #behind(repository: SingleRepository, reasons: ReasonSource, isForWriter: boolean): SingleRepository {
+    const { metadata, nowMs } = this.#options
+    const [grammar = {}, parts] = [this.#options.grammar(repository.record), this.#options.parts?.(repository.record)]
+    if (!parts?.composition) return new ScreenedRepository(repository, reasons, grammar, nowMs)
+    if (isForWriter) return new ComposedForWriters(repository, reasons, grammar, nowMs)
+    const { composition, packageOf } = parts
+    return new ComposedRepository(repository, { reasons, grammar, nowMs, metadata, composition, packageOf })
   }
 
   #open(record: RepositoryRecord): Opened {

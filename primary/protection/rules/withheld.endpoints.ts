@@ -5,7 +5,7 @@ import { after, limit, packageName } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
 import { refusalJson } from '../../../protocol/api/refusal.js'
 import { withheldList, type withheldShape } from '../../../protocol/api/shapes/withheld.js'
-import type { RefusedParts } from '../../../protocol/catalogue/refused.js'
+import { judgeOf, type RefusedParts } from '../../../protocol/catalogue/refused.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -78,8 +78,9 @@ async function search(
 
   async function refusedIn(name: string): Promise<Withheld[]> {
     const refused: Withheld[] = []
+    const judge = await judgeOf(repository, name)
     for await (const version of all.versions(name)) {
-      const refusal = repository?.judge?.(version)
+      const refusal = judge(version)
       if (!refusal) continue
       const label = grammar?.version?.(version.meta) ?? version.version
       const published_at = version.publishedAt || null

@@ -1,0 +1,36 @@
+/** What an image consists of, and which manifests only describe another one, so that rules can judge an image as a whole. */
+import type { Composition, VersionLinks } from '../../protocol/format/composition.js'
+import type { Manifest } from '../../protocol/records/packages.js'
+import { withoutAnnotations } from './annotations.js'
+import { type OciEntry, readEntry } from './entry.js'
+import { IMAGE_CONFIG, INDEXES } from './manifest.js'
+import { subjectOf } from './relations.js'
+import { listedSubject } from './upstream.js'
+
+const NO_LINKS: VersionLinks = { contains: [], uses: [], subject: undefined, isUsable: true }
+
+export const composition: Composition = { linksOf, subjectOf }
+
+function linksOf({ version, meta }: Manifest): VersionLinks {
+  const entry = entryIn(meta)
+  if (!entry) return NO_LINKS
+  const { mediaType, references, subject = listedSubject(version) } = entry
+  const [contains, uses] = INDEXES.includes(mediaType) ? [references, []] : [[], references]
+  return { contains, uses, subject, isUsable: canRun(entry) }
+}
+
+function entryIn(meta: string): OciEntry | undefined {
+  try {
+    return readEntry(withoutAnnotations(meta))
+  } catch {
+    return undefined
+  }
+}
+
+/** cosign's signatures have the configuration of an image too, but no file system. */
+function canRun({ artifactType = '', about }: OciEntry): boolean {
+  const { layers = [], platforms = [] } = about ?? {}
+  return IMAGE_CONFIG.test(artifactType)
+    ? layers.some(({ mediaType }) => mediaType.includes('.tar'))
+    : layers.length === 0 && platforms.length > 0
+}

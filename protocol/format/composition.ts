@@ -1,0 +1,21 @@
+/** For ecosystems whose versions consist of other records, as an image consists of platforms and layers. Rules then judge the whole. */
+import type { Manifest } from '../records/packages.js'
+
+export interface Composition {
+  /** Reads the entry of a version. It never throws. */
+  linksOf(version: Manifest): VersionLinks
+  /** The version that a tag says something about, as the tag of a signature does; undefined for the tags that people use. */
+  subjectOf(tag: string): string | undefined
+}
+
+/** The links lead to records of the same package, or of the packages that hold its parts (`Format.parts`). */
+export interface VersionLinks {
+  /** The versions that it consists of, such as the platforms of an index. They can be looked up at an upstream. */
+  contains: readonly string[]
+  /** The parts that it consists of, such as layers. */
+  uses: readonly string[]
+  /** The version that it says something about, as a signature does. */
+  subject: string | undefined
+  /** Whether clients can install or run it. Such a version is never a mere description of another one, whatever it claims. */
+  isUsable: boolean
+}

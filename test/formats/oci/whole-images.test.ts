@@ -1,0 +1,246 @@
+/** Rules judge an image with its platforms, layers and signatures, and a tag stays with its last allowed image. */
+import assert from 'node:assert/strict'
+import { afterEach, beforeEach, describe, it } from 'node:test'
+import type { RepositoryRules } from '../../../protocol/records/repositories.js'
+import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import { NO_RULES, withReviews } from '../../../protocol/rules/review.js'
+import { IMPATIENT, MemoryFleet } from '../../support/memory-fleet.js'
+import { type Descriptor, IMAGE, INDEX, type OciRegistry, ociRegistry } from '../../support/oci-registry.js'
+import { ORIGIN } from '../../support/request.js'
+import { at, digestOf, Images, imageOf, indexOf } from './images.js'
+
+const SIDES = ['primary', 'node'] as const
+const WEEK = { cooldownDays: 7 }
+
+/** The paths below the image's name. */
+interface UpstreamImage {
+  index: Descriptor
+  platforms: string[]
+  /** The layers that no other image has. */
+  layers: string[]
+  /** The signature under cosign's tag, the list of referrers, a referrer, and their layers. */
+  descriptions: string[]
+}
+
+describe('an image of an upstream under rules', () => {
+  let upstream: OciRegistry
+  let fleet: MemoryFleet
+  let shared: string
+
+  const get = (path: string, side: (typeof SIDES)[number] = 'node', key = 'remote') =>
+    fleet.client(side)(`${ORIGIN}/v2/${key}/base/${path}`)
+  const tagged = async (side?: (typeof SIDES)[number]) =>
+    (await get('manifests/stable', side)).headers.get('docker-content-digest')
+  const rule = (rules: Partial<RepositoryRules>) =>
+    fleet.repository('remote', 'oci', { type: 'remote', upstream: upstream.url, rules: { ...NO_RULES, ...rules } })
+  const blocking = ({ index }: UpstreamImage) => ({
+    blocked: [{ name: 'base', versions: index.digest, reason: 'bad' }],
+  })
+  const partsOf = (image: UpstreamImage) => [...image.platforms, ...image.layers, ...image.descriptions]
+
+  async function assertStatus(status: number, paths: string[], key = 'remote'): Promise<void> {
+    for (const side of SIDES.toReversed())
+      for (const path of paths) {
+        const reply = await get(path, side, key)
+        assert.equal(reply.status, status, `${path} at the ${side}: ${await reply.text()}`)
+      }
+  }
+
+  /** Builds a signed image for two platforms, and moves the tag `stable` to it. */
+  function build(text: string): UpstreamImage {
+    const config = upstream.blob(Buffer.from('{}'), 'application/vnd.oci.image.config.v1+json')
+    const manifest = (layers: Descriptor[], more = {}, tag?: string) =>
+      upstream.manifest('base', { schemaVersion: 2, mediaType: IMAGE, config, layers, ...more }, tag)
+    const base = upstream.blob(Buffer.from('shared'))
+    shared = `blobs/${base.digest}`
+    const layers = ['amd64', 'arm64'].map((platform) => upstream.blob(Buffer.from(text + platform)))
+    const manifests = layers.map((layer) => manifest([base, layer]))
+    const index = upstream.manifest('base', { schemaVersion: 2, mediaType: INDEX, manifests }, 'stable')
+    const claim = upstream.blob(Buffer.from(`${text} is signed`), 'application/vnd.dev.cosign.simplesigning.v1+json')
+    const signature = `${index.digest.replace(':', '-')}.sig`
+    manifest([claim], {}, signature)
+    const sbom = upstream.blob(Buffer.from(`${text} contains`), 'application/spdx+json')
+    const referrer = manifest([sbom], { subject: index, artifactType: sbom.mediaType })
+    return {
+      index,
+      platforms: manifests.map(({ digest }) => `manifests/${digest}`),
+      layers: layers.map(({ digest }) => `blobs/${digest}`),
+      descriptions: [
+        `manifests/${signature}`,
+        `blobs/${claim.digest}`,
+        `referrers/${index.digest}`,
+        `manifests/${referrer.digest}`,
+        `blobs/${sbom.digest}`,
+      ],
+    }
+  }
+
+  beforeEach(async () => {
+    upstream = await ociRegistry()
+    fleet = await MemoryFleet.open(IMPATIENT)
+    fleet.now = () => new Date(fleet.nowMs).toISOString()
+  })
+  afterEach(async () => {
+    await fleet.close()
+    await upstream.close()
+  })
+
+  it('a minimum age of seven days keeps an image and all its parts away for seven days', async () => {
+    const image = build('one')
+    await rule(WEEK)
+    await assertStatus(403, ['manifests/stable'])
+    fleet.nowMs += 7 * DAY_MS - 1
+    await assertStatus(403, ['manifests/stable', ...image.layers.slice(0, 1)])
+    fleet.nowMs += 1
+    await assertStatus(200, ['manifests/stable', shared, ...partsOf(image)])
+  })
+
+  for (const by of ['name', 'digest', 'tag'] as const)
+    it(`an exception by ${by} frees the whole image`, async () => {
+      const image = build('one')
+      const other = upstream.image('base', 'other', Buffer.from('other'))
+      const exception = { name: 'base', digest: `base@${image.index.digest}`, tag: 'base@stable' }[by]
+      await rule({ ...WEEK, cooldownExceptions: [exception] })
+      await assertStatus(200, ['manifests/stable', ...partsOf(image), shared])
+      await assertStatus(by === 'name' ? 200 : 403, ['manifests/other', `manifests/${other.digest}`])
+    })
+
+  it('a young image does not pass by naming an old one as its subject', async () => {
+    const { index } = build('one')
+    await rule({ ...WEEK, cooldownExceptions: [`base@${index.digest}`] })
+    await assertStatus(200, ['manifests/stable'])
+    const disguised = upstream.image('base', 'new', Buffer.from('new'), { subject: index, artifactType: 'text/plain' })
+    const untagged = upstream.image('base', 'unasked', Buffer.from('newer'), { subject: index })
+    await assertStatus(403, ['manifests/new', `manifests/${disguised.digest}`, `manifests/${untagged.digest}`])
+  })
+
+  it('the parts of a blocked image are refused before they are fetched, but a layer of an allowed image is served', async () => {
+    const good = build('good')
+    const bad = build('bad')
+    await rule(blocking(bad))
+    await fleet.repository('all', 'oci', { type: 'virtual', members: ['remote'] })
+    await assertStatus(403, [`manifests/${bad.index.digest}`, ...bad.layers, shared, ...partsOf(bad)])
+    await assertStatus(403, partsOf(bad), 'all')
+    assert.match(await (await get(bad.layers[0] ?? '')).text(), /belongs to no version that may be used: .* is blocked/)
+    assert.equal(upstream.asked.filter(({ path }) => path.includes('/blobs/')).length, 0)
+    // A client that has the manifests of the platforms asks only for the index and the layers.
+    await assertStatus(200, [`manifests/${good.index.digest}`, shared, ...good.layers], 'all')
+  })
+
+  it('a block of a cached image refuses its parts at a node that is cut off', async () => {
+    const image = build('one')
+    await rule({})
+    await assertStatus(200, ['manifests/stable', ...partsOf(image)])
+    await rule(blocking(image))
+    fleet.cutOff = true
+    await assertStatus(403, ['manifests/stable', ...partsOf(image)])
+  })
+
+  it('the rules of a virtual repository apply to the parts of its members’ images', async () => {
+    const image = build('one')
+    await rule({})
+    await fleet.repository('all', 'oci', {
+      type: 'virtual',
+      members: ['remote'],
+      rules: { ...NO_RULES, ...blocking(image) },
+    })
+    await assertStatus(200, ['manifests/stable', ...partsOf(image)])
+    await assertStatus(403, partsOf(image), 'all')
+  })
+
+  it('a layer that no known manifest names is judged as an image of its name would be', async () => {
+    const { layers } = build('one')
+    await rule({ blocked: [{ name: 'base', reason: 'bad' }] })
+    await assertStatus(403, layers)
+    await rule(withReviews({ ...NO_RULES, holdsNew: true }))
+    await assertStatus(403, layers)
+    await rule(WEEK)
+    await assertStatus(403, layers)
+    await rule({ ...WEEK, cooldownExceptions: ['base'] })
+    await assertStatus(200, layers)
+  })
+
+  it('a tag advances although the upstream rebuilds it more often than the minimum age', async () => {
+    await rule(WEEK)
+    const built: string[] = []
+    for (let day = 0; day < 10; day++) {
+      built.push(build(`day ${day}`).index.digest)
+      for (const side of SIDES) assert.equal(await tagged(side), built[day - 7] ?? null, `day ${day} at the ${side}`)
+      fleet.nowMs += DAY_MS
+    }
+    fleet.cutOff = true
+    assert.equal(await tagged('node'), built[3])
+  })
+
+  it('a tag that the upstream has moved back does not return to the image that it left', async () => {
+    await rule({})
+    for (const text of ['one', 'two', 'one']) {
+      const { index } = build(text)
+      fleet.nowMs += DAY_MS
+      assert.equal(await tagged(), index.digest)
+    }
+    const kept = await tagged()
+    await rule(blocking(build('three')))
+    fleet.nowMs += DAY_MS
+    assert.equal(await tagged(), kept)
+    assert.match(await (await get('tags/list')).text(), /"stable"/)
+  })
+})
+
+describe('a pushed image under rules', () => {
+  let images: Images
+  const status = async (path: string) => (await images.fleet.client('node')(at(path))).status
+  const block = (versions: string) =>
+    images.fleet.repository('images', 'oci', {
+      rules: { ...NO_RULES, blocked: [{ name: 'app', versions, reason: 'bad' }] },
+    })
+
+  beforeEach(async () => {
+    images = await Images.open()
+  })
+  afterEach(() => images.fleet.close())
+
+  it('a blocked image takes its own layers with it, and its tag returns to the image before', async () => {
+    const good = await images.push('app', 'latest', ['shared', 'good'])
+    await block(await images.push('app', 'latest', ['shared', 'bad']))
+    const reply = await images.fleet.client('node')(at('app/manifests/latest'))
+    assert.equal(reply.headers.get('docker-content-digest'), good)
+    assert.equal(await status(`app/blobs/${digestOf('bad')}`), 403)
+    assert.equal(await status(`app/blobs/${digestOf('shared')}`), 200)
+  })
+
+  it('the layer of a blocked image cannot be mounted', async () => {
+    await block(await images.push('app', 'latest', ['bad']))
+    for (const from of ['&from=images/app', '']) {
+      const reply = await images.ann(at(`copy/blobs/uploads/?mount=${digestOf('bad')}${from}`), { method: 'POST' })
+      assert.equal(reply.status, 202)
+    }
+    assert.equal(await status(`copy/blobs/${digestOf('bad')}`), 404)
+  })
+
+  it('a corrected image that shares parts with a blocked one can be pushed under the same tag', async () => {
+    const [kept, bad, fixed] = [imageOf(['kept']), imageOf(['bad']), imageOf(['fixed'])]
+    for (const layer of ['kept', 'bad']) await images.push('app', digestOf(imageOf([layer])), [layer])
+    await images.put('app', 'latest', indexOf(kept, bad))
+    await block(digestOf(indexOf(kept, bad)))
+    const parts = [`app/manifests/${digestOf(kept)}`, `app/blobs/${digestOf('kept')}`]
+    for (const path of parts) assert.deepEqual([await status(path), await images.status(path)], [403, 200])
+    await images.push('app', digestOf(fixed), ['fixed'])
+    assert.equal((await images.put('app', 'latest', indexOf(kept, fixed))).status, 201)
+    for (const path of ['app/manifests/latest', ...parts]) assert.equal(await status(path), 200)
+    assert.equal(await status(`app/blobs/${digestOf('bad')}`), 403)
+  })
+
+  it('a repeated reply for a layer ends when the only allowed image that names it is removed', async () => {
+    const good = await images.push('app', 'good', ['shared'], 'good')
+    await block(await images.push('app', 'bad', ['shared'], 'bad'))
+    const layer = await images.fleet.ledger.state.file(images.record.scope, `app/blobs/${digestOf('shared')}`)
+    const record = images.fleet.ledger.state.repository('images')
+    assert.ok(layer && record)
+    const stamp = () => images.fleet.node.repository(record, images.fleet.gate.anonymous).fileStamp?.(layer)
+    const before = stamp()
+    assert.equal((await images.remove('app', good)).status, 202)
+    assert.ok(before !== undefined && stamp() !== before)
+    assert.equal(await status(layer.path), 403)
+  })
+})
