@@ -73,6 +73,8 @@ export interface PrimarySettings extends PartSettings {
   restoreDays: number
   /** Whether the layers of images are read for the packages in them. Default: yes. */
   readImages?: boolean
+  /** The operator says that container runtimes pull only through Cairn. Otherwise nobody knows whether they get refused images elsewhere. */
+  strictMirror?: boolean
   /** How long verified bytes are assumed to be unchanged, in seconds; 0: they are hashed on every read. */
   reverifySeconds: number
   /** Rate at which the disk is read again to find damaged blobs, in bytes per second; 0: never. */

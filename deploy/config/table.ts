@@ -169,6 +169,9 @@ export const SETTINGS = {
   upstreamCa: optional(kinds.folder, PRIMARY, 'the built-in authorities alone', {
     help: 'PEM file with further certificate authorities for upstreams',
   }),
+  strictMirror: setting(kinds.flag, PRIMARY, 'no', {
+    help: 'Declares that container runtimes which use Cairn as a mirror never fall back to the original registry',
+  }),
   upstreamConnectSeconds: setting(kinds.positive, PRIMARY, '10', {
     help: 'Timeout for connecting to an upstream, in seconds',
   }),

@@ -53,11 +53,16 @@ nodes:
   settings: {}
   pod: {}
 
-# Makes the nodes a DaemonSet, from which the container runtime of each machine pulls images. If a node fails, the runtime asks the
-# registry itself. `cairn repo mirror REGISTRY...` tells Cairn which registries it may fetch from.
+# Makes the nodes a DaemonSet, from which the container runtime of each machine pulls images.
+# `cairn repo mirror REGISTRY...` tells Cairn which registries it may fetch from.
 # This is the only part of the chart that the pod security levels "restricted" and "baseline" refuse: the namespace must be "privileged".
 mirror:
   enabled: false
+  # false: whenever Cairn does not deliver an image, the runtime pulls it from its own registry. That includes every image that Cairn
+  #   refuses, so blocks, the minimum age and quarantine do NOT keep an image out of the cluster.
+  # true: the runtime asks only Cairn. A refused image does not run, and nothing is pulled while the machine's node is down. Every
+  #   registry in `registries`, or every registry at all if that is empty, needs a mirror in Cairn.
+  strict: false
   # The host port, on 127.0.0.1. The pod network must support that, as those with the plugin portmap do.
   port: 8081
   # Names of the registries, as in the names of images. Empty: all of them, which CRI-O and containerd before 1.7 cannot do.

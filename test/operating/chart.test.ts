@@ -34,6 +34,24 @@ for (const helm of [built('helm'), built('helm-4')])
         await succeeds(helm, ['lint', '--strict', CHART, ...values], { cwd: home, home })
     })
 
+    it('leaves container runtimes no other registry only if the mirror is strict', async () => {
+      const render = async (more: string) => {
+        const values = `mirror.enabled=true,mirror.registries={images.example}${more}`
+        const text = await succeeds(helm, template(values), { cwd: home, home })
+        const { data } = parseAllDocuments(text)
+          .map((document) => document.toJS())
+          .find((one) => one?.kind === 'ConfigMap' && one.metadata.name === 'cairn-mirror')
+        return [
+          /^server = "http:\/\/127\.0\.0\.1:8081"\n\[host/m.test(data['hosts.toml']),
+          /^prefix = "images.example"\nlocation = "127\.0\.0\.1:8081\/images.example"$/m.test(data['cairn.conf']),
+          !data['cairn.conf'].includes('mirror = '),
+          text.includes('CAIRN_STRICT_MIRROR'),
+        ]
+      }
+      assert.deepEqual(await render(''), [false, false, false, false])
+      assert.deepEqual(await render(',mirror.strict=true'), [true, true, true, true])
+    })
+
     it('passes on values unchanged, and names only settings that exist', async () => {
       const text = await succeeds(helm, template(EVERYTHING), { cwd: home, home })
       const objects = parseAllDocuments(text).map((document) => document.toJS())

@@ -14,10 +14,16 @@ data:
   hosts.toml: |
     {{ $mark }}
     # For containerd: /etc/containerd/certs.d/REGISTRY/hosts.toml, or _default/hosts.toml for all registries.
+    {{- if .strict }}
+    server = "http://{{ $address }}"
+    {{- end }}
     [host."http://{{ $address }}"]
     capabilities = ["pull", "resolve"]
   registries.yaml: |
     # For k3s: /etc/rancher/k3s/registries.yaml, which it reads when it starts.
+    {{- if .strict }}
+    # Start k3s with --disable-default-registry-endpoint, or it pulls refused images from their own registry.
+    {{- end }}
     mirrors:
       {{- range .registries | default (list "*") }}
       {{ quote . }}: { endpoint: ["http://{{ $address }}"] }
@@ -27,8 +33,14 @@ data:
     # For CRI-O: /etc/containers/registries.conf.d/cairn.conf. It does not tell a mirror the registry, so the path does.
     {{- range .registries }}
     [[registry]]
+    {{- if $.Values.mirror.strict }}
+    prefix = {{ quote . }}
+    location = "{{ $address }}/{{ replace ":" "-" . }}"
+    insecure = true
+    {{- else }}
     location = {{ quote . }}
     mirror = [{ location = "{{ $address }}/{{ replace ":" "-" . }}", insecure = true }]
+    {{- end }}
     {{- end }}
 {{- if .configure }}
 {{- $folders := dict

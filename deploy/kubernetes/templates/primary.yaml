@@ -16,6 +16,9 @@
 {{- $_ := set $settings "CAIRN_STORAGE_CACHE_BYTES" (printf "%dMiB" (mul $values.volume.gibibytes 512)) }}
 {{- $_ := set $settings "CAIRN_PRIMARY_ADDRESS" (dict "fieldRef" (dict "fieldPath" "status.podIP")) }}
 {{- end }}
+{{- if and .Values.mirror.enabled .Values.mirror.strict }}
+{{- $_ := set $settings "CAIRN_STRICT_MIRROR" "yes" }}
+{{- end }}
 {{- with .Values.backup }}
 {{- $_ := set $settings "CAIRN_BACKUP" . }}
 {{- end }}
