@@ -15,6 +15,8 @@ export interface Manifest {
   description?: string
   /** The types of events that `onEvent` receives, such as `version.published`. */
   events?: string[]
+  /** `onEvent` receives no events about the parts of an image, which have `data.part`. */
+  versionsOnly?: boolean
   /** Where `host.fetch` may go: `api.example`, `api.example:8443`, `*.tools.example`. Private addresses also need CAIRN_UPSTREAM_ALLOW. */
   hosts?: string[]
   may?: ('read-files' | 'store' | 'release')[]

@@ -8,7 +8,7 @@ import type { EventType } from './event.js'
 
 export type VersionActionType = Exclude<
   Extract<EventType, `${'version' | 'files' | 'tag'}.${string}`>,
-  'version.blocked' | 'version.affected'
+  'version.blocked' | 'version.affected' | 'version.cached'
 >
 
 export interface VersionAction {

@@ -9,6 +9,7 @@ import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { changesIn, type LoggedChange, readLogPage } from '../database/log/entries.js'
 import type { RegistryEvent } from './event.js'
 import { eventsOf, type TranslationParts } from './translate.js'
+import { taggedManifestAt } from './version-parts.js'
 
 export interface LogPagesParts {
   pool: Pick<pg.Pool, 'query'>
@@ -119,11 +120,12 @@ export class LogPages {
   }
 
   async #translate(logged: readonly LoggedChange[]): Promise<RegistryEvent[][]> {
-    const { metadata, formats } = this.#parts
-    const parts = {
+    const { metadata, formats, pool } = this.#parts
+    const parts: TranslationParts = {
       formats,
       repository: async (scope: string) => metadata.scope(scope) ?? (await this.#removed(scope)),
       replaced: (key: string, at: number) => this.#replaced(key, at),
+      versionAt: (scope, key, at) => taggedManifestAt(pool, scope, key, at),
     }
     const { epoch } = this.head
     const changes = logged.map(({ change }) => change)

@@ -5,6 +5,7 @@ type EventData = RegistryEvent['data']
 
 const SENTENCES: Readonly<Record<EventType | 'test', (data: EventData, text: (value: unknown) => string) => string>> = {
   'version.published': (data, text) => `${data.by} published ${versionOf(data, text)} to ${data.repository}`,
+  'version.cached': (data, text) => `${data.repository} stored ${versionOf(data, text)} from its upstream`,
   'files.added': (data, text) => `${data.by} added files to ${versionOf(data, text)} in ${data.repository}`,
   'files.removed': (data, text) => `${data.by} removed files of ${versionOf(data, text)} from ${data.repository}`,
   'version.removed': (data, text) => `${data.by} removed ${versionOf(data, text)} from ${data.repository}`,

@@ -7,11 +7,12 @@ import type { Format } from '../../protocol/format.js'
 import { isMark } from '../../protocol/metadata/review-mark.js'
 import { type Change, FLEET, type Position } from '../../protocol/records/changes.js'
 import type { PackageFile } from '../../protocol/records/files.js'
-import type { ReviewNote } from '../../protocol/records/packages.js'
+import type { ReviewNote, VersionKey } from '../../protocol/records/packages.js'
 import type { BlockRule, RepositoryRecord } from '../../protocol/records/repositories.js'
 import { enforcedBlocks, hasReviews, ownBlocks } from '../../protocol/rules/review.js'
 import { actionOf, reviewActionOf } from './actions.js'
 import type { EventType, RegistryEvent } from './event.js'
+import { partFields, type TaggedManifest } from './version-parts.js'
 
 export interface TranslationParts {
   formats: readonly Format[]
@@ -19,6 +20,8 @@ export interface TranslationParts {
   repository: (scope: string) => Promise<RepositoryRecord | undefined>
   /** The record of a repository that the change with this number replaced. */
   replaced: (key: string, number: number) => Promise<RepositoryRecord | undefined>
+  /** A version as it was after the change with this number. */
+  versionAt: (scope: string, key: VersionKey, number: number) => Promise<TaggedManifest | undefined>
 }
 
 type Draft = Omit<RegistryEvent, 'id' | 'time'>
@@ -32,8 +35,30 @@ export async function eventsOf(
 ): Promise<RegistryEvent[]> {
   const drafts =
     change.kind === 'repository' ? await ofRepository(change, number, parts) : await ofPackage(change, later, parts)
+  for (const draft of drafts) draft.data = { ...draft.data, ...(await partFieldsOf(draft, change, number, parts)) }
   // The first event of a change has its number, so that ids are short and never depend on later versions of this program.
   return drafts.map((draft, i) => ({ id: `${epoch}.${number}${i === 0 ? '' : `.${i}`}`, time: change.at, ...draft }))
+}
+
+/** Only formats whose versions have parts need a look at the records. */
+async function partFieldsOf(
+  { type, data }: Draft,
+  change: Change,
+  number: number,
+  { formats, versionAt }: TranslationParts,
+): Promise<object> {
+  const { package: name, version, tag } = data
+  const format = formats.find((one) => one.name === data.format)
+  const { composition } = format?.parts ?? {}
+  if (!format || !composition || typeof name !== 'string') return {}
+  if (type === 'tag.moved') {
+    const describes = composition.subjectOf(String(tag))
+    return describes === undefined ? {} : { part: true, describes }
+  }
+  const tags = Array.isArray(data.tags) ? data.tags.map(String) : []
+  if (change.kind === 'publish') return partFields(format, { manifest: change.manifest, tags })
+  const found = await versionAt(change.scope, { package: name, version: String(version) }, number)
+  return found ? partFields(format, { manifest: found.manifest, tags: [...found.tags, ...tags] }) : {}
 }
 
 async function ofPackage(
@@ -59,16 +84,19 @@ async function ofPackage(
   const review = reviewActionOf(change)
   const note = 'note' in change ? change.note : undefined
   const reviewed = review && note ? [about(review.type, review.package, review.version ?? '', reviewOf(note))] : []
-  // What remote repositories record are copies of what others published.
-  const action = repository.type === 'local' ? actionOf(change) : undefined
+  const action = actionOf(change)
   if (!action) return reviewed
   const { type, package: name, tag, paths } = action
   const version = action.version ?? ''
   if (isIndexSet(name) || format.isVersion?.({ package: name, version }) === false) return reviewed
+  // What remote repositories record are copies of what others published. Only images arrive there as whole versions.
+  const isCopy = repository.type !== 'local'
+  if (isCopy && (change.kind !== 'publish' || !format.upstream?.lookup)) return reviewed
   if (change.kind === 'publish') {
     const { manifest, tags = [] } = change
     const shown = format.grammar?.version?.(manifest.meta) ?? version
     const published = { tags: note?.tags ?? [...tags, ...tagsAfter(change, later)], ...filesOf(manifest.files) }
+    if (isCopy) return [...reviewed, about('version.cached', name, shown, published)]
     const tagged = tags.map((tag) => about('tag.moved', name, shown, { tag }))
     return [about(type, name, shown, published), ...tagged, ...reviewed]
   }

@@ -1,6 +1,7 @@
 /** The types of the events that webhooks and plugins receive, each with a sentence about when it happens. */
 export const EVENT_TYPES = {
   'version.published': 'A version was published, also again',
+  'version.cached': 'An image of an upstream was stored. Sent only to those who name this type',
   'files.added': 'A published version received more files',
   'files.removed': 'Files of a version were removed, and the version has others',
   'version.removed': 'A version was removed, by a person or a retention rule',

@@ -57,6 +57,13 @@ const fields = {
     empty: 'events of all types',
     meanings: EVENT_TYPES,
   },
+  versions_only: {
+    type: z.boolean().default(false),
+    option: '--versions-only',
+    label: 'Only whole versions',
+    hint: 'No events about the parts of an image, such as its platforms and signatures',
+    empty: 'events about parts are sent too',
+  },
   repository: {
     type: z.string().min(1).max(200).nullable().default(null),
     option: '--repository <key>',
@@ -101,6 +108,7 @@ const shape = z
     name: z.string(),
     url: z.string().meta({ description: 'Only administrators see more than the host, since it may be a credential' }),
     events: z.array(z.string()).meta({ description: 'Types of events; empty: all' }),
+    versions_only: z.boolean(),
     repository: z.string().nullable(),
     project: z.string().nullable(),
     is_enabled: z.boolean(),

@@ -27,6 +27,7 @@ import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { until } from '../support/fleet.js'
 import { logReaderOf } from '../support/log-reader.js'
+import { IMAGE, INDEX } from '../support/oci-registry.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { openReceiver, type ReceivedEvent, type Receiver } from '../support/receiver.js'
 
@@ -163,6 +164,57 @@ describe('webhooks', () => {
     assert.equal(first?.headers['webhook-signature'], signedHeaders([secret], message)['webhook-signature'])
     assert.deepEqual(receiver.received[7]?.event.data.settings, ['blocked', 'is_public'])
     assert.ok(!receiver.received.some(({ text }) => text.includes(hash)))
+  })
+
+  it('events tell an image from its parts, and a webhook can ask for whole images only', async () => {
+    receiver = await openReceiver()
+    const { webhooks } = await open()
+    const [own, cached] = [
+      repositoryRecord('own', { format: 'oci' }),
+      repositoryRecord('far', { format: 'oci', type: 'remote' }),
+    ]
+    for (const record of [own, cached]) await configure(record)
+    const create = (name: string, more: Partial<WebhookSettings>) =>
+      webhooks.create({ name, url: `${receiver.url}/${name}`, isEnabled: true, ...ALL, ...more })
+    await create('all', {})
+    await create('whole', { versionsOnly: true, types: ['version.published', 'version.cached', 'version.removed'] })
+    const [platform = '', index = '', signature = ''] = ['a', 'b', 'c'].map((digit) => `sha256:${digit.repeat(64)}`)
+    const push = (version: string, entry: object, tag?: string): Step[] => {
+      const meta = JSON.stringify({ mediaType: IMAGE, size: 1, references: [], ...entry })
+      const manifest = { package: 'app', version, files: [], meta, publishedAt: now() }
+      return [{ kind: 'publish', manifest }, ...(tag ? [{ kind: 'tag', package: 'app', tag, version } as const] : [])]
+    }
+    for (const { scope } of [cached, own]) {
+      await change(scope, ...push(platform, {}))
+      await change(scope, ...push(index, { mediaType: INDEX, references: [platform] }, 'v1'))
+      await change(scope, ...push(signature, {}, `${index.replace(':', '-')}.sig`))
+    }
+    for (const version of [platform, signature, index])
+      await change(own.scope, { kind: 'remove', package: 'app', version })
+    logReader.wake()
+    await arrived(11)
+    const sentTo = (path: string) => receiver.received.filter((one) => one.path === path).map(({ event }) => event)
+    assert.deepEqual(
+      sentTo('/all').map(({ type, data }) => [type, data.version, data.part, data.describes]),
+      [
+        ['version.published', platform, true, undefined],
+        ['version.published', index, undefined, undefined],
+        ['tag.moved', index, undefined, undefined],
+        ['version.published', signature, true, index],
+        ['tag.moved', signature, true, index],
+        ['version.removed', platform, true, undefined],
+        ['version.removed', signature, true, index],
+        ['version.removed', index, undefined, undefined],
+      ],
+    )
+    assert.deepEqual(
+      sentTo('/whole').map(({ type, data }) => [type, data.version, data.tags]),
+      [
+        ['version.cached', index, ['v1']],
+        ['version.published', index, ['v1']],
+        ['version.removed', index, undefined],
+      ],
+    )
   })
 
   it('a receiver that is down gets all events later, in order, and delays no other receiver', async () => {

@@ -15,10 +15,10 @@ export function webhookFields(fields: FieldBuilder, context: PageContext, saved?
   const name = saved ? 'edit' : 'create'
   const header = saved?.header_name
   const described = saved ? changeableFields(webhookResource) : webhookResource.fields
-  const { events, project, may_block, ...others } = controlsOf(fields, described, saved)
+  const { events, versions_only, project, may_block, ...others } = controlsOf(fields, described, saved)
   return [
     Object.values(others),
-    fields.more('Only some events', events),
+    fields.more('Only some events', [events, versions_only]),
     fields.more('More: project, secret header, blocking', [
       project,
       secretField(

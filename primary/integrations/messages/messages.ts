@@ -126,11 +126,19 @@ export class Messages {
   }
 }
 
+const ABOUT_WHOLE_VERSIONS: readonly string[] = [
+  'version.published',
+  'version.removed',
+  'version.restored',
+  'tag.moved',
+]
+
 /** undefined: events of this kind cause no messages. */
 function waitingEvent({ type, time, data: { files, ...data } }: RegistryEvent): WaitingEvent | undefined {
   // A quarantined version cannot be used yet. Its approval is reported instead.
   if (!isTopic(type) || (type === 'version.published' && data.held === true)) return undefined
-  // The parts of an image are pushed without a tag, before the image itself.
+  // People are told about an image, and about its parts only where a reviewer or an advisory has something to say.
+  if (data.part === true && ABOUT_WHOLE_VERSIONS.includes(type)) return undefined
   if (type === 'version.published' && isDigest(data.version) && tagOf(data) === undefined) return undefined
   const paths = Array.isArray(files) ? files.slice(0, KEPT_PATHS).map(({ path }: { path: string }) => path) : []
   return { type, time, data, paths }

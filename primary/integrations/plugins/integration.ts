@@ -79,8 +79,9 @@ export class Integration {
     return undefined
   }
 
-  #wants({ id, type, repository }: RegistryEvent): boolean {
-    const isWanted = this.#plugin.manifest.events.some((wanted) => wanted === type)
+  #wants({ id, type, repository, data }: RegistryEvent): boolean {
+    const { events, versionsOnly } = this.#plugin.manifest
+    const isWanted = events.includes(type) && !(versionsOnly && data.part === true)
     return isWanted && repository !== undefined && sees(this.#plugin, repository.key) && !this.#handled.has(id)
   }
 

@@ -45,6 +45,7 @@ const manifestShape = z.strictObject({
     .array(z.string().refine((type) => EVENTS.includes(type), `must be one of ${EVENTS.join(', ')}`))
     .max(50)
     .default([]),
+  versionsOnly: z.boolean().optional(),
   hosts: z
     .array(
       z

@@ -230,8 +230,8 @@ export class WebhookTable {
   }
 }
 
-function settingsText({ types, repository, project, mayBlock, format }: WebhookSettings): string {
-  return JSON.stringify({ types, repository, project, mayBlock, format })
+function settingsText({ types, versionsOnly, repository, project, mayBlock, format }: WebhookSettings): string {
+  return JSON.stringify({ types, versionsOnly, repository, project, mayBlock, format })
 }
 
 function scopeOf(name: string): string {

@@ -5,8 +5,10 @@ import type { EventType, RegistryEvent } from '../../events/event.js'
 import type { WebhookFormat } from './format.js'
 
 export interface WebhookSettings {
-  /** Empty: all. */
+  /** Empty: all but `version.cached`. */
   types: EventType[]
+  /** Events about the parts of images are not sent. */
+  versionsOnly?: boolean | undefined
   /** Key or pattern of the repositories whose events are sent. With it or `project`, events about the registry itself are not sent. */
   repository?: string | undefined
   project?: string | undefined
@@ -64,8 +66,9 @@ export interface Attempt {
   error: string | undefined
 }
 
-export function wants({ types, repository, project }: WebhookSettings, event: RegistryEvent): boolean {
-  if (types.length > 0 && !types.some((type) => type === event.type)) return false
+export function wants({ types, versionsOnly, repository, project }: WebhookSettings, event: RegistryEvent): boolean {
+  if (types.length > 0 ? !types.some((type) => type === event.type) : event.type === 'version.cached') return false
+  if (versionsOnly && event.data.part === true) return false
   if (repository !== undefined && !(event.repository && matches(repository, event.repository.key))) return false
   return project === undefined || event.repository?.project === project
 }

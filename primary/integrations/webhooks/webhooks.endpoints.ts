@@ -63,6 +63,7 @@ function webhookJson(webhook: Webhook, isAdministrator: boolean): ShownWebhook {
     ...webhook,
     url: isAdministrator ? webhook.url : `${new URL(webhook.url).origin}/…`,
     events: webhook.types,
+    versionsOnly: webhook.versionsOnly === true,
     format: webhook.format ?? 'cloudevents',
     headerName: webhook.header?.name,
     oldSecretUntil: webhook.previous?.until,

@@ -95,12 +95,14 @@ export class PackageAudit {
   }
 }
 
+/** Events that are no action of a person on a package. */
+const NO_ACTIONS: readonly RegistryEvent['type'][] = ['version.blocked', 'version.affected', 'version.cached']
+
 /** The events of one request are consecutive, and of one moment. */
 function requestsIn(events: readonly RegistryEvent[]): RegistryEvent[][] {
   const requests = new Map<string, RegistryEvent[]>()
   for (const event of events) {
-    if (event.data.package === undefined || event.type === 'version.blocked' || event.type === 'version.affected')
-      continue
+    if (event.data.package === undefined || NO_ACTIONS.includes(event.type)) continue
     const { repository, package: name, by } = event.data
     const key = JSON.stringify([event.time, repository, name, by])
     requests.set(key, [...(requests.get(key) ?? []), event])
