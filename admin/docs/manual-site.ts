@@ -69,7 +69,8 @@ function searchPage(manual: Manual, query: string): PageContent {
 
 /** People also type the name of a page's file, a chapter alone, or a slash at the end. */
 function movedPage({ pages }: Manual, name: string): PageContent | undefined {
-  const meant = name.replace(/(?:\.md|\/)$/, '')
+  // Clients print a link in the middle of a sentence, and terminals take the punctuation after it for a part of the link.
+  const meant = name.replace(/[.,;:)"'\]]{1,4}$/, '').replace(/(?:\.md|\/)$/, '')
   const page = pages.find((one) => one.name === meant || one.name.startsWith(`${meant}/`))
   if (!page && meant !== '') return undefined
   const location = manualPath(page?.name)

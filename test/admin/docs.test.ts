@@ -164,6 +164,14 @@ describe('the manual of a fleet without anonymous access', () => {
       }
   })
 
+  it('a link that ends with the punctuation of a client’s sentence leads to its page', async () => {
+    for (const end of [';', ').']) {
+      const reply = await fetch(`${fleet.primaryUrl}/docs/protection/rules${end}`, { redirect: 'manual' })
+      await reply.body?.cancel()
+      assert.deepEqual([reply.status, reply.headers.get('location')], [302, '/docs/protection/rules'])
+    }
+  })
+
   it('/docs has only the listed pages, and suggests others for an unknown one', async () => {
     for (const path of ['README', '..%2F..%2FREADME', 'clients/..%2FREADME.md'])
       assert.equal((await get(`${fleet.primaryUrl}/docs/${path}`)).status, 404)
