@@ -7,6 +7,7 @@ import { IMAGE_CONFIG, INDEXES } from './manifest.js'
 import { subjectOf } from './relations.js'
 import { listedSubject } from './upstream.js'
 
+const FILE_SYSTEM = /^application\/vnd\.(?:oci\.image|docker)\./
 const NO_LINKS: VersionLinks = { contains: [], uses: [], subject: undefined, isUsable: true }
 
 export const composition: Composition = { linksOf, subjectOf }
@@ -28,9 +29,9 @@ function entryIn(meta: string): OciEntry | undefined {
 }
 
 /** cosign's signatures have the configuration of an image too, but no file system. */
-function canRun({ artifactType = '', about }: OciEntry): boolean {
+function canRun({ artifactType = '', hasImageConfig, about }: OciEntry): boolean {
   const { layers = [], platforms = [] } = about ?? {}
-  return IMAGE_CONFIG.test(artifactType)
-    ? layers.some(({ mediaType }) => mediaType.includes('.tar'))
+  return hasImageConfig || IMAGE_CONFIG.test(artifactType)
+    ? layers.some(({ mediaType }) => FILE_SYSTEM.test(mediaType))
     : layers.length === 0 && platforms.length > 0
 }

@@ -8,7 +8,7 @@ import type { VersionFacts } from '../../protocol/format/facts.js'
 import { encodeFacts } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 import { factsOfManifest } from './facts.js'
-import { listingRefusal, type ParsedManifest } from './manifest.js'
+import { IMAGE_CONFIG, listingRefusal, type ParsedManifest } from './manifest.js'
 
 export interface OciEntry {
   mediaType: string
@@ -20,6 +20,8 @@ export interface OciEntry {
   annotations?: Record<string, string>
   /** The digests of the blobs and manifests that it refers to. Records from older versions of Cairn lack foreign layers. */
   references: string[]
+  /** Set if it has the configuration of an image, although its `artifactType` names something else. */
+  hasImageConfig?: true
   /** Facts about the image (facts.ts). Records from older versions of Cairn lack it. */
   about?: VersionFacts
 }
@@ -29,6 +31,7 @@ export function entryOf(manifest: ParsedManifest, size: number, config?: JsonObj
   const { mediaType, subject, blobs, foreign, manifests } = manifest
   // A client cannot push such a manifest, but an upstream may have one. It is served, and the upstream lists its referrers.
   const { artifactType, annotations }: Partial<ParsedManifest> = listingRefusal(manifest) ? {} : manifest
+  const isImage = IMAGE_CONFIG.test(blobs[0]?.mediaType ?? '')
   const entry: OciEntry = {
     mediaType,
     size,
@@ -36,6 +39,7 @@ export function entryOf(manifest: ParsedManifest, size: number, config?: JsonObj
     ...(subject === undefined ? {} : { subject: subject.digest }),
     ...(subject === undefined || annotations === undefined ? {} : { annotations }),
     references: [...new Set([...blobs, ...foreign, ...manifests].map(({ digest }) => digest))],
+    ...(isImage && !IMAGE_CONFIG.test(artifactType ?? '') ? { hasImageConfig: true } : {}),
     ...encodeFacts(factsOfManifest(manifest, config)),
   }
   return JSON.stringify(entry)

@@ -210,12 +210,15 @@ export class ComposedRepository extends ScreenedRepository {
     return this.#parts.grammar.version ? undefined : formerlyTagged.get(tag)
   }
 
-  /** A client may ask for a signature without having asked for what is signed. */
+  /** A client may ask for a signature without having asked for what is signed, and for a platform without its blocked index. */
   async #verdictOnVersion({ package: name, version }: VersionKey): Promise<WholeVerdict | undefined> {
-    const { versions, missingSubjects } = await this.#verdicts.of(name)
-    const subjects = this.#isRemote ? missingSubjects.get(version) : undefined
-    if (!subjects) return versions.get(version)
-    await this.#lookUp(name, subjects.slice(0, LOOKUPS_AT_ONCE))
+    const judged = await this.#verdicts.of(name)
+    const verdict = judged.versions.get(version)
+    if (!this.#isRemote) return verdict
+    const mayBePart = verdict === 'allowed' && judged.loose.has(version)
+    const wholes = mayBePart ? this.#unrecordedBlocked(name, judged) : (judged.missingSubjects.get(version) ?? [])
+    if (wholes.length === 0) return verdict
+    await this.#lookUp(name, wholes.slice(0, LOOKUPS_AT_ONCE))
     return (await this.#verdicts.of(name)).versions.get(version)
   }
 
@@ -223,12 +226,13 @@ export class ComposedRepository extends ScreenedRepository {
   async #verdictOnPart(name: string, part: string): Promise<WholeVerdict | undefined> {
     const [asked, answered] = [new Set<string>(), new Set<string>()]
     for (;;) {
-      const { parts, missing } = await this.#verdicts.of(name)
-      const verdict = parts.get(part)
+      const judged = await this.#verdicts.of(name)
+      const verdict = judged.parts.get(part)
       if (verdict === 'allowed' || !this.#isRemote) return verdict
       // Only an allowed version can change the verdict on a part that is refused.
-      const open = [...missing].filter(([version, passed]) => !answered.has(version) && !(verdict && isRefused(passed)))
-      const next = open.flatMap(([version]) => (asked.has(version) ? [] : [version])).slice(0, LOOKUPS_AT_ONCE)
+      const open = [...judged.missing].filter(([one, passed]) => !answered.has(one) && !(verdict && isRefused(passed)))
+      const wanted = [...(verdict ? [] : this.#unrecordedBlocked(name, judged)), ...open.map(([version]) => version)]
+      const next = wanted.filter((version) => !asked.has(version)).slice(0, LOOKUPS_AT_ONCE)
       // A refused version that could not be read may name the part.
       if (next.length === 0 || asked.size >= MOST_LOOKUPS)
         return verdict ?? open.map(([, passed]) => passed).find(isRefused)
@@ -237,10 +241,16 @@ export class ComposedRepository extends ScreenedRepository {
     }
   }
 
-  /** Returns the versions about which the origin has given an answer. */
+  /** The newest block comes first. */
+  #unrecordedBlocked(name: string, { versions }: JudgedPackage): string[] {
+    return (this.#parts.reasons.blockedDigests?.(name) ?? []).filter((digest) => !versions.has(digest)).reverse()
+  }
+
+  /** Returns the versions about which the origin has given an answer soon. */
   async #lookUp(name: string, versions: readonly string[]): Promise<string[]> {
-    const ask = (version: string) => this.#inner.version(name, version).then(() => version, ignoreOutage)
-    return (await Promise.all(versions.map(ask))).filter((version) => version !== undefined)
+    const ask = (version: string) =>
+      this.unlessAway(this.#inner.version(name, version).then(() => version, ignoreOutage))
+    return (await Promise.all(versions.map(ask))).filter((answer) => typeof answer === 'string')
   }
 
   async #refusalOfFile(file: FileRecord): Promise<VersionRefusal | undefined> {

@@ -58,6 +58,8 @@ export interface ReasonSource {
   readonly digest: string
   /** undefined: no version of the package is refused, so none is judged. `ageMs`: they are all at least that old. */
   about(name: string, ageMs?: number): VersionJudge | undefined
+  /** The versions of the package that blocks name by their digests. Default: none. */
+  blockedDigests?(name: string): readonly string[]
   /** Whether the name must not be looked up at an upstream. Default: it may be. */
   reserves?(name: string): boolean
 }
@@ -71,6 +73,7 @@ export function joinReasons(sources: readonly ReasonSource[]): ReasonSource {
       return sources.map(({ digest }) => digest).join('~')
     },
     about: (name, ageMs) => firstOf(sources.flatMap((source) => source.about(name, ageMs) ?? [])),
+    blockedDigests: (name) => sources.flatMap((source) => source.blockedDigests?.(name) ?? []),
     reserves: (name) => sources.some((source) => source.reserves?.(name)),
   }
 }

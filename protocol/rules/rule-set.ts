@@ -47,6 +47,13 @@ export class RuleSet implements ReasonSource {
     return this.#of(name).reserved
   }
 
+  blockedDigests(name: string): string[] {
+    return this.#rules.blocked.flatMap(({ name: glob, versions = '', digest }) => {
+      if (glob === undefined || !namesPackage(glob, name, this.#grammar)) return []
+      return digest === undefined ? (versions.match(/sha\d{3}:[0-9a-f]{64,128}/g) ?? []) : [`sha256:${digest}`]
+    })
+  }
+
   /** Whether all members of a virtual repository show their versions of this name. */
   merges(name: string): boolean {
     return this.#of(name).merged

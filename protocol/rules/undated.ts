@@ -21,6 +21,7 @@ export function withUndated(source: ReasonSource, undated: UndatedChoice): Reaso
       const judge = source.about(name, ageMs)
       return judge && ((judged, nowMs) => judge(judged.seenAt === undefined ? judged : { ...judged, undated }, nowMs))
     },
+    blockedDigests: (name) => source.blockedDigests?.(name) ?? [],
     reserves: (name) => source.reserves?.(name) === true,
   }
 }

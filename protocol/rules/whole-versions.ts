@@ -38,6 +38,8 @@ export interface WholeVerdicts {
   missing: ReadonlyMap<string, WholeVerdict>
   /** For each tag, the last allowed version that has lost it. */
   formerlyTagged: ReadonlyMap<string, string>
+  /** The versions that have no tag and belong to no other one. They may be parts of a version that is not recorded. */
+  loose: ReadonlySet<string>
   /** For each refused description, its subjects that are not recorded. */
   missingSubjects: ReadonlyMap<string, readonly string[]>
 }
@@ -68,7 +70,9 @@ export async function judgeAsWholes(all: readonly LinkedVersion[], isRemote: boo
     const subjects = refusal ? one.subjects.filter((version) => !links.has(version)) : []
     if (subjects.length > 0) missingSubjects.set(one.version, subjects)
   }
-  return { versions, parts, missing, missingSubjects, formerlyTagged: lastTagged(allowed) }
+  const loose = new Set(all.flatMap(({ version, isTagged }) => (isTagged ? [] : [version])))
+  for (const one of all) for (const { version } of links.below(one)) loose.delete(version)
+  return { versions, parts, missing, loose, missingSubjects, formerlyTagged: lastTagged(allowed) }
 }
 
 /** The links between the versions that are recorded. */

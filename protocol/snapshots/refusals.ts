@@ -31,6 +31,7 @@ export function frozenReasons(record: SnapshotRecord, grammar: Grammar | undefin
     }
   const source: ReasonSource = {
     digest: scope.slice(0, 8),
+    blockedDigests: (name) => reasons.blockedDigests?.(name) ?? [],
     about: (name, ageMs) => {
       // Only versions that were published here, which never wait, are certain to have been old enough.
       const judge = reasons.about(name, ageMs === Number.POSITIVE_INFINITY ? ageMs : 0)

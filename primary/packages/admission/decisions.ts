@@ -14,6 +14,7 @@ import { freeingSteps } from './parts.js'
 import { listingSteps } from './revisions.js'
 import { tagMoves } from './tags.js'
 import { includesFile, noteOf, shownAs, storedFiles } from './versions.js'
+import { waitingPieces } from './wholes.js'
 
 export type ReviewedVersion = VersionRecord & { review: VersionReview }
 
@@ -53,8 +54,8 @@ export async function findUnderReview(context: AdmissionContext, asked: VersionK
 
 /** Also approves a rejected version. The quarantined versions that it consists of are approved first. */
 export async function approve(context: AdmissionContext, key: VersionKey, decision: ReviewDecision): Promise<void> {
-  const { review } = await current(context, key, decision)
-  for (const version of review.needs ?? []) {
+  const whole = await current(context, key, decision)
+  for (const version of whole.review.needs ?? []) {
     const part = await context.metadata.version(context.repository.scope, key.package, version)
     if (part?.review?.state === 'rejected')
       throw new RegistryError(
@@ -64,6 +65,8 @@ export async function approve(context: AdmissionContext, key: VersionKey, decisi
     if (isUnderReview(part)) await approve(context, part, { ...decision, fingerprint: undefined })
   }
   await decide(context, key, decision, (version) => approvalSteps(context, version, decision))
+  for (const piece of await waitingPieces(context, whole))
+    await approve(context, piece, { ...decision, fingerprint: undefined })
 }
 
 /**

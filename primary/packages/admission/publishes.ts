@@ -35,6 +35,7 @@ import { freeingSteps, partsIn, withholdingSteps, withNewPartsWithheld } from '.
 import { listingSteps, withListingQuarantined } from './revisions.js'
 import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
+import { becomesVersion, belongsToUsable } from './wholes.js'
 
 /** Throws `forbidden` with the sentences of the validators that refuse. */
 export function admitPublish(context: AdmissionContext, proposal: Proposal): Promise<Position> {
@@ -119,7 +120,10 @@ class PublishAdmission {
     const arrived = storedFiles(after.files).filter(
       (file) => !includesFile(before?.files ?? [], file) && (isReplaced || !isAttachment(file)),
     )
-    const isChanged = arrived.length > 0 || (isReplaced && after.meta !== before?.meta)
+    const isChanged =
+      arrived.length > 0 ||
+      (isReplaced && after.meta !== before?.meta) ||
+      (!after.review && (await becomesVersion(this.#context, after, tagsIn(this.#steps, key))))
     const earlier = withholds(before?.review) ? before.review : undefined
     const tags = [...new Set([...(earlier?.tags ?? []), ...tagsIn(this.#steps, key)])]
     const judged = isChanged ? await this.#judge({ before, after, arrived, isReplaced, tags }) : earlier
@@ -160,7 +164,8 @@ class PublishAdmission {
     if (refusals.length > 0 && mayRefuse) throw await this.#refuse(before, after, refusals)
     if (refusals.length > 0 && !returned) return { state: 'rejected', reasons: refusals, since: now(), by, arrived }
     const needs = await this.#heldParts(after)
-    const own = repository.rules?.holdsNew ? [AWAITS_APPROVAL] : needs.length > 0 ? [NEEDS_QUARANTINED] : []
+    const awaits = repository.rules?.holdsNew && !(await belongsToUsable(this.#context, after, tags))
+    const own = awaits ? [AWAITS_APPROVAL] : needs.length > 0 ? [NEEDS_QUARANTINED] : []
     const all = [...(earlier?.reasons ?? []), ...own, ...refusals, ...holds]
     const reasons = [...new Map(all.map((one) => [one.validator, one])).values()]
     if (reasons.length === 0) return undefined

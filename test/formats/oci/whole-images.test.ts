@@ -1,6 +1,7 @@
 /** Rules judge an image with its platforms, layers and signatures, and a tag stays with its last allowed image. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
+import { approve } from '../../../primary/packages/admission/decisions.js'
 import type { RepositoryRules } from '../../../protocol/records/repositories.js'
 import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
 import { NO_RULES, withReviews } from '../../../protocol/rules/review.js'
@@ -110,7 +111,10 @@ describe('an image of an upstream under rules', () => {
     await rule({ ...WEEK, cooldownExceptions: [`base@${index.digest}`] })
     await assertStatus(200, ['manifests/stable'])
     const disguised = upstream.image('base', 'new', Buffer.from('new'), { subject: index, artifactType: 'text/plain' })
-    const untagged = upstream.image('base', 'unasked', Buffer.from('newer'), { subject: index })
+    const untagged = upstream.image('base', 'unasked', Buffer.from('newer'), {
+      subject: index,
+      artifactType: 'text/plain',
+    })
     await assertStatus(403, ['manifests/new', `manifests/${disguised.digest}`, `manifests/${untagged.digest}`])
   })
 
@@ -125,6 +129,27 @@ describe('an image of an upstream under rules', () => {
     assert.equal(upstream.asked.filter(({ path }) => path.includes('/blobs/')).length, 0)
     // A client that has the manifests of the platforms asks only for the index and the layers.
     await assertStatus(200, [`manifests/${good.index.digest}`, shared, ...good.layers], 'all')
+  })
+
+  for (const kind of ['platforms', 'layers'] as const)
+    it(`the ${kind} of a blocked image are refused although nobody has asked for the image`, async () => {
+      const [good, bad] = [build('good'), build('bad')]
+      await rule(blocking(bad))
+      await assertStatus(403, bad[kind])
+      await assertStatus(200, good[kind])
+    })
+
+  it('the approval of an index admits its platforms and signatures', async () => {
+    const image = build('one')
+    const record = await rule(withReviews({ ...NO_RULES, holdsNew: true }))
+    await assertStatus(403, ['manifests/stable', ...image.platforms.slice(1), ...image.layers.slice(1)])
+    const key = { package: 'base', version: image.index.digest }
+    await approve(fleet.admission.contextOf(record), key, { by: 'ann', reason: '' })
+    await assertStatus(200, ['manifests/stable', shared, ...partsOf(image)])
+    // The upstream gives a tag to a referrer that no reviewer has seen.
+    const referrer = await (await get(image.descriptions[3] ?? '')).json()
+    upstream.manifest('base', referrer as object, 'next')
+    await assertStatus(403, ['manifests/next'])
   })
 
   it('a block of a cached image refuses its parts at a node that is cut off', async () => {
