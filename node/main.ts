@@ -271,6 +271,7 @@ async function compose(
   const absences = openAbsences(join(settings.data, 'absences'), log, life)
   const registry: Registry = new Registry({
     advisories,
+    publicUrls: settings.publicUrls,
     metadata: state,
     access: gate,
     accounts: () => accounts,

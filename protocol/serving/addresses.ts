@@ -28,13 +28,17 @@ export class Addresses {
   readonly #roots: ReadonlyMap<string, Format>
   readonly #forms: AddressForms
   readonly #rootRoute: (request: HttpRequest) => RootRoute | undefined
+  /** The hosts of this machine's public URLs, as container runtimes name a registry. */
+  readonly #ownHosts: ReadonlySet<string>
   #indexed: { configured: number; names: OtherNames | undefined } | undefined
 
   constructor(
     metadata: Configuration,
     formats: readonly Format[],
     rootRoute: (request: HttpRequest) => RootRoute | undefined,
+    publicUrls: readonly string[] = [],
   ) {
+    this.#ownHosts = new Set(publicUrls.filter((url) => URL.canParse(url)).map((url) => new URL(url).host))
     this.#metadata = metadata
     this.#rootRoute = rootRoute
     this.#formats = new Map(formats.map((format) => [format.name, format]))
@@ -130,7 +134,8 @@ export class Addresses {
     const mirror = names.registries.get(registry)?.[0] ?? this.#owner(ownersOf(names, registry), root)
     if (mirror) return mirror.key === named?.key && mirror.mirrorOf ? named : atRootOfHost(mirror, request.path)
     const record = named && this.#metadata.repository(named.key)
-    if (registry === hostOf(request) || (record?.public && record.type !== 'local')) return undefined
+    const isOwn = registry === hostOf(request) || this.#ownHosts.has(registry)
+    if (isOwn || (record?.public && record.type !== 'local')) return undefined
     return new RegistryError('missing', `No repository here is a mirror of ${registry.slice(0, 260)}`)
   }
 

@@ -59,6 +59,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   /** Accounts as seen from a client's address. */
   accounts: (remote: string) => Accounts
   formats: readonly Format[]
+  /** Images under these hosts are this registry's own, also when a runtime asks for them at another address. */
+  publicUrls?: readonly string[]
   /** The repository of a record that is not virtual. */
   open: (record: RepositoryRecord) => SingleRepository
   /** At a node: does it hold the repository. Default: it holds all. */
@@ -130,7 +132,7 @@ export class Registry {
     this.#indexes = new IndexCache({ maxBytes: options.cacheBytes })
     this.#countFor = counting(metadata, options.count)
     this.#hot = new HotReplies(metadata, access, this.#countFor)
-    this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request))
+    this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request), options.publicUrls)
   }
 
   /** A reply that was given before and is still right. Much faster than `handle`, which gives the same one. */

@@ -147,6 +147,7 @@ export class MemoryFleet {
       access: this.gate,
       accounts: () => this.accounts,
       formats,
+      publicUrls: [ORIGIN, 'https://other-name.test'],
       holders: (digest: Digest) => this.holders(digest),
       count: (_: RepositoryRecord, path: string) => void this.downloads.push(path),
       onError: (error: unknown) => void this.failures.push(error),

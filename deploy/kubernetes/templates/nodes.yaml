@@ -7,6 +7,10 @@
 {{- $http := dict "name" "http" "containerPort" 8080 }}
 {{- if .Values.mirror.enabled }}
 {{- $urls = append $urls (printf "http://127.0.0.1:%d" (int .Values.mirror.port)) }}
+{{- if .Values.mirror.strict }}
+{{- /* Without a fallback, the node must know the images that are named by the address of the primary. */}}
+{{- $urls = append $urls .Values.primary.url }}
+{{- end }}
 {{- $http = merge $http (dict "hostIP" "127.0.0.1" "hostPort" .Values.mirror.port) }}
 {{- end }}
 {{- $ports := list $http (dict "name" "mesh" "containerPort" 7000) (dict "name" "bulk" "containerPort" 7001) }}

@@ -2,10 +2,12 @@
  * Writes the manifest of an export (protocol/export/manifest.ts) as a stream. It shows the repositories as they were at one place in the
  * log, and has only versions that the principal may download.
  */
+
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
 import type { Gate } from '../../../protocol/access/gate.js'
 import { readProperties } from '../../../protocol/api/properties.js'
+import { judgeOf } from '../../../protocol/catalogue/refused.js'
 import {
   type ExportedVersion,
   type ExportHead,
@@ -109,12 +111,13 @@ class RepositoryExport {
     const of = { repository: key, package: name, part_of: whole }
     const changes = await changesIn(this.#parts.pool, { scope, name }, { since, until: head.number })
     const versions: VersionRecord[] = []
+    const judge = await judgeOf(this.#repository, name)
     for (const version of changes.versions) {
       if (!this.#mayRead(version) || this.#isBackdated(version)) continue
       if (version.removedAt !== undefined) {
         const sha256 = recordedFiles(version)[0]?.digest
         if (since > 0) yield { kind: 'removed', ...of, version: version.version, sha256 }
-      } else if (this.#repository.judge?.(version)) this.withheld++
+      } else if (judge(version)) this.withheld++
       else {
         versions.push(version)
         yield { kind: 'version', ...of, ...this.#describe(version, known) }
@@ -162,7 +165,7 @@ class RepositoryExport {
 
   async #isUsable(name: string, version: string): Promise<boolean> {
     const found = await this.#repository.recorded(name, version)
-    return found !== undefined && this.#mayRead(found) && !this.#repository.judge?.(found)
+    return found !== undefined && this.#mayRead(found) && !(await judgeOf(this.#repository, name))(found)
   }
 
   /** An imported version arrives late with its original date, and that date counts when a moment is asked for. */

@@ -112,6 +112,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     return record?.type === 'virtual' ? registry.members(record).map((member) => member.record.scope) : [scope]
   }
   const registry = new Registry({
+    publicUrls: settings.publicUrls,
     metadata: state,
     access: gate,
     accounts: (remote) => accounts.at(remote),

@@ -45,6 +45,7 @@ const PULLS: [string, string | number][] = [
   ['/v2/library/base/manifests/v1?ns=unknown.example', 404],
   ['/v2/library/base/manifests/v1?ns=closed.example', 401],
   ['/v2/library/base/manifests/v1?ns=registry.test', 'library'],
+  ['/v2/library/base/manifests/v1?ns=other-name.test', 'library'],
   ['/v2/hub/library/base/manifests/v1?ns=hub.example', 'hub'],
   ['/v2/hub.example/library/base/manifests/v1', 'hub'],
   ['/v2/library/base/manifests/v1', 'library'],
