@@ -237,7 +237,6 @@ export class RemoteRepository extends RecordedRepository {
   }
 
   async datesOf(owner: VersionKey, path: string, file?: DatedFile): Promise<FileDates | undefined> {
-    if (this.#looksUp) return undefined
     const { upstream = {} } = this.#parts ?? {}
     const listed = this.#lists ? await (await this.#held(owner.package))?.listing.version(owner.version) : undefined
     const paths = (file && !file.upstreamAt && upstream.listing?.datedBy?.(owner)) || []
@@ -331,10 +330,10 @@ export class RemoteRepository extends RecordedRepository {
     return this.record.redeploy || this.#parts?.upstream.mutable?.(path) === true
   }
 
-  /** An upstream without listings is a folder of plain files, and each of them is recorded as a version. */
+  /** Without listings of versions, each version is one file: a plain one, or the document behind a reference. */
   #withFileDates(version: VersionRecord): VersionRecord {
     const [file] = version.files
-    if (!this.#parts || this.#parts.upstream.listing || !file || !('digest' in file)) return version
+    if (!this.#parts || this.#lists || !file || !('digest' in file)) return version
     return { ...version, ...(file.upstreamAt ? { publishedAt: file.upstreamAt } : { seenAt: version.publishedAt }) }
   }
 

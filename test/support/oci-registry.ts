@@ -25,6 +25,8 @@ export interface OciRegistry extends ScriptedUpstream {
   untag(name: string, tag: string): void
   /** Knows no referrers, as registries of before 1.1. */
   old: boolean
+  /** The Last-Modified of what is stored from now on; undefined: it has none, as in most registries. */
+  date: Date | undefined
   /** Largest page of tags. */
   page: number
   /** Wants tokens of this realm; each is good for one scope, and until it is taken back. */
@@ -40,6 +42,7 @@ export interface OciRegistry extends ScriptedUpstream {
 interface Stored {
   bytes: Uint8Array
   type: string
+  date: Date | undefined
 }
 
 export async function ociRegistry(): Promise<OciRegistry> {
@@ -73,7 +76,12 @@ export async function ociRegistry(): Promise<OciRegistry> {
     return response.end(JSON.stringify({ token, expires_in: registry.lasts }))
   }
 
-  function send(request: IncomingMessage, response: ServerResponse, { bytes, type }: Stored, tagged: boolean): unknown {
+  function send(
+    request: IncomingMessage,
+    response: ServerResponse,
+    { bytes, type, date }: Stored,
+    tagged: boolean,
+  ): unknown {
     const digest = digestOf(bytes)
     if (request.headers['if-none-match'] === `"${digest}"`) return response.writeHead(304).end()
     const validator = tagged ? { etag: `"${digest}"` } : {}
@@ -82,6 +90,7 @@ export async function ociRegistry(): Promise<OciRegistry> {
       'content-length': bytes.length,
       'docker-content-digest': digest,
       ...validator,
+      ...(date ? { 'last-modified': date.toUTCString() } : {}),
     })
     return response.end(request.method === 'HEAD' ? undefined : bytes)
   }
@@ -108,13 +117,14 @@ export async function ociRegistry(): Promise<OciRegistry> {
 
   const store = (bytes: Uint8Array, mediaType: string): Descriptor => {
     const digest = digestOf(bytes)
-    blobs.set(digest, { bytes, type: mediaType })
+    blobs.set(digest, { bytes, type: mediaType, date: registry.date })
     return { mediaType, digest, size: bytes.length }
   }
 
   const registry: OciRegistry = {
     ...(await scriptedUpstream(serve)),
     old: false,
+    date: undefined,
     page: 1000,
     realm: undefined,
     tokens: new Set(),

@@ -75,8 +75,7 @@ export class UpstreamFiles {
       throw refusal
     }
     const format = this.#parts.requests.formatOf(repository)
-    // A file that versions share, such as a layer, says nothing about their age.
-    const told = format.upstream?.lookup ? undefined : (owner.publishedAt ?? lastModifiedOf(reply, this.#parts.now()))
+    const told = owner.publishedAt ?? lastModifiedOf(reply, this.#parts.now())
     const owned = { ...wanted, ...owner, upstreamAt: told ?? '' }
     const promised = { ...checksumsIn(reply.headers), ...owned.promised }
     const beside = Object.keys(promised).length === 0 ? this.#checksumFile(repository, format, owned) : undefined

@@ -15,7 +15,7 @@ import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { type Documents, documentOf } from './documents.js'
-import { blamingUpstream, conditionalHeaders, GONE, requireFound, validators } from './reply.js'
+import { blamingUpstream, conditionalHeaders, GONE, lastModifiedOf, requireFound, validators } from './reply.js'
 
 export interface LookupParts {
   documents: Documents
@@ -61,7 +61,7 @@ export async function lookUp(looking: ReferenceLookup, parts: LookupParts): Prom
       lookup.parse({ name, reference }, bytes, contextOf(reply, headers)),
     )
     if (!found) continue
-    await publish(repository, name, found, parts)
+    await publish(repository, name, { ...found, upstreamAt: lastModifiedOf(reply, parts.now()) ?? '' }, parts)
     await documents.put(scope, key, { ...validators(repository, reply), urls: {} })
     return { known: true, stale: false, ageSeconds: 0 }
   }
@@ -81,13 +81,13 @@ async function isUnchanged({ lookup, name, reference, get }: ReferenceLookup, he
 async function publish(
   { scope }: RepositoryRecord,
   name: string,
-  { version, path, bytes, meta, tag }: LookupResult,
+  { version, path, bytes, meta, tag, upstreamAt }: LookupResult & { upstreamAt: string },
   { blobs, metadata, ledger, now, by }: LookupParts,
 ): Promise<void> {
   const stored = await blobs.write(singleChunk(bytes), { limit: bytes.length })
   const steps: Step[] = []
   if ((await metadata.file(scope, path))?.digest !== stored.digest) {
-    const files = [{ path, ...stored }]
+    const files = [{ path, ...stored, upstreamAt }]
     steps.push({ kind: 'publish', manifest: { package: name, version, files, meta, publishedAt: now() } })
   }
   if (tag !== undefined && (await metadata.tag(scope, name, tag)) !== version)

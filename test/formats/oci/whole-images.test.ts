@@ -5,7 +5,9 @@ import { approve } from '../../../primary/packages/admission/decisions.js'
 import type { RepositoryRules } from '../../../protocol/records/repositories.js'
 import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
 import { NO_RULES, withReviews } from '../../../protocol/rules/review.js'
+import { NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
 import { IMPATIENT, MemoryFleet } from '../../support/memory-fleet.js'
+import { restOver } from '../../support/memory-rest.js'
 import { type Descriptor, IMAGE, INDEX, type OciRegistry, ociRegistry } from '../../support/oci-registry.js'
 import { ORIGIN } from '../../support/request.js'
 import { at, digestOf, Images, imageOf, indexOf } from './images.js'
@@ -94,6 +96,49 @@ describe('an image of an upstream under rules', () => {
     await assertStatus(403, ['manifests/stable', ...image.layers.slice(0, 1)])
     fleet.nowMs += 1
     await assertStatus(200, ['manifests/stable', shared, ...partsOf(image)])
+  })
+
+  it('the age of an image counts from the date of the upstream’s server, which is passed on', async () => {
+    await rule(WEEK)
+    upstream.date = new Date(fleet.nowMs - 30 * DAY_MS)
+    const old = build('old')
+    await assertStatus(200, [old.layers[1] ?? '', old.platforms[1] ?? '', 'manifests/stable', ...partsOf(old)])
+    assert.equal((await get('manifests/stable')).headers.get('last-modified'), upstream.date.toUTCString())
+    upstream.date = new Date(fleet.nowMs - 5 * DAY_MS)
+    const young = build('young')
+    fleet.nowMs += DAY_MS
+    assert.equal(await tagged(), old.index.digest)
+    await assertStatus(403, partsOf(young))
+    fleet.nowMs += DAY_MS
+    assert.equal(await tagged(), young.index.digest)
+  })
+
+  it('an image without a date waits from its first sighting, unless undated versions are allowed', async () => {
+    const image = build('one')
+    await rule(WEEK)
+    assert.match(await (await get('manifests/stable')).text(), /has no date from its upstream, was first seen here/)
+    await fleet.configure([
+      { kind: 'access', subject: 'safeguards', id: 'registry', record: { ...NO_SAFEGUARDS, undated: 'allow' } },
+    ])
+    await assertStatus(200, ['manifests/stable', ...partsOf(image)])
+  })
+
+  it('during a freeze a tag stays with its image, whose parts can still be fetched, and explain says so', async () => {
+    await rule({})
+    const before = build('before')
+    await assertStatus(200, ['manifests/stable'])
+    const record = { ...NO_SAFEGUARDS, frozenAt: fleet.now() }
+    await fleet.configure([{ kind: 'access', subject: 'safeguards', id: 'registry', record }])
+    const after = build('after')
+    fleet.nowMs += DAY_MS
+    for (const side of SIDES) assert.equal(await tagged(side), before.index.digest)
+    await assertStatus(200, partsOf(before))
+    await assertStatus(403, partsOf(after))
+    const { allowed, reason } = await restOver(fleet)('/repositories/remote/explain?package=base&version=stable', {
+      side: 'node',
+    })
+    assert.equal(allowed, true)
+    assert.match(reason, new RegExp(`stays with ${before.index.digest}, .* withheld: base@${after.index.digest}`))
   })
 
   for (const by of ['name', 'digest', 'tag'] as const)
