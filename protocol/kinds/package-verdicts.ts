@@ -26,6 +26,8 @@ export interface PackageVerdictsParts {
 export interface JudgedPackage extends WholeVerdicts {
   /** Identifies the records and the rules that were judged. */
   state: string
+  /** When they were judged. */
+  atMs: number
   /** When the next version comes of age. */
   untilMs: number
   allowed: number
@@ -33,6 +35,8 @@ export interface JudgedPackage extends WholeVerdicts {
 
 /** The number of versions and parts whose verdicts are remembered. */
 const REMEMBERED = 200_000
+/** A report about past downloads moves the clock back. Verdicts are made anew when it has gone back this far. */
+const EARLIER_MS = 3_600_000
 
 export class PackageVerdicts {
   readonly #parts: PackageVerdictsParts
@@ -58,7 +62,8 @@ export class PackageVerdicts {
     const { metadata, reasons, nowMs } = this.#parts
     const state = `${metadata.head.epoch}.${last}~${reasons.digest}`
     const known = this.#known.get(name)
-    if (known?.state === state && nowMs() < known.untilMs) return known
+    const now = nowMs()
+    if (known?.state === state && now < known.untilMs && now > known.atMs - EARLIER_MS) return known
     const key = `${name}\0${state}`
     const running = this.#running.get(key) ?? this.#judgeAll(name, state).finally(() => this.#running.delete(key))
     this.#running.set(key, running)
@@ -66,7 +71,8 @@ export class PackageVerdicts {
   }
 
   async #judgeAll(name: string, state: string): Promise<JudgedPackage> {
-    const { metadata, recorded } = this.#parts
+    const { metadata, recorded, nowMs } = this.#parts
+    const atMs = nowMs()
     const tags = new Map<string, string[]>()
     for (const [tag, version] of Object.entries(await metadata.tags(recorded.record.scope, name))) {
       const known = tags.get(version)
@@ -83,7 +89,7 @@ export class PackageVerdicts {
     }
     const verdicts = await judgeAsWholes(all, recorded.record.type === 'remote')
     const allowed = [...verdicts.versions.values()].filter((verdict) => verdict === 'allowed').length
-    const judged = { ...verdicts, state, untilMs, allowed }
+    const judged = { ...verdicts, state, atMs, untilMs, allowed }
     this.#known.set(name, judged)
     return judged
   }

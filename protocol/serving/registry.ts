@@ -22,6 +22,7 @@ import { type Format, formatMissingError } from '../format.js'
 import { IndexCache } from '../http/index-cache.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, isRead } from '../http/request.js'
+import { compositeParts } from '../kinds/screen.js'
 import type { RefusalTally } from '../observe/refusal-tally.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Digest } from '../records/files.js'
@@ -110,11 +111,7 @@ export class Registry {
       ...options,
       lacksFormat: ({ format }) => this.#resolver.format(format) === undefined,
       grammar: ({ format }) => this.#resolver.format(format)?.grammar,
-      parts: ({ format, type }) => {
-        const { parts, upstream } = this.#resolver.format(format) ?? {}
-        // The versions in an upstream's listing have files instead of parts.
-        return type === 'local' || upstream?.lookup ? parts : undefined
-      },
+      parts: (record) => compositeParts(record, this.#resolver.format(record.format)),
       hasIndexSets: ({ format }) => this.#resolver.format(format)?.indexSets !== undefined,
       mergedIndexes: ({ format }) => {
         const { indexSets } = this.#resolver.format(format)?.upstream ?? {}

@@ -9,11 +9,9 @@ import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { UpstreamIndexSupport } from '../format/index-set.js'
 import { type Format, formatMissingError } from '../format.js'
-import { type ComposedParts, ComposedRepository } from '../kinds/composed.js'
-import { ComposedForWriters } from '../kinds/for-writers.js'
 import { ListedFiles } from '../kinds/listed-files.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
-import { ScreenedRepository } from '../kinds/screened.js'
+import { type ScreenParts, screen } from '../kinds/screen.js'
 import { VirtualRepository } from '../kinds/virtual.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Digest } from '../records/files.js'
@@ -30,7 +28,7 @@ import { isSnapshot } from '../snapshots/snapshot.js'
 
 export interface ViewOptions {
   metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots'> &
-    ComposedParts['metadata']
+    ScreenParts['metadata']
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
   /** Whether the format comes from a module that is not loaded. Default: all formats are known. */
@@ -208,7 +206,7 @@ export class RepositoryViews {
     above: readonly ReasonSource[] = [],
     { isForWriter = false } = {},
   ): SingleRepository {
-    const { metadata, reasons } = this.#options
+    const { metadata, grammar, parts, nowMs, reasons } = this.#options
     const { repository, screened } = this.#open(record)
     const sources = [...above, ...this.#ownReasons(record), ...(reasons?.(record) ?? []), ...this.#safeguardsOf(record)]
     const advisor = this.#options.advisories?.advisor(record)
@@ -221,18 +219,10 @@ export class RepositoryViews {
     const digests = isForWriter ? `${joined.digest} for writers` : joined.digest
     const known = screened.get(digests)
     if (known) return known
-    const made = this.#behind(repository, joined, isForWriter)
+    const rules = { reasons: joined, grammar: grammar(record) ?? {}, nowMs }
+    const made = screen(repository, { ...rules, metadata, parts: parts?.(record), isForWriter })
     screened.set(digests, made)
     return made
-  }
-
-  #behind(repository: SingleRepository, reasons: ReasonSource, isForWriter: boolean): SingleRepository {
-    const { metadata, nowMs } = this.#options
-    const [grammar = {}, parts] = [this.#options.grammar(repository.record), this.#options.parts?.(repository.record)]
-    if (!parts?.composition) return new ScreenedRepository(repository, reasons, grammar, nowMs)
-    if (isForWriter) return new ComposedForWriters(repository, reasons, grammar, nowMs)
-    const { composition, packageOf } = parts
-    return new ComposedRepository(repository, { reasons, grammar, nowMs, metadata, composition, packageOf })
   }
 
   #open(record: RepositoryRecord): Opened {

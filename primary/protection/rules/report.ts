@@ -12,7 +12,8 @@ import { reservedName } from '../../../protocol/catalogue/refused.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import { withNestedMembers } from '../../../protocol/kinds/nested.js'
-import { ScreenedRepository } from '../../../protocol/kinds/screened.js'
+import { compositeParts, type ScreenParts, screen } from '../../../protocol/kinds/screen.js'
+import type { ScreenedRepository } from '../../../protocol/kinds/screened.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -24,7 +25,7 @@ import { type RuleReasonParts, reasonsOfRule } from './rule-reasons.js'
 
 export interface RuleReportParts extends RuleReasonParts {
   pool: Pick<pg.Pool, 'query'>
-  metadata: RuleReasonParts['metadata'] & Pick<Metadata, 'repositories' | 'scope' | 'file'>
+  metadata: RuleReasonParts['metadata'] & Pick<Metadata, 'repositories' | 'scope' | 'file'> & ScreenParts['metadata']
   gate: Gate
   formats: readonly Format[]
   registry: Pick<Registry, 'recorded'>
@@ -116,7 +117,8 @@ function sourcesOf(parts: RuleReportParts, rule: RuleInForce, atMs: () => number
       const holder = holders.find((one) => below(one).includes(record))
       const reasons = holder && reasonsOfRule(parts, rule, holder, format)
       const held = registry.recorded(record).held()
-      return { record, guard: reasons && new ScreenedRepository(held, reasons, format.grammar ?? {}, atMs) }
+      const how = { metadata, grammar: format.grammar ?? {}, parts: compositeParts(record, format), nowMs: atMs }
+      return { record, guard: reasons && screen(held, { ...how, reasons }) }
     }
     // Local members answer first.
     const stores = ['local', 'remote'].flatMap((type) => below(asked).filter((one) => one.type === type))

@@ -16,7 +16,7 @@ import type { UseVisibility } from './visibility.js'
 
 export interface TaggedImageParts {
   metadata: Pick<Metadata, 'tags' | 'version'>
-  registry: Pick<Registry, 'recorded'>
+  registry: Pick<Registry, 'recorded' | 'members'>
 }
 
 export async function withTaggedImages(
@@ -54,7 +54,14 @@ async function imagesOf(
   const images = await format.images?.()
   for (const { record } of visibility.repositories.filter((one) => one.record.format === format.name)) {
     const tags = Object.entries(await metadata.tags(record.scope, name))
-    const here = new Set([...given, ...tags.flatMap(([tag, digest]) => (verdict(tag) === 'affected' ? digest : []))])
+    const here = new Set(given)
+    for (const [tag, digest] of tags.filter(([one]) => verdict(one) === 'affected')) {
+      here.add(digest)
+      // While the tag's newest image is too young, clients get an earlier one under that tag.
+      const served = record.type === 'remote' ? registry.members(record)[0]?.repository.held() : undefined
+      const withheld = await served?.withheldTag?.(name, tag).catch(ignoreRefusal)
+      if (withheld?.refusal.rule === 'cooldown' && withheld.staysWith !== undefined) here.add(withheld.staysWith)
+    }
     for (const digest of here) {
       const image = await metadata.version(record.scope, name, digest)
       if (!image?.files.every(({ path }) => visibility.seesFile(record, path))) continue
