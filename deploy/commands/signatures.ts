@@ -151,7 +151,7 @@ function verify(terminal: Terminal): Command {
     })
 }
 
-function policyText({ policy, why_not: whyNot, has_trust_root: hasRoot }: Fields): string {
+function policyText({ policy, why_not: whyNot, has_trust_root: hasRoot, warnings }: Fields): string {
   if (!policy) return String(whyNot ?? 'No signature is needed')
   const { mode, needs_provenance: needsProvenance, signers, exempt } = record(policy)
   const wanted = needsProvenance ? 'provenance' : 'a signature'
@@ -162,6 +162,7 @@ function policyText({ policy, why_not: whyNot, has_trust_root: hasRoot }: Fields
       : `It is only reported whether versions have ${wanted} from one of these:`,
     tableOf(SIGNERS, numbered),
     Array.isArray(exempt) && exempt.length > 0 && `Except: ${exempt.join(', ')}`,
+    ...(Array.isArray(warnings) ? warnings : []),
     !hasRoot &&
       numbered.some(({ issuer }) => issuer) &&
       'No keyless signature can be verified until a trust root is pinned; see `cairn trust-root set --help`',

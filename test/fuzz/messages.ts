@@ -3,7 +3,7 @@ import { preferred } from '../../formats/text/accept.js'
 import { armour } from '../../primary/packages/openpgp/packets.js'
 import { parseKeys } from '../../primary/packages/openpgp/public-keys.js'
 import { SigningKey } from '../../primary/packages/openpgp/signing-key.js'
-import { isSignedBy } from '../../primary/packages/openpgp/verify.js'
+import { whyUnsigned } from '../../primary/packages/openpgp/verify.js'
 import { checkMessage, messageEnd } from '../../primary/people/identity/ldap/messages.js'
 import { normalDn } from '../../primary/people/identity/ldap/names.js'
 import { parseFilter, parseTarget } from '../../primary/people/scim/filter.js'
@@ -85,7 +85,7 @@ export const MESSAGES: FuzzTarget[] = [
   ofText('OpenPGP armour', parseKeys, armour('PUBLIC KEY BLOCK', KEY.publicKeyBytes)),
   ofBytes(
     'OpenPGP signatures',
-    (input) => isSignedBy(TRUSTED, Buffer.from('text'), armour('SIGNATURE', input), 'binary'),
+    (input) => whyUnsigned(TRUSTED, Buffer.from('text'), armour('SIGNATURE', input), 'binary', Date.parse(AT)),
     KEY.sign('text', AT),
   ),
   ofText(

@@ -1,15 +1,18 @@
 /** Signatures of repositories, verified by the programs that clients use: gpgv, which apt brings along, and gpg. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { signedText } from '../../formats/text/clear-signed.js'
 import { Keyring } from '../../primary/packages/openpgp/keyring.js'
+import { lapsingKeys } from '../../primary/packages/openpgp/lapsing-keys.js'
+import { armour, packet } from '../../primary/packages/openpgp/packets.js'
 import { parseKeys } from '../../primary/packages/openpgp/public-keys.js'
+import { packetsIn, unarmour } from '../../primary/packages/openpgp/read-packets.js'
 import { SigningKey, type StoredSigningKey } from '../../primary/packages/openpgp/signing-key.js'
-import { isSignedBy } from '../../primary/packages/openpgp/verify.js'
+import { whyUnsigned } from '../../primary/packages/openpgp/verify.js'
 import type { IndexSigner, SigningKeyType } from '../../protocol/format/index-set.js'
 import { missing, program } from '../clients/client.js'
 
@@ -89,11 +92,74 @@ describe('signatures of upstreams', missing(program('gpg')), () => {
       const clear = signedText(Buffer.from(run(['--local-user', name, '--clear-sign'], TEXT)))
       assert.ok(clear)
       for (const [k, key] of keys.entries()) {
-        assert.equal(isSignedBy(key, Buffer.from(TEXT), detached, 'binary'), i === k)
-        assert.equal(isSignedBy(key, clear.content, clear.signatures, 'text'), i === k)
-        assert.equal(isSignedBy(key, Buffer.from(`${TEXT}x`), detached, 'binary'), false)
+        assert.equal(whyUnsigned(key, Buffer.from(TEXT), detached, 'binary', 0) === undefined, i === k)
+        assert.equal(whyUnsigned(key, clear.content, clear.signatures, 'text', 0) === undefined, i === k)
+        assert.ok(whyUnsigned(key, Buffer.from(`${TEXT}x`), detached, 'binary', 0))
       }
     }
+  })
+
+  /** gpg with its clock at the start of a year. */
+  const inYear = (year: number, args: string[], input?: string) =>
+    run(['--faked-system-time', `${year}0101T000000!`, ...args], input)
+  const exported = (name: string) => run(['--armor', '--export', name])
+  /** Returns the fingerprint of a key that was made in 2020. */
+  const generate = (name: string, usage: string, lasts: string) => {
+    inYear(2020, ['--quick-generate-key', name, 'ed25519', usage, lasts])
+    return parseKeys(exported(name))[0]?.owner.fingerprint ?? assert.fail()
+  }
+  const signedBy = (name: string, ...options: string[]) =>
+    inYear(2020, ['--armor', '--local-user', name, ...options, '--detach-sign'], TEXT)
+  const verdict = (keys: string, signature: string, year: number, updates: string[] = []) =>
+    whyUnsigned(parseKeys(keys, updates), Buffer.from(TEXT), signature, 'binary', Date.UTC(year, 5)) ?? 'good'
+
+  it('an expired key does not count until a newer export extends it', () => {
+    const fingerprint = generate('brief', 'sign', '366d')
+    const [old, signature] = [exported('brief'), signedBy('brief')]
+    assert.equal(verdict(old, signature, 2020), 'good')
+    assert.match(verdict(old, signature, 2021), /^The key [0-9A-F]{16} expired on 2021-01-01$/)
+    assert.deepEqual(lapsingKeys(parseKeys(old), Date.UTC(2020, 5)), [])
+    assert.match(String(lapsingKeys(parseKeys(old), Date.UTC(2020, 11, 15))), /expires on 2021-01-01$/)
+    assert.match(String(lapsingKeys(parseKeys(old), Date.UTC(2021, 5))), /expired on 2021-01-01$/)
+    inYear(2021, ['--quick-set-expire', fingerprint, '3y'])
+    for (const keys of [exported('brief') + old, old + exported('brief')])
+      assert.equal(verdict(keys, signature, 2022), 'good')
+    assert.match(verdict(exported('brief'), signature, 2025), /expired on 202[34]/)
+  })
+
+  it('an expired signature does not count', () => {
+    generate('lasting', 'sign', 'never')
+    const signature = signedBy('lasting', '--default-sig-expire', '366d')
+    assert.equal(verdict(exported('lasting'), signature, 2020), 'good')
+    assert.equal(verdict(exported('lasting'), signature, 2021), 'The signature expired on 2021-01-01')
+  })
+
+  it('a revoked key does not count, wherever the revocation stands, and neither do its subkeys', () => {
+    const fingerprint = generate('stolen', 'cert', 'never')
+    inYear(2020, ['--quick-add-key', fingerprint, 'ed25519', 'sign', 'never'])
+    const [old, signature] = [exported('stolen'), signedBy('stolen')]
+    const stored = readFileSync(join(home, 'openpgp-revocs.d', `${fingerprint}.rev`), 'utf8')
+    const certificate = stored.replace(':-----BEGIN', '-----BEGIN')
+    run(['--import'], certificate)
+    assert.equal(verdict(old, signature, 2021), 'good')
+    for (const keys of [exported('stolen'), old + exported('stolen'), old + certificate, certificate + old])
+      assert.match(verdict(keys, signature, 2021), /is revoked$/)
+    assert.match(verdict(old, signature, 2021, [exported('stolen')]), /is revoked$/)
+  })
+
+  it('a subkey does not count when it has expired, is revoked, or belongs to another key', () => {
+    const fingerprint = generate('parent', 'cert', 'never')
+    inYear(2020, ['--quick-add-key', fingerprint, 'ed25519', 'sign', '366d'])
+    const [keys, signature] = [exported('parent'), signedBy('parent')]
+    assert.equal(verdict(keys, signature, 2020), 'good')
+    assert.match(verdict(keys, signature, 2021), /expired on 2021-01-01$/)
+    generate('stranger', 'cert', 'never')
+    const packets = (text: string) => [...packetsIn(unarmour(text, 'PUBLIC KEY BLOCK'))]
+    const grafted = [...packets(exported('stranger')), ...packets(keys).slice(-2)]
+    const block = armour('PUBLIC KEY BLOCK', Buffer.concat(grafted.map(({ tag, body }) => packet(tag, body))))
+    assert.match(verdict(block, signature, 2020), /is not signed by its primary key$/)
+    inYear(2020, ['--command-fd', '0', '--edit-key', fingerprint], 'key 1\nrevkey\ny\n0\n\ny\nsave\n')
+    assert.match(verdict(exported('parent'), signature, 2020), /is revoked$/)
   })
 
   it('keys that are none are refused', () => {

@@ -8,7 +8,7 @@ import { until } from '../support/fleet.js'
 import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
 import { openReceiver } from '../support/receiver.js'
 import { type SignedFleet, signedFleet } from './signature-fleet.js'
-import { type CertifiedKey, certified, coseEnvelope, jwsEnvelope } from './signature-notary.js'
+import { type CertifiedKey, certified, coseEnvelope, jwsEnvelope, revocationList } from './signature-notary.js'
 import { COMMIT, ISSUER, type SigstoreServices, SOURCE, sigstoreServices, WORKFLOW } from './signature-services.js'
 
 const COSIGN = built('cosign')
@@ -300,6 +300,25 @@ describe('signatures of images as policy', () => {
         await notate('notary/app', image, await make(image.digest))
         assert.match(await pull('notary/app', image.digest), sentence)
       })
+
+    it('a certificate in a list of revoked ones does not count, and others of its authority do', async () => {
+      const stolen = await certified(ACME, { by: authority })
+      const key = `${authority.pem}\n${await revocationList(authority, stolen)}`
+      await signed.create('revoking', 'oci', {
+        signers: [
+          { key: authority.pem, subject: '*' },
+          { key, subject: ACME },
+        ],
+      })
+      for (const [signer, reply] of [
+        [stolen, /is revoked/],
+        [acme, /^200$/],
+      ] as const) {
+        const image = await push('revoking/app', signer.name)
+        await notate('revoking/app', image, await jwsEnvelope(signer, image.digest))
+        assert.match(await pull('revoking/app', image.digest), reply)
+      }
+    })
 
     it('a referrer needs no signature, unless it can be run or gets a tag', async () => {
       const image = await push('notary/tool', 'described')

@@ -58,6 +58,22 @@ export async function certified(name: string, draft: CertificateDraft): Promise<
   return { name, algorithm, keys, pem: made.toString('pem'), chain: [Buffer.from(made.rawData), ...(by?.chain ?? [])] }
 }
 
+/** A list of revoked certificates in PEM. */
+export async function revocationList(by: CertifiedKey, revoked: CertifiedKey): Promise<string> {
+  const x509 = await import('@peculiar/x509')
+  const list = await x509.X509CrlGenerator.create(
+    {
+      issuer: by.name,
+      nextUpdate: new Date(Date.now() + DAY_MS),
+      signingKey: by.keys.privateKey,
+      signingAlgorithm: ALGORITHMS[by.algorithm],
+      entries: [{ serialNumber: new x509.X509Certificate(revoked.pem).serialNumber }],
+    },
+    webcrypto as Parameters<typeof x509.X509CrlGenerator.create>[1],
+  )
+  return `-----BEGIN X509 CRL-----\n${list.toString('base64')}\n-----END X509 CRL-----\n`
+}
+
 const payloadOf = (digest: string) => Buffer.from(JSON.stringify({ targetArtifact: { digest } }))
 
 /** `critical`: further headers that a verifier must understand. */

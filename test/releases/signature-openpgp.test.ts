@@ -43,6 +43,20 @@ describe('OpenPGP keys as policy', missing(GPG), () => {
     await Promise.allSettled([signed?.fleet.close()])
   })
 
+  it('a key that a later signer revokes no longer counts, and the policy warns of it', async () => {
+    await gpg('--quick-generate-key', 'dan <dan@keys.example>', 'ed25519', 'sign', 'never')
+    const [key, signature] = [await gpg('--armor', '--export', 'dan@'), await detached('dan', PROJECT)]
+    await signed.create('revoked', 'maven', { signers: [{ key }] })
+    await signed.send('PUT', `revoked/${POM}`, PROJECT)
+    assert.equal(await signed.send('PUT', `revoked/${POM}.asc`, signature), '201 ')
+    const [fingerprint] = /[0-9A-F]{40}/.exec(await gpg('--with-colons', '--fingerprint', 'dan@')) ?? []
+    const certificate = await readFile(join(home, '.gnupg/openpgp-revocs.d', `${fingerprint}.rev`), 'utf8')
+    const revoked = `${key}\n${certificate.replace(':-----BEGIN', '-----BEGIN')}`
+    const { items } = await signed.setPolicy('revoked', { signers: [{ key }, { key: revoked }] })
+    assert.match(`${items[0]?.state} ${items[0]?.sentence}`, /^failed .*is revoked/)
+    assert.match(await signed.staged.admin.run('signatures show revoked'), new RegExp(`key ${fingerprint} is revoked`))
+  })
+
   it('a Maven version is held until each of its files has a good signature', async () => {
     await signed.create('jars', 'maven', policy)
     const put = (path: string, body: string | Buffer) => signed.send('PUT', `jars/${path}`, body)

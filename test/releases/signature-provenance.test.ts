@@ -152,6 +152,10 @@ describe('provenance as policy', () => {
       /transparency log/,
     ],
     'no log entry': [() => provenanceOf('bad', { isTimestamped: true }), /transparency log is missing/],
+    'an entry of Rekor v2 about other bytes': [
+      () => provenanceOf('bad', { isTimestamped: true, hashedRecordOf: 'other bytes' }),
+      /digest mismatch/,
+    ],
     'a malformed certificate': [
       () => changed((material) => Object.assign(material, { certificate: { rawBytes: 'AAAA' } })),
       /malformed/,
@@ -383,6 +387,27 @@ describe('provenance as policy', () => {
     assert.equal(await signed.pull('web/leaf/-/leaf-1.0.0.tgz'), '200')
     assert.match(await publish('web', 'stamped', await provenanceOf('stamped', { isTimestamped: true }, other)), /^201/)
     assert.notEqual((await signed.verdict('web', 'stamped', '1.0.0')).files[0]?.logged_at, null)
+  })
+
+  it('an attestation in a log of Rekor v2 counts while the key of that log is valid', async () => {
+    const publishLogged = async (name: string) =>
+      publish('web', name, await provenanceOf(name, { isTimestamped: true, hashedRecordOf: 'signed bytes' }, other))
+    const withLogValidFor = (validFor: object) => ({
+      ...other.trustRoot,
+      tlogs: other.trustRoot.tlogs.map((log) => ({ ...log, publicKey: { ...log.publicKey, validFor } })),
+    })
+    await signed.api('PUT', 'trust-root', other.trustRoot)
+    assert.match(await publishLogged('tiled'), /^201/)
+    await signed.api(
+      'PUT',
+      'trust-root',
+      withLogValidFor({ start: '2000-01-01T00:00:00Z', end: '2001-01-01T00:00:00Z' }),
+    )
+    assert.match(await publishLogged('retired'), /^403 .*not from a log of the trust root/)
+    const authorities = other.trustRoot.certificateAuthorities.map((one) => ({ ...one, validFor: undefined }))
+    for (const undated of [withLogValidFor({}), { ...other.trustRoot, certificateAuthorities: authorities }])
+      await assert.rejects(signed.api('PUT', 'trust-root', undated), /does not say since when/)
+    await signed.api('PUT', 'trust-root', { ...other.trustRoot, tlogs: [] })
   })
 
   it('the policy and the trust root hold after a restart', async () => {

@@ -25,6 +25,8 @@ export interface BundleDraft {
   lateMs?: number
   /** A timestamp authority tells the time, and no log. */
   isTimestamped?: true
+  /** With `isTimestamped`: a log of Rekor v2 has the envelope as a hashed record, with the digest of these bytes. */
+  hashedRecordOf?: 'signed bytes' | 'other bytes'
 }
 
 export type SigstoreServices = Awaited<ReturnType<typeof sigstoreServices>>
@@ -53,10 +55,10 @@ const hashOf = (bytes: Uint8Array | string) => ({ algorithm: 'sha256', value: sh
 export async function sigstoreServices() {
   const server: ScriptedUpstream = await scriptedUpstream()
   const url = server.url.slice(0, -1)
-  const [authorityKeys, certificateLogKeys] = [newKeys(), newKeys()]
+  const [authorityKeys, certificateLogKeys, logKeys] = [newKeys(), newKeys(), newKeys()]
   const certificateLog = await initializeCTLog(certificateLogKeys)
   const authority = await initializeCA(authorityKeys, certificateLog)
-  const log = await initializeTLog(url, newKeys())
+  const log = await initializeTLog(url, logKeys)
   // Sigstore's authority stamps whole seconds, and its verifier cannot read a time with one or two decimals.
   const stampedAt = new Date()
   const timestamps = await initializeTSA(newKeys(), stampedAt)
@@ -155,8 +157,31 @@ export async function sigstoreServices() {
     }
   }
 
+  /** An entry of Rekor v2 has no time and no promise. It is the only leaf of its tree. */
+  function hashedEntryFor(signed: Buffer, signature: Buffer, rawBytes: string) {
+    const verifier = { keyDetails: 'PKIX_ECDSA_P256_SHA_256', x509Certificate: { rawBytes } }
+    const hashedRekordV002 = {
+      data: { algorithm: 'SHA2_256', digest: base64(sha256(signed)) },
+      signature: { content: base64(signature), verifier },
+    }
+    const body = JSON.stringify({ apiVersion: '0.0.2', kind: 'hashedrekord', spec: { hashedRekordV002 } })
+    const [rootHash, logId] = [base64(sha256(Buffer.from(`\0${body}`))), sha256(log.publicKey)]
+    const origin = new URL(url).hostname
+    const note = `${origin}\n1\n${rootHash}\n`
+    const noteSignature = Buffer.concat([logId.subarray(0, 4), sign('sha256', Buffer.from(note), logKeys.privateKey)])
+    const checkpoint = { envelope: `${note}\n\u2014 ${origin} ${base64(noteSignature)}\n` }
+    return {
+      logIndex: '0',
+      logId: { keyId: base64(logId) },
+      kindVersion: { kind: 'hashedrekord', version: '0.0.2' },
+      integratedTime: '0',
+      inclusionProof: { logIndex: '0', treeSize: '1', rootHash, hashes: [], checkpoint },
+      canonicalizedBody: base64(body),
+    }
+  }
+
   async function bundle(draft: BundleDraft) {
-    const { subject, predicateType = SLSA, predicate = {}, isTimestamped } = draft
+    const { subject, predicateType = SLSA, predicate = {}, isTimestamped, hashedRecordOf } = draft
     const { publicKey, privateKey } = newKeys()
     const statement = JSON.stringify({
       _type: 'https://in-toto.io/Statement/v1',
@@ -164,11 +189,8 @@ export async function sigstoreServices() {
       predicateType,
       predicate,
     })
-    const signature = sign(
-      'sha256',
-      Buffer.from(`DSSEv1 ${IN_TOTO.length} ${IN_TOTO} ${statement.length} ${statement}`),
-      privateKey,
-    )
+    const signed = Buffer.from(`DSSEv1 ${IN_TOTO.length} ${IN_TOTO} ${statement.length} ${statement}`)
+    const signature = sign('sha256', signed, privateKey)
     const dsseEnvelope = { payload: base64(statement), payloadType: IN_TOTO, signatures: [{ sig: base64(signature) }] }
     const rawBytes = await certify(Buffer.from(publicKey.export({ format: 'der', type: 'spki' })), draft)
     const request = {
@@ -179,11 +201,13 @@ export async function sigstoreServices() {
     }
     stampedAt.setTime(1000 * Math.ceil(Date.now() / 1000))
     const rfc3161Timestamps = isTimestamped ? [{ signedTimestamp: base64(await timestamps.timestamp(request)) }] : []
+    const logged = hashedRecordOf === 'signed bytes' ? signed : Buffer.from(statement)
+    const hashedEntries = hashedRecordOf ? [hashedEntryFor(logged, signature, rawBytes)] : []
     return {
       mediaType: 'application/vnd.dev.sigstore.bundle.v0.3+json',
       verificationMaterial: {
         certificate: { rawBytes },
-        tlogEntries: isTimestamped ? [] : [await entryFor(dsseEnvelope, rawBytes)],
+        tlogEntries: isTimestamped ? hashedEntries : [await entryFor(dsseEnvelope, rawBytes)],
         timestampVerificationData: { rfc3161Timestamps },
       },
       dsseEnvelope,

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { parseKeys } from '../../packages/openpgp/public-keys.js'
-import { isSignedBy } from '../../packages/openpgp/verify.js'
+import { whyUnsigned } from '../../packages/openpgp/verify.js'
 import { fetchFollowing, type PluginTransport } from './fetch.js'
 import { readManifest } from './manifest.js'
 import type { PluginCode } from './plugin.js'
@@ -50,8 +50,8 @@ async function trustedDownload(
   if (!keys) return bytes
   url.pathname += '.asc'
   const signature = await download(url, 'signature (the URL with .asc added)', send)
-  if (!isSignedBy(keys, bytes, signature.toString('latin1'), 'binary'))
-    throw invalid('The plugin is not signed by this key')
+  const reason = whyUnsigned(keys, bytes, signature.toString('latin1'), 'binary', Date.now())
+  if (reason) throw invalid(`The plugin is not signed by this key. ${reason}`)
   return bytes
 }
 

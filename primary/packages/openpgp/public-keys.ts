@@ -1,14 +1,11 @@
-/**
- * Reads the OpenPGP keys that an administrator trusts: version 4, with RSA, Ed25519 or ECDSA. Dates of expiry and revocations are not
- * regarded, since the administrator decides which keys count.
- */
+/** Reads the OpenPGP keys that an administrator trusts: version 4, with RSA, Ed25519 or ECDSA. */
 import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto'
-import { PacketTag, uint16 } from './packets.js'
-import { malformed, multiPrecisionAt, packetsIn, unarmour } from './read-packets.js'
+import { type KeyPacket, KeyStatements, type KeyValidity, type SignedPart } from './key-validity.js'
+import { PacketTag, uint16, uint32 } from './packets.js'
+import { malformed, multiPrecisionAt, numberAt, packetsIn, unarmour } from './read-packets.js'
+import { KeyAlgorithm } from './signature-packet.js'
 
-export const KeyAlgorithm = { Rsa: 1, RsaSign: 3, Ecdsa: 19, EdDsa: 22, Ed25519: 27 } as const
-
-export interface TrustedKey {
+export interface TrustedKey extends KeyValidity {
   /** The last eight bytes of the fingerprint, in hexadecimal. */
   id: string
   algorithm: number
@@ -23,6 +20,12 @@ interface KeyOwner {
   userId?: string
 }
 
+interface ListedKey {
+  own: KeyPacket
+  primary: KeyPacket
+  owner: KeyOwner
+}
+
 const VERSION = 4
 const PUBLIC_SUBKEY = 14
 const LEAST_RSA_BYTES = 2048 / 8
@@ -34,23 +37,58 @@ const CURVES = new Map([
   ['2b81040023', 'P-521'],
 ])
 
-/** Public keys in ASCII armour. Throws `invalid` if none of them can check a signature. */
-export function parseKeys(armoured: string): TrustedKey[] {
-  const keys: TrustedKey[] = []
+/**
+ * Reads public keys in ASCII armour. `updates`: other blocks, whose revocations and renewals count for these keys. Throws `invalid` if
+ * none of the keys is of a kind that can check a signature.
+ */
+export function parseKeys(armoured: string, updates: readonly string[] = []): TrustedKey[] {
+  const statements = new KeyStatements()
+  const listed = readBlocks(armoured, statements)
+  for (const update of updates) readBlocks(update, statements)
+  const keys = listed.flatMap(({ own, primary, owner }): TrustedKey[] => {
+    const { id, algorithm, key } = own
+    return key ? [{ id, algorithm, key, owner, ...statements.validityOf(own, primary) }] : []
+  })
+  if (keys.length > 0) return keys
+  throw malformed(
+    listed.length === 0
+      ? 'There is no OpenPGP key of version 4. A revocation certificate must be in one file with its key'
+      : 'None of these keys can be used: they have to be RSA (2048 bits or more), Ed25519 or ECDSA',
+  )
+}
+
+/** Returns the keys and subkeys, and hands the signatures on them to `statements`. */
+function readBlocks(armoured: string, statements: KeyStatements): ListedKey[] {
+  const listed: ListedKey[] = []
   let owner: KeyOwner = { fingerprint: '' }
+  let part: SignedPart = {}
   for (const { tag, body } of packetsIn(unarmour(armoured, 'PUBLIC KEY BLOCK'))) {
-    if (tag === PacketTag.UserId) owner.userId ??= body.toString('utf8', 0, 200)
-    if ((tag !== PacketTag.PublicKey && tag !== PUBLIC_SUBKEY) || body[0] !== VERSION || body.length > 0xffff) continue
-    const hashed = Buffer.concat([Buffer.from([0x99]), uint16(body.length), body])
-    const fingerprint = createHash('sha1').update(hashed).digest('hex')
-    if (tag === PacketTag.PublicKey) owner = { fingerprint: fingerprint.toUpperCase() }
-    const algorithm = body[5] ?? 0
-    const key = keyObject(webKey(algorithm, body.subarray(6)))
-    if (key) keys.push({ id: fingerprint.slice(-16), algorithm, key, owner })
+    const { primary } = part
+    if (tag === PacketTag.Signature) statements.add(body, part)
+    else if (tag === PacketTag.UserId) {
+      owner.userId ??= body.toString('utf8', 0, 200)
+      part = { primary, userId: Buffer.concat([Buffer.from([0xb4]), uint32(body.length), body]) }
+    } else if (tag === PacketTag.PublicKey) {
+      const own = keyPacket(body)
+      owner = { fingerprint: own?.fingerprint.toUpperCase() ?? '' }
+      part = { primary: own }
+      if (own) listed.push({ own, primary: own, owner })
+    } else if (tag === PUBLIC_SUBKEY) {
+      const own = keyPacket(body)
+      part = { primary, subkey: own }
+      if (own && primary) listed.push({ own, primary, owner })
+    }
   }
-  if (keys.length === 0)
-    throw malformed('None of these keys can be used: they have to be RSA (2048 bits or more), Ed25519 or ECDSA')
-  return keys
+  return listed
+}
+
+function keyPacket(body: Buffer): (KeyPacket & { fingerprint: string }) | undefined {
+  if (body[0] !== VERSION || body.length > 0xffff) return undefined
+  const hashed = Buffer.concat([Buffer.from([0x99]), uint16(body.length), body])
+  const fingerprint = createHash('sha1').update(hashed).digest('hex')
+  const algorithm = body[5] ?? 0
+  const key = keyObject(webKey(algorithm, body.subarray(6)))
+  return { id: fingerprint.slice(-16), fingerprint, createdMs: numberAt(body, 1, 4) * 1000, algorithm, key, hashed }
 }
 
 function keyObject(key: JsonWebKey | undefined): KeyObject | undefined {

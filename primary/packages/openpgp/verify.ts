@@ -1,74 +1,71 @@
-/** Checks OpenPGP signatures with trusted keys: version 4, and version 3 as older RPM packages have it, with SHA-2. */
+/** Checks OpenPGP signatures with trusted keys. A signature counts if it uses SHA-2, and neither it nor its key has lapsed. */
 
-import { createHash, createVerify, verify } from 'node:crypto'
 import { amount } from '../../../protocol/amount.js'
-import { PacketTag, uint32 } from './packets.js'
-import { KeyAlgorithm, type TrustedKey } from './public-keys.js'
-import { lengthAt, malformed, multiPrecisionAt, numberAt, packetsIn, unarmour } from './read-packets.js'
+import { dayOf, lapseOf } from './key-validity.js'
+import { PacketTag } from './packets.js'
+import type { TrustedKey } from './public-keys.js'
+import { malformed, packetsIn, unarmour } from './read-packets.js'
+import { checkOf, readSignature, type SignatureCheck, type SignaturePacket } from './signature-packet.js'
 
-const HASHES = new Map([
-  [8, 'sha256'],
-  [9, 'sha384'],
-  [10, 'sha512'],
-])
+const STRONG_HASHES = ['sha256', 'sha384', 'sha512']
 const SIGNED_TYPES = { binary: 0, text: 1 } as const
-const [ISSUER, ISSUER_FINGERPRINT] = [16, 33]
-/** Bytes of each of the two numbers of a signature, by curve. */
-const NUMBER_BYTES: Record<string, number> = { prime256v1: 32, secp384r1: 48, secp521r1: 66 }
 const MOST_SIGNATURES = 16
 /** One signature has about a kilobyte. */
 const MOST_BYTES = 64 * 1024
 
 type SignedType = keyof typeof SIGNED_TYPES
 
-interface SignaturePacket {
-  type: number | undefined
-  algorithm: number | undefined
-  /** undefined: too weak, or unknown. */
-  hash: string | undefined
-  /** The ids of the keys that it names. */
-  issuers: string[]
-  /** Hashed after the content. */
-  trailer: Buffer
-  fields: Buffer
-}
-
-/** Takes the signed content piece by piece. */
-interface SignatureCheck {
+export interface GoodSignature {
   key: TrustedKey
-  update(chunk: Uint8Array): unknown
-  isGood(): boolean
+  /** When the signature or its key expires; Infinity: never. */
+  expiresMs: number
 }
 
-/** Whether one of the keys made one of the signatures, which are in ASCII armour. */
-export function isSignedBy(
+interface KeyCheck extends GoodSignature, SignatureCheck {
+  /** Why the signature does not count even if it is right. */
+  lapse: string | undefined
+}
+
+/** Why none of the signatures, which are in ASCII armour, counts; undefined: one of the keys made one that does. */
+export function whyUnsigned(
   keys: readonly TrustedKey[],
   content: Uint8Array,
-  signatures: string,
+  armoured: string,
   type: SignedType,
-): boolean {
-  limitSize(signatures.length)
-  const checks = checksOf(keys, signaturesIn(unarmour(signatures, 'SIGNATURE')), type)
+  nowMs: number,
+): string | undefined {
+  limitSize(armoured.length)
+  const signatures = signaturesIn(unarmour(armoured, 'SIGNATURE'))
+  const checks = checksOf(keys, signatures, type, nowMs)
+  if (checks.length === 0) return whyUnchecked(keys, signatures)
   for (const check of checks) check.update(content)
-  return checks.some((check) => check.isGood())
+  const found = goodAmong(checks)
+  return typeof found === 'string' ? found : undefined
 }
 
-/** The key that made one of the signatures, which may be in ASCII armour. Throws `invalid` with the reason if there is none. */
-export async function signingKeyOf(
+/** Finds a signature that counts. The packets may be in ASCII armour. Throws `invalid` with the reason if there is none. */
+export async function goodSignatureOf(
   keys: readonly TrustedKey[],
   content: () => AsyncIterable<Uint8Array>,
   packets: Buffer,
   type: SignedType,
-): Promise<TrustedKey> {
+  nowMs: number,
+): Promise<GoodSignature> {
   limitSize(packets.length)
   const isBinary = ((packets[0] ?? 0) & 0x80) !== 0
   const signatures = signaturesIn(isBinary ? packets : unarmour(packets.toString('latin1'), 'SIGNATURE'))
-  const checks = checksOf(keys, signatures, type)
+  const checks = checksOf(keys, signatures, type, nowMs)
   if (checks.length === 0) throw malformed(whyUnchecked(keys, signatures))
   for await (const chunk of content()) for (const check of checks) check.update(chunk)
-  const good = checks.find((check) => check.isGood())
-  if (good) return good.key
-  throw malformed('The signature is about other bytes')
+  const found = goodAmong(checks)
+  if (typeof found === 'string') throw malformed(found)
+  return found
+}
+
+/** Returns the reason if no signature counts. */
+function goodAmong(checks: readonly KeyCheck[]): GoodSignature | string {
+  const right = checks.filter((check) => check.isGood())
+  return right.find(({ lapse }) => lapse === undefined) ?? right[0]?.lapse ?? 'The signature is about other bytes'
 }
 
 function limitSize(bytes: number): void {
@@ -81,89 +78,40 @@ function whyUnchecked(keys: readonly TrustedKey[], signatures: readonly Signatur
   if (id === undefined) return 'There is no OpenPGP signature of version 3 or 4'
   const own = signatures.find(({ issuers }) => keys.some((key) => issuers.includes(key.id)))
   if (!own) return `The key ${id.toUpperCase()} is not trusted`
-  return own.hash ? 'The signature is of another type' : 'The signature needs SHA-256, SHA-384 or SHA-512 as its hash'
+  return STRONG_HASHES.includes(own.hash ?? '')
+    ? 'The signature is of another type'
+    : 'The signature needs SHA-256, SHA-384 or SHA-512 as its hash'
 }
 
-function checksOf(keys: readonly TrustedKey[], signatures: SignaturePacket[], type: SignedType): SignatureCheck[] {
+function checksOf(
+  keys: readonly TrustedKey[],
+  signatures: SignaturePacket[],
+  type: SignedType,
+  nowMs: number,
+): KeyCheck[] {
   return signatures.flatMap((signature) => {
-    const { hash, algorithm, issuers } = signature
-    if (hash === undefined || signature.type !== SIGNED_TYPES[type]) return []
+    const { hash = '', algorithm, issuers, expiresMs } = signature
+    if (!STRONG_HASHES.includes(hash) || signature.type !== SIGNED_TYPES[type]) return []
     const named = keys.filter((key) => key.algorithm === algorithm && issuers.includes(key.id))
-    return named.map((key) => checkOf(key, hash, signature))
+    const expired = expiresMs <= nowMs ? `The signature expired on ${dayOf(expiresMs)}` : undefined
+    return named.map((key): KeyCheck => {
+      const lapse = lapseOf(key, nowMs)
+      return {
+        ...checkOf(key.key, hash, signature),
+        key,
+        expiresMs: Math.min(expiresMs, key.expiresMs),
+        lapse: lapse === undefined ? expired : `The key ${key.id.toUpperCase()} ${lapse}`,
+      }
+    })
   })
-}
-
-function checkOf(trusted: TrustedKey, hash: string, { trailer, fields }: SignaturePacket): SignatureCheck {
-  const { key, algorithm } = trusted
-  if (key.asymmetricKeyType === 'ed25519') {
-    const digest = createHash(hash)
-    const signature = algorithm === KeyAlgorithm.Ed25519 ? fields.subarray(0, 64) : numberPair(fields, 32)
-    const isGood = () => verify(null, digest.update(trailer).digest(), key, signature)
-    return { key: trusted, update: (chunk) => digest.update(chunk), isGood }
-  }
-  const { modulusLength, namedCurve = '' } = key.asymmetricKeyDetails ?? {}
-  const signature = modulusLength
-    ? padded(multiPrecisionAt(fields, 0)[0], modulusLength / 8)
-    : numberPair(fields, NUMBER_BYTES[namedCurve] ?? 0)
-  const verifier = createVerify(hash)
-  const isGood = () => verifier.update(trailer).verify({ key, dsaEncoding: 'ieee-p1363' }, signature)
-  return { key: trusted, update: (chunk) => verifier.update(chunk), isGood }
 }
 
 function signaturesIn(bytes: Buffer): SignaturePacket[] {
   const found: SignaturePacket[] = []
   for (const { tag, body } of packetsIn(bytes)) {
-    if (tag === PacketTag.Signature && body[0] === 3) found.push(version3(body))
-    if (tag === PacketTag.Signature && body[0] === 4) found.push(version4(body))
+    const signature = tag === PacketTag.Signature ? readSignature(body) : undefined
+    if (signature) found.push(signature)
     if (found.length === MOST_SIGNATURES) break
   }
   return found
-}
-
-/** In both versions, two bytes of the digest stand before the fields. They only help to find errors early. */
-function version3(body: Buffer): SignaturePacket {
-  return {
-    type: body[2],
-    algorithm: body[15],
-    hash: HASHES.get(body[16] ?? 0),
-    issuers: [body.toString('hex', 7, 15)],
-    trailer: body.subarray(2, 7),
-    fields: body.subarray(19),
-  }
-}
-
-function version4(body: Buffer): SignaturePacket {
-  const hashedEnd = 6 + numberAt(body, 4, 2)
-  const unhashedEnd = hashedEnd + 2 + numberAt(body, hashedEnd, 2)
-  return {
-    type: body[1],
-    algorithm: body[2],
-    hash: HASHES.get(body[3] ?? 0),
-    issuers: [...issuersIn(body.subarray(6, hashedEnd)), ...issuersIn(body.subarray(hashedEnd + 2, unhashedEnd))],
-    trailer: Buffer.concat([body.subarray(0, hashedEnd), Buffer.from([4, 0xff]), uint32(hashedEnd)]),
-    fields: body.subarray(unhashedEnd + 2),
-  }
-}
-
-function numberPair(fields: Buffer, bytes: number): Buffer {
-  const [r, next] = multiPrecisionAt(fields, 0)
-  const pair = Buffer.concat([padded(r, bytes), padded(multiPrecisionAt(fields, next)[0], bytes)])
-  if (pair.length !== 2 * bytes) throw malformed('The OpenPGP signature is damaged')
-  return pair
-}
-
-/** Numbers lose their leading zeros in OpenPGP. */
-function padded(number: Buffer, bytes: number): Buffer {
-  return Buffer.concat([Buffer.alloc(Math.max(0, Math.ceil(bytes) - number.length)), number])
-}
-
-function* issuersIn(subpackets: Buffer): Generator<string, void, undefined> {
-  for (let at = 0; at < subpackets.length; ) {
-    const [size, length] = lengthAt(subpackets, at)
-    const [type = 0] = subpackets.subarray(at + size)
-    const value = subpackets.subarray(at + size + 1, at + size + length)
-    // The highest bit says that readers must understand the subpacket.
-    if ([ISSUER, ISSUER_FINGERPRINT].includes(type & 0x7f)) yield value.toString('hex').slice(-16)
-    at += size + length
-  }
 }

@@ -9,6 +9,8 @@ import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { bareHost } from '../../network/guard.js'
 import type { PrimaryStorage } from '../../storage/open.js'
+import { lapsingKeys } from '../openpgp/lapsing-keys.js'
+import { parseKeys } from '../openpgp/public-keys.js'
 import type { PrimaryUpstreams } from './open.js'
 
 export interface UpstreamParts {
@@ -33,7 +35,21 @@ export async function checkUpstreams({ storage, upstreams }: UpstreamParts, asks
     return [warning(`The upstream of ${record.key} fails: ${reason}`, remedy, `/browse/${record.key}/upstream`)]
   })
   const fine = asks ? `Upstreams that answer: ${remote.length}` : 'No upstream has failed lately'
-  return orOk((await Promise.all(problems)).flat(), remote.length === 0 ? 'No repository has an upstream' : fine)
+  return orOk(
+    [...(await Promise.all(problems)).flat(), ...remote.flatMap(checkKeys)],
+    remote.length === 0 ? 'No repository has an upstream' : fine,
+  )
+}
+
+/** A mirror whose keys have lapsed goes on serving its last good index, so nobody would notice that it gets no updates. */
+function checkKeys({ key, upstreamKeys }: RepositoryRecord): Diagnosis[] {
+  return lapsingKeys(upstreamKeys ? parseKeys(upstreamKeys) : [], Date.now()).map((sentence) =>
+    warning(
+      `${sentence}. Indexes that it signs do not update ${key} after that`,
+      "Put the upstream's current keys into upstream_keys",
+      `/browse/${key}/settings`,
+    ),
+  )
 }
 
 export async function checkOutgoingProxy({ upstreams: { proxy } }: PrimarySettings): Promise<Diagnosis[]> {

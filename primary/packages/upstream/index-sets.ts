@@ -18,7 +18,7 @@ import { lru } from '../../../protocol/runtime/lru.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { nextGeneration, notesOf } from '../index-sets/generation.js'
 import { parseKeys } from '../openpgp/public-keys.js'
-import { isSignedBy } from '../openpgp/verify.js'
+import { whyUnsigned } from '../openpgp/verify.js'
 import { fileUrl } from './addresses.js'
 import { verifiedBody } from './checksums.js'
 import { readDocument } from './document.js'
@@ -241,12 +241,13 @@ export class UpstreamIndexSets {
     keys: ReturnType<typeof parseKeys>,
   ): void {
     const found = support.signed?.(documents)
-    const isGood = found !== undefined && isSignedBy(keys, found.content, found.signatures, found.type)
-    const signed = isGood ? support.lists(found.path, found.content) : undefined
+    const reason =
+      found && whyUnsigned(keys, found.content, found.signatures, found.type, Date.parse(this.#parts.now()))
+    const signed = found && !reason ? support.lists(found.path, found.content) : undefined
     if (signed && areSame(named, signed)) return
     throw new RegistryError(
       'upstream',
-      `The indexes ${name} of the upstream are not signed with a key that ${repository.key} trusts`,
+      `The indexes ${name} of the upstream are not signed with a key that ${repository.key} trusts${reason ? `. ${reason}` : ''}`,
       { code: 'upstream_signature' },
     )
   }

@@ -1,12 +1,13 @@
 /**
  * Verifies signatures of notation: the envelope, the chain of certificates up to a trusted authority, and the signer's subject. Every
- * certificate must be valid now. Timestamps are not read, and lists of revoked certificates would need the network.
+ * certificate must be valid now. Timestamps are not read, and revocations are known only from the lists in the policy.
  */
 import { constants, verify, X509Certificate } from 'node:crypto'
 import { X509Certificate as ParsedCertificate } from '@sigstore/core'
 import { isObject, parseJson, stringIn } from '../../../formats/text/json.js'
 import type { NotationSignature } from '../../../protocol/format/signatures.js'
 import { EXPIRY, type NotationEnvelope, readEnvelope, SIGNING_SCHEME } from './notation-envelope.js'
+import { certificateId } from './revoked-certificates.js'
 import { type AuthoritySigner, subjectOf } from './signers.js'
 import { namedDigest, requireAbout } from './subject.js'
 import { unverified, type VerifiedSignature } from './verdict.js'
@@ -28,6 +29,8 @@ interface ChainLink {
   /** The maximum number of intermediate authorities between this certificate and the signer. */
   mostBelow: number
   maySign: boolean
+  /** Its `certificateId`. */
+  id: string
 }
 
 /** Throws `invalid` with the reason why the signature does not count. */
@@ -49,10 +52,14 @@ export function verifyNotation(
     chain.some(({ certificate }) => authorities.some(({ raw }) => raw.equals(certificate.raw))),
   )
   if (certifying.length === 0) throw unverified(`The certificate of ${signer} is not from a trusted authority`)
+  const revoked = chain.find(({ id }) => certifying.some((one) => one.revoked.has(id)))
+  if (revoked) throw unverified(`The certificate of ${subjectOf(revoked.certificate)} is revoked`)
   const own = leaf.subject.split('\n')
   if (!certifying.some(({ nameParts }) => nameParts.every((part) => own.includes(part))))
     throw unverified(`The policy does not trust ${signer}`)
-  return { scheme: 'notation', signer, isProvenance: false, issuer: leaf.issuer.split('\n').join(', ') }
+  const ends = chain.map(({ certificate }) => Date.parse(certificate.validTo))
+  const expiresMs = Math.min(...ends, envelope.expiresMs ?? Number.POSITIVE_INFINITY)
+  return { scheme: 'notation', signer, isProvenance: false, issuer: leaf.issuer.split('\n').join(', '), expiresMs }
 }
 
 function checkHeaders({ contentType, signingScheme, critical, expiresMs }: NotationEnvelope, nowMs: number): void {
@@ -66,11 +73,12 @@ function checkHeaders({ contentType, signingScheme, critical, expiresMs }: Notat
 function linkOf(der: Buffer): ChainLink {
   try {
     const certificate = new X509Certificate(der)
-    const { extBasicConstraints, extKeyUsage } = ParsedCertificate.parse(Buffer.from(der))
+    const parsed = ParsedCertificate.parse(Buffer.from(der))
+    const { extBasicConstraints, extKeyUsage } = parsed
     const mostBelow = Number(extBasicConstraints?.pathLenConstraint ?? Number.POSITIVE_INFINITY)
     // Reading the key throws if OpenSSL does not know its type.
     if (certificate.subject && certificate.issuer && certificate.publicKey)
-      return { certificate, mostBelow, maySign: extKeyUsage?.digitalSignature === true }
+      return { certificate, mostBelow, maySign: extKeyUsage?.digitalSignature === true, id: certificateId(parsed) }
   } catch {
     // Such a certificate is refused below, with the same message as one without names.
   }

@@ -11,13 +11,14 @@ import type { Jobs } from '../../jobs/jobs.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
 import { VERIFY_JOB } from './job.js'
 import { checkPolicy, offerFor } from './policy.js'
-import { keyNamesOf, parseSigner } from './signers.js'
+import { keyNamesOf, parseSigners, warningsOf } from './signers.js'
 
 export interface SignaturePolicyParts {
   repositories: Pick<Repositories, 'update'>
   metadata: Pick<Metadata, 'access'>
   formats: readonly Format[]
   jobs: Jobs
+  nowMs: () => number
 }
 
 const PATH = `${API}/repositories/{key}/signature-policy` as const
@@ -50,8 +51,8 @@ export function signaturePolicyEndpoints(parts: SignaturePolicyParts): ApiEndpoi
       reply: signatureSettingsShape,
       handle: async ({ repository, body, principal, note }) => {
         const policy = await policyFor(repository, body, formats)
-        const named = policy.signers.map((one) =>
-          [one.issuer, one.source, one.builder, ...keyNamesOf(parseSigner(one))].filter(Boolean).join(' '),
+        const named = parseSigners(policy.signers).map((one) =>
+          [one.issuer, one.source, one.builder, ...keyNamesOf(one)].filter(Boolean).join(' '),
         )
         Object.assign(note, {
           mode: policy.mode,
@@ -99,22 +100,25 @@ export async function policyFor(
 
 async function settingsJson(
   repository: RepositoryRecord,
-  { formats, metadata }: SignaturePolicyParts,
+  { formats, metadata, nowMs }: SignaturePolicyParts,
 ): Promise<z.input<typeof signatureSettingsShape>> {
   const { signatures: policy, format } = repository
   const { schemes, whyNot = null } = await offerFor(
     repository,
     formats.find(({ name }) => name === format),
   )
+  const parsed = parseSigners(policy?.signers ?? [])
+  const keyNames = parsed.map(keyNamesOf)
   return {
     policy: policy
       ? {
           mode: policy.mode,
           needs_provenance: policy.needsProvenance,
-          signers: policy.signers.map((one) => ({ ...one, key_names: keyNamesOf(parseSigner(one)) })),
+          signers: policy.signers.map((one, i) => ({ ...one, key_names: keyNames[i] ?? [] })),
           exempt: policy.exempt,
         }
       : null,
+    warnings: [...new Set(parsed.flatMap((one) => warningsOf(one, nowMs())))],
     schemes,
     why_not: whyNot,
     has_trust_root: metadata.access('trustRoot', 'sigstore') !== undefined,

@@ -4,7 +4,7 @@ import type { Signature } from '../../../protocol/format/signatures.js'
 import type { Format } from '../../../protocol/format.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.js'
-import { parseSigner } from './signers.js'
+import { parseSigners } from './signers.js'
 
 export interface PolicyOffer {
   schemes: Signature['scheme'][]
@@ -31,7 +31,7 @@ export async function offerFor({ key, type }: RepositoryRecord, format: Format |
 /** Throws `invalid`. */
 export function checkPolicy({ signers, needsProvenance }: SignaturePolicy, { schemes, whyNot }: PolicyOffer): void {
   if (whyNot !== undefined) throw invalid(whyNot)
-  for (const { scheme } of signers.map(parseSigner)) {
+  for (const { scheme } of parseSigners(signers)) {
     if (!schemes.includes(scheme))
       throw invalid(
         `Versions here are signed with ${schemes.map((one) => SIGNED_WITH[one]).join(' or ')}, not with ${SIGNED_WITH[scheme]}`,

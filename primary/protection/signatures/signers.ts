@@ -2,8 +2,10 @@
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { TrustedSigner } from '../../../protocol/rules/signature-policy.js'
+import { lapsingKeys } from '../../packages/openpgp/lapsing-keys.js'
 import { parseKeys, type TrustedKey } from '../../packages/openpgp/public-keys.js'
 import { hasOpenName } from './pattern.js'
+import { revokedIn } from './revoked-certificates.js'
 
 export type ParsedSigner = KeylessSigner | KeySigner | OpenPgpSigner | AuthoritySigner
 
@@ -28,10 +30,23 @@ export interface AuthoritySigner extends TrustedSigner {
   authorities: X509Certificate[]
   /** Such as 'O=Acme'. None: any subject. */
   nameParts: string[]
+  /** See revoked-certificates.ts. */
+  revoked: ReadonlySet<string>
 }
 
-/** Throws `invalid`. */
-export function parseSigner(signer: TrustedSigner): ParsedSigner {
+const OPENPGP = '-----BEGIN PGP'
+
+/**
+ * Reads the signers of a policy. A newer export of a key, or a list of revoked certificates, also counts for the other signers. Throws
+ * `invalid`.
+ */
+export function parseSigners(signers: readonly TrustedSigner[]): ParsedSigner[] {
+  const blocks = signers.flatMap(({ key }) => (key?.includes(OPENPGP) ? key : []))
+  const revoked = new Set(signers.flatMap(({ key = '' }) => revokedIn(key)))
+  return signers.map((signer) => parseSigner(signer, blocks, revoked))
+}
+
+function parseSigner(signer: TrustedSigner, blocks: readonly string[], revoked: ReadonlySet<string>): ParsedSigner {
   const { issuer, source, builder, key, subject } = signer
   const open = [issuer, source, builder].find((pattern) => pattern !== undefined && hasOpenName(pattern))
   if (open !== undefined)
@@ -40,9 +55,17 @@ export function parseSigner(signer: TrustedSigner): ParsedSigner {
     )
   if (key !== undefined && issuer !== undefined) throw invalid('A signer has either an issuer or a key')
   if (key?.includes('PRIVATE KEY')) throw invalid('That is a private key; send the public one')
-  if (key?.includes('-----BEGIN CERTIFICATE-----')) return authoritySigner(signer, key)
+  if (key?.includes('-----BEGIN CERTIFICATE-----')) return { ...authoritySigner(signer, key), revoked }
   if (subject !== undefined) throw invalid('A subject needs the certificates of authorities as its key')
-  if (key?.includes('-----BEGIN PGP')) return { ...withoutBuild(signer), scheme: 'openpgp', keys: parseKeys(key) }
+  if (key?.includes(OPENPGP))
+    return {
+      ...withoutBuild(signer),
+      scheme: 'openpgp',
+      keys: parseKeys(
+        key,
+        blocks.filter((other) => other !== key),
+      ),
+    }
   if (key !== undefined) return { ...signer, scheme: 'sigstore', keys: blocksIn(key, 'PUBLIC KEY', createPublicKey) }
   if (issuer === undefined) throw invalid('A signer needs a key, or the issuer of its identity')
   if (source === undefined && builder === undefined)
@@ -54,6 +77,15 @@ export function parseSigner(signer: TrustedSigner): ParsedSigner {
 export function keyNamesOf(signer: ParsedSigner): string[] {
   if (signer.scheme === 'notation') return signer.authorities.map(subjectOf)
   return signer.scheme === 'openpgp' ? [...new Set(signer.keys.map(ownerOf))] : (signer.keys?.map(nameOfKey) ?? [])
+}
+
+/** One sentence for each key or authority that has lapsed, or is about to. */
+export function warningsOf(signer: ParsedSigner, nowMs: number): string[] {
+  if (signer.scheme === 'openpgp') return lapsingKeys(signer.keys, nowMs)
+  const authorities = signer.scheme === 'notation' ? signer.authorities : []
+  return authorities
+    .filter(({ validTo }) => Date.parse(validTo) < nowMs)
+    .map((one) => `The certificate of ${subjectOf(one)} expired on ${one.validTo}`)
 }
 
 export function nameOfKey(key: KeyObject): string {
@@ -69,7 +101,7 @@ export function subjectOf({ subject = '' }: X509Certificate): string {
   return subject.split('\n').join(', ')
 }
 
-function authoritySigner(signer: TrustedSigner, key: string): AuthoritySigner {
+function authoritySigner(signer: TrustedSigner, key: string): Omit<AuthoritySigner, 'revoked'> {
   const { subject } = withoutBuild(signer)
   if (subject === undefined)
     throw invalid('Authorities need the subject that a signer must have, such as "C=US, ST=WA, O=Acme", or "*" for any')

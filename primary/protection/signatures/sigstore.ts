@@ -10,6 +10,7 @@ import { isObject } from '../../../formats/text/json.js'
 import { buildIn } from '../../../formats/text/signer.js'
 import type { SigstoreSignature } from '../../../protocol/format/signatures.js'
 import { Budget } from '../../../protocol/reading/budget.js'
+import { withHashedEnvelope, withLogsOfItsTime } from './log-entries.js'
 import { fitsPattern, plainSource } from './pattern.js'
 import { type KeylessSigner, type KeySigner, nameOfKey } from './signers.js'
 import { readClaim, readStatement, type SignedStatement } from './statement.js'
@@ -44,12 +45,13 @@ export function verifySigstore(
   if (entity.key.$case === 'public-key') throw unverified('The signature was not made with a trusted key')
   if (keyless.length === 0) throw unverified('The signature is keyless, and the policy trusts only keys')
   if (!root) throw unverified(NO_TRUST_ROOT)
+  if (root.fault) throw unverified(root.fault)
   const { material } = root
   const thresholds = {
     tlogThreshold: Math.min(1, material.tlogs.length),
     ctlogThreshold: Math.min(1, material.ctlogs.length),
   }
-  const { identity } = explaining(() => new Verifier(material, thresholds).verify(entity))
+  const { identity } = explaining(() => new Verifier(withLogsOfItsTime(material, entity), thresholds).verify(entity))
   const certified = buildIn(entity.key.certificate)
   const signer = identity?.subjectAlternativeName ?? ''
   const found: VerifiedSignature = {
@@ -121,7 +123,7 @@ function parse({ bundle: given, claim }: SigstoreSignature): { bundle: Bundle; e
   limitProofs(given)
   try {
     const bundle = bundleFromJSON(given)
-    return { bundle, entity: toSignedEntity(bundle, claim) }
+    return { bundle, entity: withHashedEnvelope(toSignedEntity(bundle, claim), bundle) }
   } catch {
     throw unverified('The Sigstore bundle is malformed')
   }

@@ -57,6 +57,8 @@ export function trustRootEndpoints({ metadata, ledger, jobs, nowMs }: TrustRootP
       handle: async ({ request, principal: { name: by }, note }) => {
         const document = decodeSavedText(await collect(request.body, MAX_BYTES), 'The trust root')
         const record: TrustRootRecord = { id: 'sigstore', document, at: new Date(nowMs()).toISOString(), by }
+        const { fault } = (await import('./trust-root.js')).parseTrustRoot(document)
+        if (fault) throw new RegistryError('invalid', fault, { code: 'trust_root_invalid' })
         const described = await rootJson(record)
         await pin(record, by)
         note.sha256 = described.sha256

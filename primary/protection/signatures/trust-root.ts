@@ -2,12 +2,15 @@
 import { TrustedRoot } from '@sigstore/protobuf-specs'
 import { type TrustMaterial, toTrustMaterial } from '@sigstore/verify'
 import { isObject, parseJson, stringIn } from '../../../formats/text/json.js'
+import { quoted } from '../../../formats/text/quoted.js'
 import { RegistryError } from '../../../protocol/errors.js'
 
 export interface TrustRoot {
   material: TrustMaterial
   /** The addresses of the instance's services. They serve only as names, and are never contacted. */
   services: { authorities: string[]; logs: string[]; certificateLogs: string[]; timestampAuthorities: string[] }
+  /** Why it cannot be pinned. One that an earlier version of Cairn has pinned verifies no keyless signature. */
+  fault: string | undefined
 }
 
 /** Throws `invalid`. */
@@ -33,10 +36,22 @@ function readRoot(parsed: unknown): TrustRoot {
       certificateLogs: root.ctlogs.map(({ baseUrl }) => baseUrl),
       timestampAuthorities: root.timestampAuthorities.map(({ uri }) => uri),
     }
-    return { material: toTrustMaterial(root), services }
+    return { material: toTrustMaterial(root), services, fault: undatedIn(root) }
   } catch (cause) {
     throw invalid('has a key or a certificate that cannot be read', cause)
   }
+}
+
+/** The library would trust a service without a start of validity since 1970. */
+function undatedIn(root: TrustedRoot): string | undefined {
+  const [undated] = [
+    ...[...root.tlogs, ...root.ctlogs].flatMap(({ publicKey, baseUrl }) => (publicKey?.validFor?.start ? [] : baseUrl)),
+    ...[...root.certificateAuthorities, ...root.timestampAuthorities].flatMap(({ validFor, uri }) =>
+      validFor?.start ? [] : uri,
+    ),
+  ]
+  if (undated === undefined) return undefined
+  return `The trust root does not say since when ${quoted(undated)} is valid; each log and authority needs validFor.start`
 }
 
 function invalid(how: string, cause?: unknown): RegistryError {

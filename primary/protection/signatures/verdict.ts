@@ -33,6 +33,12 @@ export interface VerifiedSignature {
   builder?: string | undefined
   /** ISO 8601: when a transparency log or a timestamp authority saw the signature. */
   loggedAt?: string | undefined
+  /** When the signature, its key or a certificate expires; undefined: never. */
+  expiresMs?: number | undefined
+}
+
+export function hasExpired(signature: VerifiedSignature | undefined, nowMs: number): boolean {
+  return signature?.expiresMs !== undefined && signature.expiresMs <= nowMs
 }
 
 export const NO_TRUST_ROOT =

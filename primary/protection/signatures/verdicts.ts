@@ -15,7 +15,7 @@ import { storedVersion } from '../../packages/admission/stored.js'
 import { shownAs, storedFiles } from '../../packages/admission/versions.js'
 import { type SourceParts, type SourceRequest, signatureSource } from './source.js'
 import type { StoredVerdict } from './tables.js'
-import type { FileVerdict, SignatureVerdict } from './verdict.js'
+import { type FileVerdict, hasExpired, type SignatureVerdict } from './verdict.js'
 import type { PolicyVerifier } from './verifier.js'
 
 export interface VerdictParts extends SourceParts {
@@ -39,6 +39,8 @@ export interface StoredPackage {
 }
 
 const MOST_VERIFIERS = 50
+/** Raise it when verification changes, so that stored verdicts are made again. */
+const VERIFICATION = 2
 
 export class SignatureVerdicts {
   readonly #parts: VerdictParts
@@ -51,15 +53,17 @@ export class SignatureVerdicts {
 
   /**
    * Verifies a stored version now, by the policy of `policyOf`, or by that of its own repository if that one has none. `unchecked`: there is
-   * no policy, or it wants no signature of this version.
+   * no policy, or it wants no signature of this version. `needsProvenance`: a plain signature does not count, whatever the policy accepts.
    */
   async verdictOf(
     repository: RepositoryRecord,
     version: VersionKey,
     policyOf: RepositoryRecord = repository,
+    needsProvenance = false,
   ): Promise<SignatureVerdict> {
-    const policy = policyOf.signatures ?? repository.signatures
-    if (!policy) return unchecked(`${policyOf.key} has no signature policy`)
+    const own = policyOf.signatures ?? repository.signatures
+    if (!own) return unchecked(`${policyOf.key} has no signature policy`)
+    const policy = needsProvenance ? { ...own, needsProvenance } : own
     const context = this.#parts.admission.contextOf(repository)
     const manifest = await this.stored(context, version)
     if (!manifest)
@@ -76,7 +80,8 @@ export class SignatureVerdicts {
     const manifest = await this.stored(context, version)
     if (!manifest) return unchecked('It is verified when its first file is requested')
     const known = await tables.verdict(scope, version)
-    if (known && known.basis === (await this.#basisOf(context, manifest))) return known
+    const isExpired = known?.files.some(({ signature }) => hasExpired(signature, Date.parse(this.#parts.now())))
+    if (known && !isExpired && known.basis === (await this.#basisOf(context, manifest))) return known
     return this.keep(context, manifest, await this.checkStored(context, manifest, { policy, asks: 'never' }))
   }
 
@@ -142,7 +147,13 @@ export class SignatureVerdicts {
     const stamp =
       (await format.signatures?.())?.vouchesFor && (await metadata.stamp(repository.scope, manifest.package))
     return sha256(
-      JSON.stringify([repository.signatures, metadata.access('trustRoot', 'sigstore')?.at, digests.sort(), stamp]),
+      JSON.stringify([
+        VERIFICATION,
+        repository.signatures,
+        metadata.access('trustRoot', 'sigstore')?.at,
+        digests.sort(),
+        stamp,
+      ]),
     )
   }
 

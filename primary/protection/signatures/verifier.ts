@@ -10,12 +10,12 @@ import type { SignaturePolicy } from '../../../protocol/rules/signature-policy.j
 import { matches } from '../../../protocol/runtime/glob.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { oneLine } from '../../packages/admission/panel.js'
-import { signingKeyOf } from '../../packages/openpgp/verify.js'
+import { goodSignatureOf } from '../../packages/openpgp/verify.js'
 import { verifyNotation } from './notation.js'
-import { ownerOf, type ParsedSigner, parseSigner } from './signers.js'
+import { ownerOf, type ParsedSigner, parseSigners } from './signers.js'
 import { verifySigstore } from './sigstore.js'
 import { parseTrustRoot, type TrustRoot } from './trust-root.js'
-import { type FileVerdict, unverified, type VerifiedSignature } from './verdict.js'
+import { type FileVerdict, hasExpired, unverified, type VerifiedSignature } from './verdict.js'
 
 /** Limits for one file: the number of documents that are read, and of signatures in each. */
 const MOST_DOCUMENTS = 100
@@ -33,7 +33,7 @@ export class PolicyVerifier {
 
   /** `trustRoot`: the text of trusted_root.json. */
   constructor(policy: SignaturePolicy, trustRoot: string | undefined, nowMs: () => number) {
-    this.#signers = policy.signers.map(parseSigner)
+    this.#signers = parseSigners(policy.signers)
     this.#needsProvenance = policy.needsProvenance
     this.#root = trustRoot === undefined ? undefined : parseTrustRoot(trustRoot)
     this.#nowMs = nowMs
@@ -49,10 +49,10 @@ export class PolicyVerifier {
       for await (const document of documents()) {
         if (++count > MOST_DOCUMENTS) throw unverified(`It has more than ${MOST_DOCUMENTS} signatures`)
         const key = document.file && `${name}\0${file.path}\0${file.digest}\0${document.file.digest}`
-        const found = (key && this.#recent.get(key)) || (await this.#firstGood(document, name))
+        const known = key ? this.#recent.get(key) : undefined
+        const found = known && !hasExpired(known, this.#nowMs()) ? known : await this.#firstGood(document, name)
         if (!Array.isArray(found)) {
-          // Results are cached, except those of notation, whose signatures expire with their certificates.
-          if (key && found.scheme !== 'notation') this.#recent.set(key, found)
+          if (key) this.#recent.set(key, found)
           return {
             ...about,
             state: 'verified',
@@ -102,8 +102,14 @@ export class PolicyVerifier {
         this.#nowMs(),
       )
     const keys = all.flatMap((one) => (one.scheme === 'openpgp' ? one.keys : []))
-    const key = await signingKeyOf(keys, signature.content, signature.packets, signature.type)
-    return { scheme: 'openpgp', signer: ownerOf(key), isProvenance: false }
+    const { content, packets, type } = signature
+    const { key, expiresMs } = await goodSignatureOf(keys, content, packets, type, this.#nowMs())
+    return {
+      scheme: 'openpgp',
+      signer: ownerOf(key),
+      isProvenance: false,
+      ...(Number.isFinite(expiresMs) && { expiresMs }),
+    }
   }
 }
 

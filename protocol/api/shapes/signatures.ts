@@ -67,6 +67,10 @@ export const signatureSettingsShape = z.object({
     .array(z.enum(['sigstore', 'notation', 'openpgp']))
     .meta({ description: 'None: the repository cannot have a policy' }),
   why_not: z.string().nullable().meta({ description: 'Why it cannot' }),
+  warnings: z
+    .array(z.string())
+    .default([])
+    .meta({ description: 'Trusted keys that are revoked, have expired, or soon will' }),
   has_trust_root: z.boolean(),
 })
 

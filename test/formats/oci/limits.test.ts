@@ -5,7 +5,7 @@ import { digestOf } from '../../../formats/oci/digest.js'
 import { entryOf } from '../../../formats/oci/entry.js'
 import { readImageArchive } from '../../../formats/oci/image-archive.js'
 import { INDEX, listingRefusal, parseManifest } from '../../../formats/oci/manifest.js'
-import { signingKeyOf } from '../../../primary/packages/openpgp/verify.js'
+import { goodSignatureOf } from '../../../primary/packages/openpgp/verify.js'
 import { readEnvelope } from '../../../primary/protection/signatures/notation-envelope.js'
 import { verifySigstore } from '../../../primary/protection/signatures/sigstore.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
@@ -73,7 +73,7 @@ it('signatures with far more proofs or bytes than real ones are refused before t
     /more than 128 KiB/,
   )
   await assert.rejects(
-    signingKeyOf([], () => singleChunk(large), large, 'binary'),
+    goodSignatureOf([], () => singleChunk(large), large, 'binary', 0),
     /more than 64 KiB/,
   )
 })
