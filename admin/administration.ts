@@ -229,6 +229,7 @@ async function renderPage(
       isPublic: record?.public ?? false,
       snapshotOf: record?.snapshot?.source.key,
       isPlain: source.formats.some(({ name, isPlain }) => isPlain && name === record?.format),
+      isSignable: source.formats.some(({ name, signatures }) => signatures && name === record?.format),
       publishes: changes(key, 'write'),
       removes: changes(key, 'delete'),
       configures: isLoggedIn && mayConfigure,

@@ -107,6 +107,7 @@ it('a page of the console has no way to anything but REST, and describes no repl
     'amount',
     'api/shapes',
     'errors',
+    'manual',
     'reading/checked',
     'reading/json-budget',
     'rules/platform-mark',

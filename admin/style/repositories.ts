@@ -65,4 +65,9 @@ form > .fields .field small { font-size: .8125rem; line-height: 1.35; }
 .pick { display: inline-block; padding: .1rem .4rem .1rem 0; vertical-align: -.15rem; }
 .guide h2 { margin: 1.25rem 0 .4rem; }
 .guide h2 + .note { margin: 0 0 .4rem; }
+.board { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 17rem), 1fr)); gap: .9rem; align-items: start; margin: 0 0 1.5rem; }
+.board > section { margin: 0; overflow-wrap: anywhere; }
+.board h2 { margin-top: 0; }
+.board .notice { font-size: .875rem; }
+.board form.fields { margin: 1rem 0 0; }
 `

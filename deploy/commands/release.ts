@@ -1,6 +1,7 @@
 /** `cairn release …`: creates releases, promotes them from stage to stage, and takes them back. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
+import { manualPath } from '../../protocol/manual.js'
 import { outputsOfBuild } from '../builds/outputs.js'
 import { printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
@@ -15,7 +16,14 @@ interface CreateFlags extends ClientFlags {
   stage?: string
 }
 
-const VERSIONS = 'such as npm-dev/web@1.4.0, images-dev/shop:1.4, files-dev/docs/manual.pdf or pkg:npm/web@1.4.0'
+interface PromoteFlags extends ClientFlags {
+  to?: string
+  dryRun?: boolean
+  acceptGaps?: string
+}
+
+const VERSIONS =
+  'such as web@1.4.0, npm-dev/web@1.4.0, images-dev/shop:1.4, files-dev/docs/manual.pdf or pkg:npm/web@1.4.0'
 const TO = 'default: the stage that comes next'
 const DRY_RUN = 'say what would happen, and change nothing'
 
@@ -89,16 +97,27 @@ function promoteCommand(terminal: Terminal): Command {
     .argument('<release...>', `its name; or versions that become a release of their own, ${VERSIONS}`)
     .option('--to <stage>', `${TO}. Scripts name it, so that a repeated command changes nothing`)
     .option('--dry-run', DRY_RUN)
-    .action(async (named: string[], flags: ClientFlags & { to?: string; dryRun?: boolean }) => {
-      const what = named.length === 1 && !named[0]?.includes('/') ? { release: named[0] } : { versions: named }
+    .option('--accept-gaps <reason>', 'for administrators: promote although advisories could not be checked completely')
+    .action(async (named: string[], flags: PromoteFlags) => {
+      const what = named.length === 1 && !/[/@:]/.test(named[0] ?? '') ? { release: named[0] } : { versions: named }
       const client = await connect(flags, terminal)
       const reply = record(
-        await client.json('POST', '/api/v1/promotions', { ...what, to: flags.to, dry_run: flags.dryRun }),
+        await client.json('POST', '/api/v1/promotions', {
+          ...what,
+          to: flags.to,
+          dry_run: flags.dryRun,
+          accept_gaps: flags.acceptGaps,
+        }),
       )
       const { release, stage, outcome } = reply
       if (outcome === 'refused') {
         print(terminal, flags, reply, () => lines(checkLines(reply)))
-        throw new RegistryError('conflict', `${release} cannot enter ${stage}`)
+        const isUnmet =
+          texts(reply.problems).length > 0 || records(reply.conditions).some(({ state }) => state === 'unmet')
+        throw new RegistryError('conflict', `${release} cannot enter ${stage}`, {
+          code: isUnmet ? 'conditions_unmet' : 'conditions_unknown',
+          manualUrl: client.url + manualPath('repositories/stages'),
+        })
       }
       const said = {
         promoted: `Promoted ${release} to ${stage}`,
@@ -113,11 +132,19 @@ function promoteCommand(terminal: Terminal): Command {
 
 function describe(release: Fields): string {
   const next = lines(records(release.next).flatMap(nextLines))
-  const history = tableOf(
-    { WHEN: 'at', WHO: 'by', WHAT: ({ action }) => String(action).replace('_', ' '), STAGE: 'stage' },
-    release.history,
-  )
+  const history = tableOf({ WHEN: 'at', WHO: 'by', WHAT: actionOf, STAGE: 'stage' }, release.history)
   return [`${headline(release)}\n${contentsOf(release)}`, next, history].filter((part) => part !== '').join('\n\n')
+}
+
+function actionOf({ action, accepted }: Fields): string {
+  return `${String(action).replace('_', ' ')}${accepted ? `, accepting gaps: ${record(accepted).reason}` : ''}`
+}
+
+/** A registry of an earlier version sends no outcome. */
+function advisoriesOf({ outcome, finding_count: count, findings }: Fields): string {
+  if (outcome !== 'found') return outcome === 'clean' ? 'none known' : 'not known'
+  const { severity } = records(findings)[0] ?? {}
+  return `${count}, ${severity === 'unknown' ? 'not rated' : `up to ${severity}`}`
 }
 
 function headline({ name, stages, bytes }: Fields): string {
@@ -132,6 +159,7 @@ function contentsOf({ versions }: Fields): string {
       VERSION: 'version',
       TAGS: 'tags',
       SIZE: ({ bytes }) => size(bytes),
+      ADVISORIES: advisoriesOf,
     },
     versions,
   )
@@ -144,9 +172,9 @@ function nextLines(check: Fields): string[] {
 
 function checkLines({ conditions, problems }: Fields): string[] {
   return [
-    ...records(conditions).flatMap(({ state, sentence, details }) => [
-      `  ${String(state).padEnd(8)}${sentence}`,
-      ...texts(details).map((line) => `            ${line}`),
+    ...records(conditions).flatMap(({ state, sentence, details, examined, accepted }) => [
+      `  ${String(state).padEnd(8)}${sentence}${accepted ? '. The gaps are accepted' : ''}`,
+      ...texts([details, examined ?? []].flat()).map((line) => `            ${line}`),
     ]),
     ...texts(problems).map((problem) => `  problem ${problem}`),
   ]

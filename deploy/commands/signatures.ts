@@ -162,6 +162,7 @@ function policyText({ policy, why_not: whyNot, has_trust_root: hasRoot, warnings
       : `It is only reported whether versions have ${wanted} from one of these:`,
     tableOf(SIGNERS, numbered),
     Array.isArray(exempt) && exempt.length > 0 && `Except: ${exempt.join(', ')}`,
+    mode !== 'enforce' && '`cairn signatures list` shows what it would have refused, as missing or failed',
     ...(Array.isArray(warnings) ? warnings : []),
     !hasRoot &&
       numbered.some(({ issuer }) => issuer) &&

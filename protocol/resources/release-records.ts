@@ -43,6 +43,8 @@ export interface ReleaseEntry {
   from?: string
   /** The repositories of the stage that hold the release's versions, by format. */
   scopes: Record<string, string>
+  /** The promotion was made although the advisory condition had so many gaps. They name packages, so only the audit trail lists them. */
+  accepted?: { gaps: number; reason: string }
   /** Number of versions in the release. */
   versions: number
   by: string

@@ -1,5 +1,6 @@
 /** Replies of REST about releases, promotions and rollbacks. */
 import { z } from 'zod'
+import { GAP_KINDS } from '../advisories/outcome.js'
 import { pageOf } from '../api/page.js'
 import { time } from '../api/time.js'
 import { conditionKind } from './stage.js'
@@ -22,6 +23,15 @@ const releaseSummaryShape = z
 
 export const releaseList = pageOf(releaseSummaryShape)
 
+const outcomeShape = z.object({
+  outcome: z.enum(['found', 'clean', 'unknown']),
+  gaps: z.array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() })),
+  examined: z
+    .string()
+    .nullable()
+    .meta({ description: 'What was compared with which advisories, and how old they are' }),
+})
+
 const stageCheckShape = z.object({
   stage: z.string(),
   conditions: z.array(
@@ -30,6 +40,12 @@ const stageCheckShape = z.object({
       state: z.enum(['met', 'unmet', 'unknown']).meta({ description: '`unknown` stops a promotion, too' }),
       sentence: z.string(),
       details: z.array(z.string()),
+      ...outcomeShape.partial().shape,
+      unrated: z.number().optional().meta({ description: 'Number of advisories without a severity' }),
+      accepted: z
+        .boolean()
+        .optional()
+        .meta({ description: 'An administrator has accepted the gaps for this promotion' }),
     }),
   ),
   problems: z.array(z.string()).meta({ description: 'Other reasons against a promotion' }),
@@ -48,10 +64,17 @@ export const releaseShape = releaseSummaryShape
         files: z
           .array(z.object({ path: z.string(), size: z.number(), sha256: z.string() }))
           .meta({ description: 'Layers and other parts included' }),
+        ...outcomeShape.shape,
+        findings: z
+          .array(z.object({ advisory: z.string(), severity: z.string(), affected: z.string() }))
+          .meta({ description: 'The most severe ones, at most 20' }),
+        finding_count: z.number(),
       }),
     ),
     next: z
-      .array(stageCheckShape.extend({ may_promote: z.boolean(), may_approve: z.boolean() }))
+      .array(
+        stageCheckShape.extend({ may_promote: z.boolean(), may_approve: z.boolean(), may_accept_gaps: z.boolean() }),
+      )
       .meta({ description: 'The stages that it can enter next' }),
     may_roll_back: z.array(z.string()).meta({ description: 'The stages from which you may take it back' }),
     history: z
@@ -61,11 +84,24 @@ export const releaseShape = releaseSummaryShape
           stage: z.string(),
           by: z.string(),
           at: time,
+          accepted: z
+            .object({ gaps: z.number(), reason: z.string() })
+            .nullable()
+            .meta({ description: 'The gaps that an administrator accepted for a promotion' }),
         }),
       )
       .meta({ description: 'Oldest first' }),
   })
   .meta({ id: 'Release' })
+
+export const versionReleasesShape = z
+  .object({
+    stage: z.string().nullable().meta({ description: 'The stage that the repository belongs to' }),
+    releases: z
+      .array(releaseSummaryShape)
+      .meta({ description: 'Those of the last 200 in the stage that have the version' }),
+  })
+  .meta({ id: 'VersionReleases' })
 
 const changesShape = z
   .array(z.object({ repository: z.string(), added: z.number(), removed: z.number(), tags_moved: z.number() }))
@@ -87,6 +123,8 @@ export const rollbackShape = z
     stage: z.string(),
     outcome: z.enum(['rolled_back', 'possible']),
     changes: changesShape,
-    remarks: z.array(z.string()).meta({ description: 'What does not return to its earlier state, and why' }),
+    remarks: z.array(z.string()).meta({
+      description: 'What does not return to its earlier state, and what speaks against the versions that return',
+    }),
   })
   .meta({ id: 'Rollback' })

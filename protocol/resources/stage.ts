@@ -1,6 +1,7 @@
 /** Stages: local repositories, one for each format, that releases enter together, and the conditions for entering. */
 
 import { z } from 'zod'
+import { GAP_KINDS } from '../advisories/outcome.js'
 import { BLOCKING_SEVERITIES } from '../advisories/records.js'
 import { pageOf } from '../api/page.js'
 import { time } from '../api/time.js'
@@ -17,19 +18,49 @@ const groupName = z.string().regex(/^[^\p{Cc}\p{Cs}]{1,128}$/u, 'must be the nam
 
 /** What a release needs to enter a stage. primary/delivery/releases/conditions.ts checks it. */
 const conditions = {
+  signed: {
+    type: z.boolean().optional(),
+    option: '--signed',
+    label: 'Demand a signature',
+    hint: 'Every version needs a signature that the signature policy accepts',
+    empty: 'versions need no signature',
+  },
   provenance: {
     type: z.boolean().optional(),
     option: '--provenance',
     label: 'Demand provenance',
-    hint: 'Every version needs verified provenance',
+    hint: 'Every version needs verified provenance. A plain signature is not enough',
     empty: 'versions need no provenance',
   },
   advisories_from: {
     type: z.enum(BLOCKING_SEVERITIES).nullable().optional(),
     option: '--advisories-from <severity>',
     label: 'Advisories that stop a release',
-    hint: 'No advisory of this severity or a higher one may affect a version, or a package in an image',
+    hint: 'No advisory of this severity or a higher one may affect a version, its inventory or its pinned dependencies',
     empty: 'advisories are ignored',
+  },
+  refuse_unrated: {
+    type: z.boolean().optional(),
+    option: '--refuse-unrated',
+    label: 'Refuse unrated advisories',
+    hint: 'Advisories without a severity stop a release, too',
+    empty: 'unrated advisories are listed, and stop nothing',
+  },
+  tolerated_gaps: {
+    type: z
+      .array(z.enum(GAP_KINDS).exclude(['unrated']))
+      .max(GAP_KINDS.length)
+      .optional(),
+    option: '--tolerated-gaps <kinds>',
+    label: 'Gaps that do not stop a release',
+    hint: 'Kinds of gaps that are only listed: no_source, uncertain, unread, chain_ends',
+    empty: 'every gap stops a release, unless an administrator accepts it',
+    choices: {
+      no_source: 'No source of advisories covers the ecosystem',
+      uncertain: 'An advisory may apply',
+      unread: 'A file or a layer was not read',
+      chain_ends: 'Dependencies are not known',
+    },
   },
   validators: {
     type: z.array(pluginName).max(20).optional(),
@@ -55,7 +86,7 @@ const conditions = {
 } as const satisfies ResourceFields
 
 /** What the result of a check is about. */
-export const conditionKind = z.enum(['provenance', 'advisories', 'validator', 'approvals'])
+export const conditionKind = z.enum(['signed', 'provenance', 'advisories', 'validator', 'approvals'])
 
 export type ConditionKind = z.output<typeof conditionKind>
 
@@ -63,7 +94,14 @@ const conditionsShape = z.object(replyFields(conditions))
 
 export type StageConditions = StoredForm<z.output<typeof conditionsShape>>
 
-export const NO_CONDITIONS: StageConditions = { provenance: false, validators: [], approvals: 0 }
+export const NO_CONDITIONS: StageConditions = {
+  signed: false,
+  provenance: false,
+  refuseUnrated: false,
+  toleratedGaps: [],
+  validators: [],
+  approvals: 0,
+}
 
 /** A record that is older than a condition lacks it, and does not demand it. */
 export function storedConditions(stage: StageRecord): StageConditions {
@@ -71,8 +109,8 @@ export function storedConditions(stage: StageRecord): StageConditions {
 }
 
 export function hasConditions(stage: StageRecord): boolean {
-  const { provenance, advisoriesFrom, validators, approvals } = storedConditions(stage)
-  return provenance || advisoriesFrom !== undefined || validators.length > 0 || approvals > 0
+  const { signed, provenance, advisoriesFrom, validators, approvals } = storedConditions(stage)
+  return signed || provenance || advisoriesFrom !== undefined || validators.length > 0 || approvals > 0
 }
 
 const SEALED = 'Versions enter only by promotion. Nobody can publish there, not even an administrator'
@@ -146,10 +184,17 @@ export const stageResource = {
   },
 } as const satisfies ListedResource<ShownStage>
 
-function conditionsOf({ provenance, advisories_from, validators, approvals, approvers }: ShownStage): string | null {
+/** Such as 'provenance, approvals: 2'; null: the stage has none. */
+export function conditionsOf(stage: ShownStage): string | null {
+  const { signed, provenance, advisories_from, refuse_unrated, validators, approvals, approvers } = stage
+  // A registry of an earlier version does not send this field to the command.
+  const { tolerated_gaps: tolerated = [] } = stage
   const phrases = [
+    signed && 'signed',
     provenance && 'provenance',
     advisories_from && `no advisory from ${advisories_from}`,
+    advisories_from && refuse_unrated && 'no unrated advisory',
+    advisories_from && tolerated.length > 0 && `tolerated gaps: ${tolerated.join(' ')}`,
     ...validators,
     approvals > 0 && `approvals: ${approvals}${approvers ? ` by ${approvers}` : ''}`,
   ]

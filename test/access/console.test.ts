@@ -124,8 +124,11 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/nodes/{name}': { shows: 'auditor', does: all('administrator', 'edit create drop sync remove') },
   '/admin/releases/{name}/sbom': { shows: 'authenticated', does: {} },
   '/admin/releases': { shows: 'authenticated', does: { create: 'authenticated' } },
-  '/admin/releases/{name}': { shows: 'authenticated', does: all('authenticated', 'approve promote rollback') },
-  '/admin/stages': { shows: 'authenticated', does: { create: 'administrator' } },
+  '/admin/releases/{name}': { shows: 'authenticated', does: all('authenticated', 'accept approve promote rollback') },
+  '/admin/stages': {
+    shows: 'authenticated',
+    does: { ...all('administrator', 'create preset'), release: 'authenticated' },
+  },
   '/admin/stages/{name}': { shows: 'authenticated', does: all('administrator', 'save remove') },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
   '/admin/doctor': { shows: 'auditor', does: { run: 'administrator' } },
@@ -310,6 +313,7 @@ FIELDS.set('who', 'user someone')
 FIELDS.set('provider', 'oidc')
 FIELDS.set('right', 'publish')
 FIELDS.set('settings', '{}')
+FIELDS.set('versions', 'mine/something')
 for (const name of ['password', 'description', 'scopes', 'reason', 'keys']) FIELDS.set(name, 'words-of-it')
 
 describe('who may do what on the pages for administration', () => {

@@ -96,6 +96,7 @@ const ASKS: Record<string, Asks> = {
   'safeguards.get': 'authenticated',
   'stages.list': 'authenticated',
   'stages.get': 'authenticated',
+  'version_releases.get': { repository: 'see' },
   'releases.list': 'authenticated',
   'sbom.of_release': 'authenticated',
   'releases.get': 'authenticated',

@@ -302,8 +302,8 @@ describe('conditions', () => {
     assert.deepEqual(await check('2.0.0'), ['met'])
   })
 
-  it('provenance goes by the policy of the target, which accepts a signature that comes with the release', async () => {
-    await staged.stages('e', ['oci'], '--provenance')
+  it('a signature that comes with the release counts by the policy of the target, but is no provenance', async () => {
+    await staged.stages('e', ['oci'], '--signed')
     const digest = await staged.image('oci-e1', 'shop', ['1.0'], ['signed'])
     await admin.run('release create signed oci-e1/shop:1.0')
     assert.match(await admin.refused('release promote signed'), /oci-e2 has no signature policy/)
@@ -312,7 +312,7 @@ describe('conditions', () => {
     await staged.fleet.api('PUT', '/api/v1/repositories/oci-e2/signature-policy', { signers })
     assert.match(
       await admin.refused('release promote signed'),
-      /1 of 1 versions lack verified provenance.*would be quarantined in oci-e2/,
+      /1 of 1 versions lack a verified signature.*would be quarantined in oci-e2/,
     )
 
     const critical = {
@@ -331,8 +331,27 @@ describe('conditions', () => {
       },
     })
     await staged.image('oci-e1', 'shop', [`${digest.replace(':', '-')}.sig`], [payload], JSON.stringify(manifest))
-    assert.match(await admin.run('release promote signed'), /met +Every version has verified provenance/)
+    await admin.run('stage update e2 --provenance')
+    assert.match(
+      await admin.refused('release promote signed'),
+      /1 of 1 versions lack verified provenance.*has no provenance/,
+    )
+    await admin.run('stage update e2 --no-provenance')
+    assert.match(await admin.run('release promote signed'), /met +Every version has a verified signature/)
     assert.equal(await staged.imageState('oci-e2', 'shop', '1.0'), digest)
+  })
+
+  it('an image that can be run does not travel with the release whose image it names as its subject', async () => {
+    await staged.stages('i', ['oci'])
+    const shop = imageOf(['shop'])
+    await staged.image('oci-i1', 'shop', ['1.0'], ['shop'])
+    await admin.run('release create alone oci-i1/shop:1.0')
+    const config = JSON.stringify({ os: 'linux', architecture: 'amd64' })
+    const referrer = JSON.parse(about(shop, 'stowaway'))
+    Object.assign(referrer.config, { digest: digestOf(config), size: config.length })
+    const digest = await staged.image('oci-i1', 'shop', [], [config, 'stowaway'], JSON.stringify(referrer))
+    await admin.run('release promote alone')
+    assert.equal(await staged.imageState('oci-i2', 'shop', digest), '404')
   })
 
   it('a named validator and those of the target judge every version', async () => {

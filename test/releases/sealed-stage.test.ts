@@ -83,6 +83,7 @@ describe('a sealed stage', () => {
     for (const key of ['front', 'generic-v2']) await fleet.api('DELETE', `/api/v1/repositories/${key}`)
     await admin.run('repo create generic-v2 --format generic')
     assertSealed(await send('PUT', '/repository/generic-v2/a.txt', 'a'))
+    assert.match(await admin.run('stage list --json'), /generic-v2 was deleted and created again/)
     await admin.run('stage update v2 --no-sealed --repositories generic-v2')
     assert.match(await send('PUT', '/repository/generic-v2/a.txt', 'a'), /^201/)
   })

@@ -397,7 +397,7 @@ describe('signatures of images as policy', () => {
     })
 
     it('a promotion brings an index with its signature into a repository that demands one', async () => {
-      await signed.staged.stages('up', ['oci'], '--provenance')
+      await signed.staged.stages('up', ['oci'], '--signed')
       await signed.setPolicy('oci-up2', policy)
       const index = await manifest('oci-up1/app', { manifests: [await push('oci-up1/app', 'promoted')] }, 'one')
       assert.match(await signed.staged.admin.refused('release promote oci-up1/app:one'), /has no signature/)

@@ -389,6 +389,56 @@ describe('provenance as policy', () => {
     assert.notEqual((await signed.verdict('web', 'stamped', '1.0.0')).files[0]?.logged_at, null)
   })
 
+  it('provenance meets the condition of a stage', async () => {
+    const { staged } = signed
+    await staged.stages('p', ['npm'], '--provenance')
+    await signed.setPolicy('npm-p1', { ...POLICY, mode: 'report' })
+    await publish('npm-p1', 'built', await provenanceOf('built', { isTimestamped: true }, other))
+    assert.match(await staged.admin.run('release promote npm-p1/built@1.0.0'), /Every version has verified provenance/)
+  })
+
+  it('the recipes for GitHub and GitLab fit the names in their certificates, and a refused one keeps its input', async () => {
+    await signed.create('recipes', 'npm')
+    const session = await consoleSession(signed.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const trust = (fields: Record<string, string>) =>
+      session.post('/browse/recipes/signatures', { do: 'create', ...fields })
+    const refused = await trust({
+      recipe: 'gitlab',
+      site: 'https://git.example',
+      project: 'team/app',
+      reference: 'main',
+    })
+    assert.match(
+      refused.text,
+      /Write refs\/heads\/main for a branch.*value="https:\/\/git.example".*value="team\/app"/s,
+    )
+    const certified = [
+      [
+        { recipe: 'github', project: 'https://github.com/acme/*', reference: 'refs/tags/v*' },
+        'https://token.actions.githubusercontent.com',
+        'https://github.com/acme/shop',
+        '/.github/workflows/release.yml@refs/tags/v1',
+      ],
+      [
+        { recipe: 'gitlab', site: 'https://git.example/', project: 'team/app', reference: 'refs/heads/main' },
+        'https://git.example',
+        'https://git.example/team/app',
+        '//.gitlab-ci.yml@refs/heads/main',
+      ],
+    ] as const
+    for (const [fields, issuer, source, workflow] of certified) {
+      assert.equal((await trust({ ...fields, mode: 'enforce' })).status, 303)
+      const publishFrom = async (name: string, path: string) =>
+        publish(
+          'recipes',
+          name,
+          await provenanceOf(name, { issuer, source, workflow: source + path, isTimestamped: true }, other),
+        )
+      assert.match(await publishFrom(fields.recipe, workflow), /^201/)
+      assert.match(await publishFrom('branch', workflow.replace(/@.*/, '@refs/heads/other')), /^403 .*does not trust/)
+    }
+  })
+
   it('an attestation in a log of Rekor v2 counts while the key of that log is valid', async () => {
     const publishLogged = async (name: string) =>
       publish('web', name, await provenanceOf(name, { isTimestamped: true, hashedRecordOf: 'signed bytes' }, other))

@@ -11,6 +11,7 @@ import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { clientTabs } from '../client-tabs.js'
 import type { PageContext } from '../page.js'
+import { releasesOfVersion } from '../releases/of-version.js'
 import { buildsOfVersion } from './builds.js'
 import { downloadChart } from './downloads.js'
 import { glance } from './glance.js'
@@ -38,7 +39,7 @@ export async function overviewTab(context: PageContext, open: OpenPackage): Prom
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
   return html`${warning(version)}${await glance(context, open, verdict)}<div class="package">
 <div>${installs(version)}${story}</div>
-<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${verdict && verdictSection(verdict)}${verdict?.state !== 'verified' && provenance(version)}${await buildsOfVersion(context, version)}${await versionSboms(context, version)}${await pluginFacts(context, version)}</div>
+<div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${verdict && verdictSection(verdict)}${verdict?.state !== 'verified' && provenance(version)}${await releasesOfVersion(context, version)}${await buildsOfVersion(context, version)}${await versionSboms(context, version)}${await pluginFacts(context, version)}</div>
 </div>`
 }
 

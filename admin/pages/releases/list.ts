@@ -35,7 +35,7 @@ const list: AdminPage = {
       ),
       fields.area('versions', 'Versions', {
         required: true,
-        hint: 'One on each line, such as npm-dev/web@1.4.0, images-dev/shop:1.4 or pkg:npm/web@1.4.0',
+        hint: 'One on each line, such as web@1.4.0, shop:1.4 or npm-dev/web@1.4.0',
       }),
     ])
     const hasStages = stages.items.length > 0
@@ -47,6 +47,8 @@ const list: AdminPage = {
       title: stage === undefined ? 'Releases' : `Releases in ${stage}`,
       ...(hasStages && { create: { text: 'New release', form } }),
       content: [
+        hasStages &&
+          html`<p>To make a release, tick its versions on the <a href="${adminPath`/stages`}">board of stages</a>.</p>`,
         table(['Release', 'Stages', 'Formats', numbers('Versions'), numbers('Size'), 'Created'], rows, empty),
         pager(path, { stage }, releases, after),
       ],

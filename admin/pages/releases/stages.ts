@@ -8,7 +8,9 @@ import { api } from '../../rest.js'
 import { address } from '../address.js'
 import { type AdminPage, adminPath } from '../page.js'
 import { controlsOf } from '../resource-form.js'
-import { handlerOf, listPage, type OwnCells, resourceTable } from '../resource-pages.js'
+import { handlerOf, type OwnCells, resourceTable } from '../resource-pages.js'
+import { board, gapNotices, releaseTicked } from './board.js'
+import { createPreset, presetSection } from './preset.js'
 
 const LINKS: OwnCells<ShownStage> = {
   Release: ({ release }) =>
@@ -17,16 +19,37 @@ const LINKS: OwnCells<ShownStage> = {
     repositories.map(({ key }, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`),
 }
 
-const list = listPage(stageResource, {
-  purpose: 'A stage has one repository for each format, and releases are promoted from one stage to the next.',
-  cells: LINKS,
-  controls: (builder, _, stages) =>
-    Object.values({
-      ...controlsOf(builder, stageResource.fields),
-      after: afterControl(builder, stages, stages.at(-1)?.name),
-    }),
-  create: handlerOf(stageResource, 'create', { body: withPlace }),
-})
+const NO_STAGES =
+  'There are no stages. A stage has one repository for each format, and releases are promoted from one stage to the next.'
+
+const list: AdminPage = {
+  path: '/admin/stages',
+  link: { text: 'Stages', for: 'auditor' },
+  show: async (context) => {
+    const { rest, forms, administers } = context
+    const { items: stages } = await rest.get(api`/stages`, stageResource.list)
+    const form = forms.form('create', { button: 'Create stage' }, (builder) =>
+      Object.values({
+        ...controlsOf(builder, stageResource.fields, { sealed: stages.length > 0 }),
+        after: afterControl(builder, stages, stages.at(-1)?.name),
+      }),
+    )
+    const overview = resourceTable(stageResource, stages, context, LINKS, NO_STAGES)
+    return {
+      title: 'Stages',
+      ...(administers && { create: { text: 'New stage', form } }),
+      content:
+        stages.length === 0
+          ? [overview, administers && presetSection(context)]
+          : [await board(context, stages), html`<section><h2>Repositories and conditions</h2>${overview}</section>`],
+    }
+  },
+  handlers: {
+    create: handlerOf(stageResource, 'create', { body: withPlace }),
+    preset: createPreset,
+    release: releaseTicked,
+  },
+}
 
 const one: AdminPage = {
   path: '/admin/stages/{name}',
@@ -44,7 +67,7 @@ const one: AdminPage = {
     ]
     return {
       title: `Stage ${stage.name}`,
-      content: html`${resourceTable(stageResource, [stage], context, LINKS)}
+      content: html`${gapNotices(stage)}${resourceTable(stageResource, [stage], context, LINKS)}
 <p><a href="${adminPath`/releases`}?stage=${stage.name}">All releases in ${stage.name}</a></p>
 ${administers && html`<section><h2>Settings</h2>${changes}</section>`}`,
     }

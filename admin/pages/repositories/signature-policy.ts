@@ -1,36 +1,23 @@
 /** The signature policy of a repository as sentences, and the forms that change it. */
-import type { z } from 'zod'
 import { signatureSettingsShape } from '../../../protocol/api/shapes/signatures.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { FieldBuilder } from '../../fields.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
 import type { FormResult, FormSubmission, PageContext } from '../page.js'
 import { closed, inWords, sentences } from './sections.js'
+import { missingRootNotice, modeField, type SignatureSettings, signerIn } from './signer-form.js'
 
-export type SignatureSettings = z.output<typeof signatureSettingsShape>
 type Policy = NonNullable<SignatureSettings['policy']>
 type Signer = Policy['signers'][number]
-
-const SIGNER_FIELDS = ['issuer', 'source', 'builder', 'key', 'subject', 'packages'] as const
-const KEYS = {
-  sigstore: 'the public key of cosign',
-  notation: 'certificates of authorities for notation',
-  openpgp: 'OpenPGP keys in ASCII armour',
-}
 
 export function settingsOf(rest: RestReader, key: string): Promise<SignatureSettings> {
   return rest.get(api`/repositories/${key}/signature-policy`, signatureSettingsShape)
 }
 
-export function policySection(
-  key: string,
-  policy: Policy,
-  settings: SignatureSettings,
-  { configures, forms }: PageContext,
-): Html {
+export function policySection(key: string, policy: Policy, settings: SignatureSettings, context: PageContext): Html {
+  const { configures, forms } = context
   const { mode, needs_provenance, exempt, signers } = policy
   const wanted = needs_provenance ? 'provenance' : 'a signature'
   const except = exempt.length > 0 ? `, except for ${inWords(exempt)}` : ''
@@ -56,35 +43,16 @@ export function policySection(
     ])
   const lacksRoot = !settings.has_trust_root && signers.some(({ issuer }) => issuer !== undefined)
   return html`<section class="signatures"><h2>Signature policy</h2>
-${lacksRoot && html`<p class="notice">No keyless signature can be verified until an administrator of the registry pins a trust root, under Settings.</p>`}
-<p>${mode === 'enforce' ? `New versions need ${wanted} from one of these signers${except}.` : `Every version gets in. Cairn only reports whether it has ${wanted} from one of these signers${except}.`}</p>
+${lacksRoot && missingRootNotice(context)}${settings.warnings.map((warning) => html`<p class="notice">${warning}.</p>`)}
+<p>${mode === 'enforce' ? `New versions need ${wanted} from one of these signers${except}.` : `Every version gets in. Cairn only reports whether it has ${wanted} from one of these signers${except}. An enforced policy would have refused or quarantined the versions below that are not signed or not accepted.`}</p>
 ${sentences(listed, '')}
 ${configures(key) && [closed('Change the policy', form(), forms.wasRefused('mode')), forms.form('off', { button: 'Remove the policy', danger: 'Remove the policy, and approve what it has quarantined' })]}</section>`
-}
-
-export function signerForm(key: string, { policy, schemes }: SignatureSettings, { forms }: PageContext): Html {
-  return forms.form('create', { button: 'Trust this signer' }, (fields) => [
-    schemes.includes('sigstore') && [
-      fields.text('issuer', 'Issuer', { hint: 'For keyless signatures: the address of the identity provider' }),
-      fields.text('source', 'Source repository', {
-        hint: 'Such as https://git.example/team/app, or https://git.example/team/*',
-      }),
-      fields.text('builder', 'Builder', { hint: 'The workflow or e-mail address. A * at the end stands for any rest' }),
-    ],
-    fields.area('key', 'Keys', {
-      hint: `${schemes.includes('sigstore') ? 'Instead of an issuer, paste' : 'Paste'} ${schemes.map((one) => KEYS[one]).join(', or ')}`,
-    }),
-    schemes.includes('notation') &&
-      fields.text('subject', 'Subject', { hint: 'With authorities: such as C=US, ST=WA, O=Acme, or * for any' }),
-    fields.choose('packages', 'Packages', 'package', { of: key, hint: 'A name or a pattern. Empty: it may sign all' }),
-    policy === null && modeField(fields, 'report'),
-  ])
 }
 
 export const policyHandlers = {
   create: (sent: FormSubmission) =>
     change(sent, 'Added the signer.', (before) => {
-      const signer = Object.fromEntries(SIGNER_FIELDS.map((name) => [name, filledValue(sent.form, name)]))
+      const signer = signerIn(sent.form)
       return { mode: filledValue(sent.form, 'mode'), ...before, signers: [...(before?.signers ?? []), signer] }
     }),
   distrust: (sent: FormSubmission) =>
@@ -117,14 +85,6 @@ async function change(
 function existing(policy: Policy | null): Policy {
   if (policy) return policy
   throw new RegistryError('conflict', 'The policy was removed meanwhile')
-}
-
-function modeField(fields: FieldBuilder, mode: Policy['mode']): Html {
-  const choices = [
-    ['report', 'Only report', 'See what the policy says first. Every version gets in'],
-    ['enforce', 'Enforce', 'New versions are refused, or quarantined until their signature arrives'],
-  ] as const
-  return fields.radios('mode', 'Versions without a good signature', choices, mode)
 }
 
 function signerInWords({ issuer, source, builder, subject, packages, key_names: names = [] }: Signer): Content {

@@ -7,13 +7,14 @@ import { grouped } from '../../units.js'
 import { address } from '../address.js'
 import { verdictTag } from '../packages/signatures.js'
 import type { AdminPage, LiveContext } from '../page.js'
-import { policyHandlers, policySection, settingsOf, signerForm } from './signature-policy.js'
+import { policyHandlers, policySection, settingsOf } from './signature-policy.js'
+import { signerForm } from './signer-form.js'
 
 const STATES = { verified: 'verified', missing: 'not signed', failed: 'not accepted' } as const
 
 const signatures: AdminPage = {
   path: '/browse/{repository}/signatures',
-  tab: 'rules',
+  tab: 'signatures',
   maxFormBytes: 512 * 1024,
   show: async (context) => {
     const { rest, params, configures, forms, path, query } = context
@@ -22,7 +23,7 @@ const signatures: AdminPage = {
     const { policy, why_not: whyNot } = settings
     const title = `Signatures in ${key}`
     if (whyNot !== null) return { title, content: html`<p class="empty">${whyNot}.</p>` }
-    const create = configures(key) && { create: { text: 'Trust a signer', form: signerForm(key, settings, context) } }
+    const create = configures(key) && { create: { text: 'Trust a signer', form: signerForm(settings, context) } }
     if (!policy)
       return {
         title,

@@ -11,6 +11,7 @@ export type RepositoryTab =
   | 'removed'
   | 'upstream'
   | 'rules'
+  | 'signatures'
   | 'retention'
   | 'snapshots'
   | 'space'
@@ -26,6 +27,8 @@ export interface RepositoryStanding {
   snapshotOf?: string | undefined
   /** Its files belong to no packages. */
   isPlain: boolean
+  /** Cairn can verify the signatures of its format. */
+  isSignable: boolean
   publishes: boolean
   removes: boolean
   /** May see or change how the repository works. */
@@ -55,6 +58,7 @@ const TABS: readonly Tab[] = [
   { name: 'removed', text: 'Removed', isFor: ({ removes }) => removes },
   { name: 'upstream', text: 'Upstream', isFor: (standing) => changing(standing) && standing.type === 'remote' },
   { name: 'rules', text: 'Rules', isFor: configuring },
+  { name: 'signatures', text: 'Signatures', isFor: (standing) => storing(standing) && standing.isSignable },
   { name: 'retention', text: 'Retention', isFor: storing },
   { name: 'snapshots', text: 'Snapshots', isFor: changing },
   { name: 'space', text: 'Space', isFor: storing },

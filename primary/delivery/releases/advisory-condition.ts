@@ -1,10 +1,11 @@
 /**
  * The condition that no advisory of some severity affects a release: its versions, their inventories and their pinned dependencies.
- * Exceptions count as they do for blocks in the target. An ecosystem without a source of advisories is never declared clean.
+ * Exceptions count as they do for blocks in the target. A gap makes it unknown, unless the stage tolerates its kind or no source could close
+ * it. Every gap is listed, also when the condition is met.
  */
 import { setTimeout } from 'node:timers/promises'
-import { isAtLeast } from '../../../protocol/advisories/advisory.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
+import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import type { StageConditions } from '../../../protocol/resources/stage.js'
 import type { Assess, AssessedVersion, VersionFinding } from '../../protection/assessment/assessment.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
@@ -12,53 +13,80 @@ import type { CheckedCondition, CheckedVersion } from './checked.js'
 export interface AdvisoryConditionParts {
   assess: Assess
   lists: AdvisoryLists
-  /** Finds the packages in the images that were published so far. */
+  /** Reads the inventories of the versions that were published so far. */
   readImages: () => Promise<void>
 }
 
-type Threshold = NonNullable<StageConditions['advisoriesFrom']>
+export interface AdvisoryDemand extends Pick<StageConditions, 'refuseUnrated' | 'toleratedGaps'> {
+  least: NonNullable<StageConditions['advisoriesFrom']>
+}
 
-/** How long a check waits for images to be read. Other promotions and rollbacks may be waiting behind it. */
+/** How long a check waits for inventories. Other promotions and rollbacks may be waiting behind it. */
 const PATIENCE_MS = 10_000
+const MOST_EXAMINED = 10
 
 export async function advisoryCondition(
   parts: AdvisoryConditionParts,
-  least: Threshold,
+  demand: AdvisoryDemand,
   versions: readonly CheckedVersion[],
 ): Promise<CheckedCondition> {
   await Promise.race([parts.readImages(), setTimeout(PATIENCE_MS, undefined, { ref: false })])
-  const affected = new Set<string>()
-  const doubts = new Set<string>()
-  const uncovered = new Set<string>()
-  const remarks = new Set<string>()
-  for (const assessment of await parts.assess(versions.map(assessedVersion), least)) {
-    for (const finding of assessment.outcome === 'found' ? assessment.findings : []) affected.add(lineOf(finding))
-    for (const finding of assessment.excepted) remarks.add(`${lineOf(finding)} has an exception`)
-    for (const { kind, reason } of assessment.outcome === 'clean' ? [] : assessment.gaps) {
-      if (assessment.unsupported.some((gap) => gap.reason === reason)) uncovered.add(reason)
-      else if (kind === 'unrated' || kind === 'uncertain') remarks.add(reason)
-      else doubts.add(reason)
-    }
+  const assessments = await parts.assess(versions.map(assessedVersion), demand.least)
+  const affected = [...new Set(assessments.flatMap((one) => (one.outcome === 'found' ? one.findings.map(lineOf) : [])))]
+  const found = [...assessments.flatMap((one) => (one.outcome === 'clean' ? [] : one.gaps)), ...listGaps(parts.lists)]
+  const gaps = [...new Map(found.map((gap) => [gap.reason, gap])).values()]
+  const unsupported = new Set(assessments.flatMap((one) => one.unsupported.map(({ reason }) => reason)))
+  const unrated = gaps.filter(({ kind }) => kind === 'unrated')
+  const doubts = gaps.filter(
+    ({ kind, reason }) => kind !== 'unrated' && !demand.toleratedGaps.includes(kind) && !unsupported.has(reason),
+  )
+  const excepted = assessments.flatMap((one) => one.excepted.map((finding) => `${lineOf(finding)} has an exception`))
+  const reasons = [...(demand.refuseUnrated ? unrated : []), ...doubts, ...gaps].map(({ reason }) => reason)
+  const examined = assessments.flatMap((one) => (one.outcome === 'clean' ? one.examined : []))
+  const counts = { affected: affected.length, doubts: doubts.length, unrated: unrated.length, gaps: gaps.length }
+  return {
+    kind: 'advisories',
+    ...verdictOf(demand, counts),
+    details: [...new Set([...affected, ...reasons, ...excepted])],
+    outcome: outcomeOf(affected, gaps, '').outcome,
+    gaps,
+    examined: summaryOf(examined),
+    unrated: unrated.length,
   }
-  if (parts.lists.digests().length === 0)
-    doubts.add(
-      parts.lists.behind > 0
-        ? 'No list of advisories can be read'
-        : 'No source of advisories is known; add one with cairn advisory',
-    )
-  const what = isAtLeast(least, 'malware') ? 'malware' : `${least} or higher severity`
-  const details = [...affected, ...doubts, ...uncovered, ...remarks]
-  if (affected.size > 0)
-    return { kind: 'advisories', state: 'unmet', sentence: `Advisories of ${what} affect the release`, details }
-  if (doubts.size > 0)
-    return {
-      kind: 'advisories',
-      state: 'unknown',
-      sentence: `It is not known whether advisories of ${what} affect the release`,
-      details,
-    }
-  const limit = uncovered.size > 0 ? ', but advisories do not cover all of the release' : ''
-  return { kind: 'advisories', state: 'met', sentence: `No advisory of ${what} is known${limit}`, details }
+}
+
+function verdictOf(
+  { least, refuseUnrated }: AdvisoryDemand,
+  { affected, doubts, unrated, gaps }: Record<'affected' | 'doubts' | 'unrated' | 'gaps', number>,
+): Pick<CheckedCondition, 'state' | 'sentence'> {
+  const what = least === 'malware' ? 'malware' : `${least} or higher severity`
+  const notRated = `${unrated} ${unrated === 1 ? 'matching advisory is' : 'matching advisories are'} not rated`
+  const also = unrated > 0 ? `, and ${notRated}` : ''
+  if (affected > 0) return { state: 'unmet', sentence: `Advisories of ${what} affect the release${also}` }
+  if (refuseUnrated && unrated > 0) return { state: 'unmet', sentence: `The release is refused because ${notRated}` }
+  if (doubts > 0)
+    return { state: 'unknown', sentence: `It is not known whether advisories of ${what} affect the release${also}` }
+  const limits = [
+    ...(gaps > unrated ? ['advisories do not cover all of the release'] : []),
+    ...(unrated > 0 ? [notRated] : []),
+  ]
+  if (limits.length === 0) return { state: 'met', sentence: `No advisory of ${what} is known` }
+  return { state: 'met', sentence: `No advisory of ${what} was found, but ${limits.join(', and ')}` }
+}
+
+function listGaps(lists: AdvisoryLists): Gap[] {
+  if (lists.digests().length > 0) return []
+  const reason =
+    lists.behind > 0
+      ? 'No list of advisories can be read'
+      : 'No source of advisories is known; add one with cairn advisory'
+  return [{ kind: 'no_source', reason }]
+}
+
+function summaryOf(examined: readonly string[]): string | null {
+  const more = examined.length - MOST_EXAMINED
+  const rest = more > 0 ? [`${more} more versions were examined likewise`] : []
+  return [...examined.slice(0, MOST_EXAMINED), ...rest].join('. ') || null
 }
 
 function assessedVersion({ released, records, source, target = source }: CheckedVersion): AssessedVersion {
@@ -66,6 +94,6 @@ function assessedVersion({ released, records, source, target = source }: Checked
   return { repository: source.record, record, shown: released.shown, exceptionsOf: target.record }
 }
 
-function lineOf({ label, advisory }: VersionFinding): string {
+export function lineOf({ label, advisory }: VersionFinding): string {
   return `${label}: ${advisory.id} (${advisory.severity})`
 }

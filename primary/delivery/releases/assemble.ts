@@ -47,5 +47,15 @@ export function assemble(parts: OpenReleasesParts): Releases {
     validations,
     signatures,
   })
-  return new Releases({ context, conditions, metadata, rows, ledger, indexer, admission, validations })
+  return new Releases({
+    context,
+    conditions,
+    assess: parts.assess,
+    metadata,
+    rows,
+    ledger,
+    indexer,
+    admission,
+    validations,
+  })
 }

@@ -1,4 +1,5 @@
 /** The inputs and results of checking a stage's conditions. */
+import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { ConditionKind } from '../../../protocol/resources/stage.js'
 import type { SourceVersion } from './contents.js'
 import type { StageRepository } from './stage-repository.js'
@@ -16,4 +17,11 @@ export interface CheckedCondition {
   sentence: string
   /** One line for each version or person that the sentence is about. */
   details: string[]
+  /** The condition on advisories also says what it found. It can be `met` with gaps that the stage tolerates. */
+  outcome?: 'found' | 'clean' | 'unknown'
+  gaps?: Gap[]
+  examined?: string | null
+  unrated?: number
+  /** The state is `unknown`, and an administrator has accepted that for one promotion. */
+  accepted?: true
 }

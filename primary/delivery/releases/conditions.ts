@@ -42,7 +42,7 @@ export class Conditions {
     versions: readonly CheckedVersion[],
     { isFresh }: { isFresh: boolean },
   ): Promise<CheckedCondition[]> {
-    const { provenance, advisoriesFrom, validators, approvals } = storedConditions(stage)
+    const { signed, provenance, advisoriesFrom: least, validators, approvals, ...demand } = storedConditions(stage)
     const validator = async (name: string) => {
       const key = `${stage.id} ${release.name} ${name}`
       const known = isFresh ? undefined : this.#verdicts.get(key)
@@ -51,15 +51,17 @@ export class Conditions {
       return checked
     }
     return Promise.all([
-      ...(provenance ? [this.#provenance(versions)] : []),
-      ...(advisoriesFrom ? [advisoryCondition(this.#parts, advisoriesFrom, versions)] : []),
+      ...(signed ? [this.#signatures('signed', versions)] : []),
+      ...(provenance ? [this.#signatures('provenance', versions)] : []),
+      ...(least ? [advisoryCondition(this.#parts, { ...demand, least }, versions)] : []),
       ...validators.map(validator),
       ...(approvals > 0 ? [this.#approvals(stage, release)] : []),
     ])
   }
 
   /** The signature policy of the target decides, or else that of the source. */
-  async #provenance(versions: readonly CheckedVersion[]): Promise<CheckedCondition> {
+  async #signatures(kind: 'signed' | 'provenance', versions: readonly CheckedVersion[]): Promise<CheckedCondition> {
+    const wanted = kind === 'signed' ? 'a verified signature' : 'verified provenance'
     const { signatures, validations } = this.#parts
     const isExempt = ({ released, source, target }: CheckedVersion) =>
       matchesAny((target?.record.signatures ?? source.record.signatures)?.exempt ?? [], released.package)
@@ -68,7 +70,9 @@ export class Conditions {
         .filter((version) => !isExempt(version))
         .map(async ({ released, source, target }) => ({
           label: labelOf(released.shown),
-          ...(await validations.run(() => signatures.verdictOf(source.record, released, target?.record))),
+          ...(await validations.run(() =>
+            signatures.verdictOf(source.record, released, target?.record, kind === 'provenance'),
+          )),
         })),
     )
     const others = verdicts.filter(({ state }) => state !== 'verified')
@@ -76,13 +80,21 @@ export class Conditions {
       ...others.map(({ label, sentence }) => `${label}: ${sentence}`),
       ...versions.filter(isExempt).map(({ released }) => `${labelOf(released.shown)} is exempt`),
     ]
-    if (others.length === 0)
-      return { kind: 'provenance', state: 'met', sentence: 'Every version has verified provenance', details }
+    const exempt = versions.length - verdicts.length
+    if (others.length === 0) {
+      const sentence =
+        exempt === 0
+          ? `Every version has ${wanted}`
+          : `${verdicts.length} of ${versions.length} versions have ${wanted}, and the others are exempt`
+      return { kind, state: 'met', sentence, details }
+    }
+    if (kind === 'provenance')
+      details.push('Only an attestation of the build counts. A stage with --signed accepts plain signatures')
     const state = others.every((one) => one.state === 'unchecked') ? 'unknown' : 'unmet'
     return {
-      kind: 'provenance',
+      kind,
       state,
-      sentence: `${others.length} of ${versions.length} versions lack verified provenance`,
+      sentence: `${others.length} of ${versions.length} versions lack ${wanted}`,
       details,
     }
   }

@@ -106,6 +106,8 @@ async function descriptionsOf(source: StageRepository, own: readonly VersionKey[
   const records = await source.existing(keys.slice(own.length))
   return records.flatMap((record) => {
     if (source.refusalOf(record) || source.format.grammar?.version?.(record.meta) !== undefined) return []
+    // An image that can be run is no description, even if it names a subject.
+    if (source.format.facts?.(record, undefined).platforms?.length) return []
     return [{ record, tags: tags.get(keyText(record)) ?? [] }]
   })
 }

@@ -3,7 +3,6 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { StageRecord } from '../../../protocol/resources/release-records.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
-import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { fingerprintOf, releasedVersion } from './contents.js'
 import type { ReleaseContext } from './context.js'
@@ -37,17 +36,13 @@ export async function prepareRelease(
   principal: Principal,
 ): Promise<PreparedRelease> {
   const { history, rights, metadata } = context
-  const stage = stageOf(context, draft, principal)
+  const stage = await stageOf(context, draft, principal)
   const repositories = context.open(rights.repositoriesSeen(principal, stage))
-  const selection = new VersionSelection(repositories, metadata)
+  const selection = selectionIn(context, stage, principal)
   const described = await Promise.all(
     draft.versions.map(async (reference) => {
       const { repository, record } = (await selection.find(reference)) ?? {}
-      const isSeen =
-        repository &&
-        record &&
-        recordedFiles(record).every(({ path }) => context.gate.maySeeMetadata(principal, repository.record, path))
-      if (!isSeen)
+      if (!repository || !record)
         throw new RegistryError('missing', `There is no ${reference} in the stage ${stage.id} that you may see`, {
           code: 'version_missing',
         })
@@ -89,21 +84,36 @@ export async function prepareRelease(
   return { release: { name, versions, entries: [{ ...entry, number: metadata.head.number }] }, changes }
 }
 
-/** The stage that the versions are taken from. */
-export function stageOf(context: ReleaseContext, draft: ReleaseDraft, principal: Principal): StageRecord {
+/** The stage that the versions are taken from: that of a named repository, or else the first stage that has them. */
+export async function stageOf(
+  context: ReleaseContext,
+  draft: ReleaseDraft,
+  principal: Principal,
+): Promise<StageRecord> {
   const { stages, rights, metadata, gate } = context
   if (draft.stage !== undefined) return context.stage(draft.stage, principal)
-  const key = draft.versions.map(repositoryIn).find((one) => one !== undefined)
-  const firsts = stages.following(undefined).filter((stage) => rights.seesStage(principal, stage))
-  if (key === undefined && firsts[0] && firsts.length === 1) return firsts[0]
-  if (key === undefined) throw new RegistryError('invalid', 'Name the stage that has these versions')
-  const repository = metadata.repository(key)
-  const stage = repository && gate.sees(principal, repository) ? stages.of(key) : undefined
+  const records = draft.versions.flatMap((reference) => metadata.repository(repositoryIn(reference) ?? '') ?? [])
+  const named = records.filter((record) => gate.sees(principal, record))
+  const [stage] = named.flatMap(({ key }) => stages.of(key) ?? [])
   if (stage) return stage
-  throw new RegistryError(
-    'missing',
-    `${key} is no repository of a stage that you may see; versions are written like npm-dev/web@1.4.0`,
-  )
+  const [reference = ''] = draft.versions
+  const firsts = stages.following(undefined).filter((one) => rights.seesStage(principal, one))
+  const found = await Promise.all(firsts.map((one) => selectionIn(context, one, principal).find(reference)))
+  const [only, ...others] = firsts.filter((_, i) => found[i])
+  if (only && others.length === 0) return only
+  if (only) throw new RegistryError('invalid', `Name the stage: ${[only, ...others].map(({ id }) => id).join(' or ')}`)
+  const sentence = named[0]
+    ? `${named[0].key} is no repository of a stage that you may see`
+    : `There is no ${reference} in a first stage that you may see`
+  throw new RegistryError('missing', `${sentence}; versions are written like npm-dev/web@1.4.0`, {
+    code: 'version_missing',
+  })
+}
+
+function selectionIn(context: ReleaseContext, stage: StageRecord, principal: Principal): VersionSelection {
+  const { rights, metadata, gate } = context
+  const repositories = context.open(rights.repositoriesSeen(principal, stage))
+  return new VersionSelection(repositories, metadata, (record, path) => gate.maySeeMetadata(principal, record, path))
 }
 
 /** Such as web-1.4.0-3fa1b2c4. The same versions get the same name in every stage. */

@@ -56,6 +56,11 @@ export class ReleaseHistory {
     return created && { name, versions: await this.#contentsOf(created), entries: [created, ...later] }
   }
 
+  /** Needs no query if the release was read lately. */
+  async versionsOf(name: string): Promise<readonly ReleasedVersion[]> {
+    return this.#contents.get(name) ?? (await this.release(name))?.versions ?? []
+  }
+
   /** The creations before a place in the log, the newest first. */
   created(before: number, limit: number): Promise<LoggedEntry[]> {
     const newest = `and scope = 'fleet' and sub = 'created' and since < $1`

@@ -3,12 +3,14 @@ import { z } from 'zod'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { afterNumber, limit } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import {
   promotionShape,
   releaseList,
   releaseName,
   releaseShape,
   rollbackShape,
+  versionReleasesShape,
 } from '../../../protocol/resources/release.js'
 import { stageName } from '../../../protocol/resources/stage.js'
 import type { OpenReleases } from './open.js'
@@ -21,12 +23,21 @@ const versions = z
   .max(MOST_VERSIONS)
   .meta({
     description:
-      'Each like npm-dev/web@1.4.0 or images-dev/shop:1.4, a repository with the path of a file, or a package URL',
+      'Each like npm-dev/web@1.4.0 or images-dev/shop:1.4, a repository with the path of a file, or a package URL. The repository may be left out if only one has the version',
   })
 const to = stageName.optional().meta({ description: 'Default: the only stage that can come next' })
 const dryRun = z.boolean().default(false).meta({ description: 'Says what would happen, and changes nothing' })
+const acceptGaps = z
+  .string()
+  .trim()
+  .regex(/^[^\p{Cc}\p{Cs}]{1,500}$/u, 'must be a reason of up to 500 characters')
+  .optional()
+  .meta({ description: 'For administrators: the reason for promoting although the condition on advisories is unknown' })
 
-export function releaseEndpoints(parts: { releases: OpenReleases }): ApiEndpoint[] {
+export function releaseEndpoints(parts: {
+  releases: OpenReleases
+  metadata: Pick<Metadata, 'accessAll'>
+}): ApiEndpoint[] {
   const load = () => parts.releases.load()
   const replies = async () => new (await import('./replies.js')).ReleaseReplies(await load())
   return [
@@ -55,6 +66,23 @@ export function releaseEndpoints(parts: { releases: OpenReleases }): ApiEndpoint
         (await replies()).release(await (await load()).get(params.name, principal), principal),
     }),
     endpoint({
+      name: 'version_releases.get',
+      method: 'GET',
+      path: `${API}/repositories/{key}/version/releases`,
+      summary: 'Returns the stage of a repository, and the releases there that have a version',
+      access: { repository: 'see' },
+      query: z.strictObject({ package: z.string().min(1).max(1024), version: z.string().max(512).default('') }),
+      reply: versionReleasesShape,
+      handle: async ({ repository, query, principal }) => {
+        const isStaged = parts.metadata
+          .accessAll('stage')
+          .some(({ repositories }) => repositories.includes(repository.key))
+        // Like releases, stages are shown only to those who are logged in.
+        if (!isStaged || !principal.user) return { stage: null, releases: [] }
+        return (await replies()).ofVersion(repository, query, principal)
+      },
+    }),
+    endpoint({
       name: 'releases.create',
       method: 'POST',
       path: `${API}/releases`,
@@ -62,15 +90,16 @@ export function releaseEndpoints(parts: { releases: OpenReleases }): ApiEndpoint
         'Creates a release from versions of one stage. Its contents never change. The same release again is answered with 200',
       access: 'authenticated',
       body: z.strictObject({
-        name: releaseName,
+        name: releaseName.optional().meta({ description: 'Default: a name that follows from the versions' }),
         stage: stageName.optional().meta({ description: 'Default: that of the named repositories' }),
         versions,
       }),
       reply: releaseShape,
       status: 201,
       handle: async ({ body, principal, note, response }) => {
-        note.created = body.name
+        note.created = body.name ?? ''
         const { release, isNew } = await (await load()).create(body, principal)
+        note.created = release.name
         if (!isNew) response.status = 200
         return (await replies()).release(release, principal)
       },
@@ -98,14 +127,20 @@ export function releaseEndpoints(parts: { releases: OpenReleases }): ApiEndpoint
         'Promotes a release, or versions as a release of their own: all of it or nothing, and without copying bytes',
       access: 'authenticated',
       body: z
-        .strictObject({ release: releaseName.optional(), versions: versions.optional(), to, dry_run: dryRun })
+        .strictObject({
+          release: releaseName.optional(),
+          versions: versions.optional(),
+          to,
+          dry_run: dryRun,
+          accept_gaps: acceptGaps,
+        })
         .refine(
           (body) => (body.release === undefined) !== (body.versions === undefined),
           'Name either a release or versions',
         ),
       reply: promotionShape,
       handle: async ({ body, principal, note }) => {
-        const request = { to: body.to, isDryRun: body.dry_run }
+        const request = { to: body.to, isDryRun: body.dry_run, acceptGaps: body.accept_gaps }
         Object.assign(note, {
           release: body.release ?? String(body.versions).slice(0, 500),
           stage: body.to ?? NEXT,
@@ -116,6 +151,8 @@ export function releaseEndpoints(parts: { releases: OpenReleases }): ApiEndpoint
           ? releases.promoteVersions(body.versions ?? [], request, principal)
           : releases.promote(body.release, request, principal))
         Object.assign(note, { release: result.release.name, stage: result.stage.id })
+        const gaps = result.conditions.find(({ accepted }) => accepted)?.gaps?.map(({ reason }) => reason)
+        if (gaps) Object.assign(note, { accepted_gaps: gaps.join('; ').slice(0, 2000), reason: body.accept_gaps })
         return (await replies()).promotion(result)
       },
     }),

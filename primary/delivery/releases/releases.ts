@@ -4,13 +4,16 @@
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { ReleaseEntry, StageRecord } from '../../../protocol/resources/release-records.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
+import { type ReleaseEntry, recordsOf, type StageRecord } from '../../../protocol/resources/release-records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
+import type { Assess, Assessment } from '../../protection/assessment/assessment.js'
 import { type AwaitedApproval, awaitedApprovals } from './awaiting.js'
 import type { CheckedCondition } from './checked.js'
 import type { Conditions } from './conditions.js'
 import type { ReleaseContext } from './context.js'
 import { prepareRelease, type ReleaseDraft, stageOf } from './creation.js'
+import { assessRelease, rollbackWarnings } from './findings.js'
 import { ReleaseGroup, type ReleaseGroupParts } from './group.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import { KeptVersions } from './kept.js'
@@ -25,12 +28,14 @@ import {
   requirePromoter,
   sourceOf,
 } from './promotion.js'
+import { hasAcceptableGaps, refusalOf } from './refusal.js'
 import { prepareRollback } from './rollback.js'
 
 export interface ReleasesParts extends ReleaseGroupParts, PromotionParts {
   admission: ReleaseGroupParts['admission'] & PromotionParts['admission']
   context: ReleaseContext
   conditions: Conditions
+  assess: Assess
 }
 
 /** The result of checking a release against a stage that it has not entered. */
@@ -58,11 +63,13 @@ export interface PromotionRequest {
   /** Default: the only stage that can come next. */
   to?: string | undefined
   isDryRun: boolean
+  /** The reason for promoting although the condition on advisories has gaps. */
+  acceptGaps?: string | undefined
 }
 
 const PAGE = 100
-/** An error names this many reasons, each with one example. A dry run lists everything. */
-const REASONS_SHOWN = 4
+/** The releases of a stage that are searched for a version. */
+const NEWEST_SEARCHED = 200
 
 export class Releases {
   readonly context: ReleaseContext
@@ -114,6 +121,25 @@ export class Releases {
     )
   }
 
+  assessments(release: Release, principal: Principal): Promise<(Assessment | undefined)[]> {
+    return assessRelease(this.context, this.#parts.assess, release, principal)
+  }
+
+  /** The releases in a stage that have a version, the newest first. */
+  async holding(stage: StageRecord, format: string, key: VersionKey, principal: Principal): Promise<Release[]> {
+    const { history, rights } = this.context
+    const stays = (await history.staysIn(stage.id)).filter(({ endedBy }) => endedBy === undefined)
+    const isMeant = (one: VersionKey) => one.package === key.package && one.version === key.version
+    const found: Release[] = []
+    for (const { entry } of stays.slice(-NEWEST_SEARCHED).reverse()) {
+      const versions = await history.versionsOf(entry.release)
+      const has = versions.some((one) => one.format === format && [one.shown, ...recordsOf(one)].some(isMeant))
+      const release = has ? await history.release(entry.release) : undefined
+      if (release && rights.seesRelease(principal, release)) found.push(release)
+    }
+    return found
+  }
+
   awaitingApproval(principal: Principal): Promise<AwaitedApproval[]> {
     return awaitedApprovals(this.context, principal)
   }
@@ -154,7 +180,7 @@ export class Releases {
     principal: Principal,
   ): Promise<PromotionResult> {
     return this.#plannedChange(async () => {
-      const [next, ...others] = this.context.stages.following(stageOf(this.context, { versions }, principal).id)
+      const [next, ...others] = this.context.stages.following((await stageOf(this.context, { versions }, principal)).id)
       const to = request.to ?? (others.length === 0 ? next?.id : undefined)
       const { release } = await (request.isDryRun
         ? prepareRelease(this.context, { versions }, principal)
@@ -179,8 +205,9 @@ export class Releases {
       )
       const entry = { ...this.context.entry('rolled_back', release, stage, principal), scopes: promotion.scopes }
       const group = this.#group(entry, plans)
+      const warnings = await rollbackWarnings(this.context, this.#parts.assess, stage, plans, principal)
       await (request.isDryRun ? group.try() : group.commit())
-      return { release, changes: plans, remarks }
+      return { release, changes: plans, remarks: [...warnings, ...remarks] }
     })
   }
 
@@ -196,7 +223,11 @@ export class Releases {
     return { release: await this.get(release.name, principal), isNew: true }
   }
 
-  async #promote(release: Release, { to, isDryRun }: PromotionRequest, principal: Principal): Promise<PromotionResult> {
+  async #promote(
+    release: Release,
+    { to, isDryRun, acceptGaps }: PromotionRequest,
+    principal: Principal,
+  ): Promise<PromotionResult> {
     const { context } = this
     const stage = chosenStage(context, release, to, principal)
     if (isIn(release, stage))
@@ -204,23 +235,23 @@ export class Releases {
     const from = sourceOf(release, stage)
     const sources = await readSources(context, release, from, stage)
     requirePromoter(context, sources.versions, principal)
-    const conditions = await this.#parts.conditions.check(stage, release, sources.versions, { isFresh: true })
+    if (acceptGaps && !context.rights.mayAcceptGaps(principal, stage, release))
+      throw new RegistryError('forbidden', `Only an administrator of the repositories of ${stage.id} can accept gaps`)
+    const checked = await this.#parts.conditions.check(stage, release, sources.versions, { isFresh: true })
+    const conditions = checked.map(
+      (one): CheckedCondition => (acceptGaps && hasAcceptableGaps(one) ? { ...one, accepted: true } : one),
+    )
     const changes = await planAll(context, this.#parts, release, sources.versions, principal.name)
     const problems = [...new Set([...sources.problems, ...changes.flatMap((plan) => plan.problems)])]
-    const group = this.#group({ ...context.entry('promoted', release, stage, principal), from: from.stage }, changes)
+    const gaps = conditions.find(({ accepted }) => accepted)?.gaps?.length
+    const accepted = gaps && acceptGaps ? { accepted: { gaps, reason: acceptGaps } } : {}
+    const entry = { ...context.entry('promoted', release, stage, principal), from: from.stage, ...accepted }
+    const group = this.#group(entry, changes)
     if (isDryRun && problems.length === 0) await group.try().catch((error: unknown) => problems.push(refusalIn(error)))
-    const unmet = conditions.filter(({ state }) => state !== 'met')
-    const reasons = [...unmet.map(reasonOf), ...problems]
+    const refusal = refusalOf(release.name, stage.id, conditions, problems)
     const result = { release, stage, conditions, problems, changes }
-    if (isDryRun) return { ...result, outcome: reasons.length === 0 ? 'possible' : 'refused' }
-    if (reasons.length > 0)
-      throw new RegistryError(
-        'conflict',
-        `${release.name} cannot enter ${stage.id}: ${listed(reasons, REASONS_SHOWN)}`,
-        {
-          code: problems.length > 0 ? 'release_conflict' : 'conditions_unmet',
-        },
-      )
+    if (isDryRun) return { ...result, outcome: refusal ? 'refused' : 'possible' }
+    if (refusal) throw refusal
     await group.commit()
     return { ...result, outcome: 'promoted' }
   }
@@ -232,15 +263,6 @@ export class Releases {
 
 function isIn(release: Release, { id }: StageRecord): boolean {
   return placesOf(release).some(({ stage }) => stage === id)
-}
-
-function reasonOf({ kind, sentence, details }: CheckedCondition): string {
-  return kind === 'approvals' || details.length === 0 ? sentence : `${sentence} (${listed(details, 1)})`
-}
-
-function listed(lines: readonly string[], most: number): string {
-  const more = lines.length - most
-  return [...lines.slice(0, most), ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
 }
 
 /** Returns the reason for a refusal. Other errors, such as a failure of the database, are thrown even in a dry run. */

@@ -1,17 +1,30 @@
 /** Releases as REST shows them. */
 
 import type { z } from 'zod'
+import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
-import type { promotionShape, releaseList, releaseShape, rollbackShape } from '../../../protocol/resources/release.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type {
+  promotionShape,
+  releaseList,
+  releaseShape,
+  rollbackShape,
+  versionReleasesShape,
+} from '../../../protocol/resources/release.js'
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
+import type { Assessment } from '../../protection/assessment/assessment.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import type { RepositoryChange } from './package-change.js'
+import { hasAcceptableGaps } from './refusal.js'
 import type { PromotionResult, Releases, RollbackResult } from './releases.js'
 
 type ReleasePage = z.input<typeof releaseList>
+
+const MOST_FINDINGS = 20
 
 export class ReleaseReplies {
   readonly #releases: Releases
@@ -46,21 +59,26 @@ export class ReleaseReplies {
     const promotedTo = places.flatMap(({ id, stage }) =>
       id === 'promoted' ? (metadata.access('stage', stage) ?? []) : [],
     )
+    // The checks wait for inventories that are being read, so they come first.
+    const checks = await this.#releases.checks(release, principal)
+    const assessments = await this.#releases.assessments(release, principal)
     return {
       ...summaryOf(release),
-      versions: release.versions.map((version) => ({
+      versions: release.versions.map((version, i) => ({
         format: version.format,
         repository: repositoryOf(version.format)?.key ?? null,
         ...version.shown,
         tags: version.tags,
         bytes: bytesOf([version]),
         files: filesOf([version]).map(({ path, size, digest }) => ({ path, size, sha256: digest })),
+        ...assessmentJson(assessments[i]),
       })),
-      next: (await this.#releases.checks(release, principal)).map(({ stage, conditions, problems }) => ({
+      next: checks.map(({ stage, conditions, problems }) => ({
         stage: stage.id,
         conditions,
         problems,
         may_promote: rights.may(principal, 'write', stage, release.versions),
+        may_accept_gaps: conditions.some(hasAcceptableGaps) && rights.mayAcceptGaps(principal, stage, release),
         may_approve:
           storedConditions(stage).approvals > 0 &&
           !rights.whyNoApprover(principal, stage, release) &&
@@ -69,8 +87,24 @@ export class ReleaseReplies {
       may_roll_back: promotedTo
         .filter((stage) => rights.may(principal, 'delete', stage, release.versions))
         .map(({ id }) => id),
-      history: release.entries.map(({ id, stage, by, at }) => ({ action: id, stage, by, at })),
+      history: release.entries.map(({ id, stage, by, at, accepted = null }) => ({
+        action: id,
+        stage,
+        by,
+        at,
+        accepted,
+      })),
     }
+  }
+
+  async ofVersion(
+    { key, format }: RepositoryRecord,
+    version: VersionKey,
+    principal: Principal,
+  ): Promise<z.input<typeof versionReleasesShape>> {
+    const stage = this.#releases.context.stages.of(key)
+    const releases = stage ? await this.#releases.holding(stage, format, version, principal) : []
+    return { stage: stage?.id ?? null, releases: releases.map(summaryOf) }
   }
 
   promotion({ release, stage, changes, ...result }: PromotionResult): z.input<typeof promotionShape> {
@@ -89,6 +123,20 @@ export class ReleaseReplies {
       changes: changes.map(countsOf),
       remarks,
     }
+  }
+}
+
+function assessmentJson(assessment: Assessment | undefined) {
+  const gone: Gap = { kind: 'unread', reason: 'The version is no longer in a stage that you may see' }
+  const findings = assessment?.outcome === 'found' ? assessment.findings : []
+  return {
+    outcome: assessment?.outcome ?? 'unknown',
+    gaps: assessment?.outcome === 'clean' ? [] : [...(assessment?.gaps ?? [gone])],
+    examined: assessment?.outcome === 'clean' ? assessment.examined : null,
+    findings: findings
+      .slice(0, MOST_FINDINGS)
+      .map(({ advisory, label }) => ({ advisory: advisory.id, severity: advisory.severity, affected: label })),
+    finding_count: findings.length,
   }
 }
 

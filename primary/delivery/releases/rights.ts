@@ -61,6 +61,13 @@ export class ReleaseRights {
     })
   }
 
+  mayAcceptGaps(principal: Principal, stage: StageRecord, { versions }: Release): boolean {
+    const targets = this.#stages
+      .repositoriesOf(stage)
+      .filter(({ format }) => versions.some((one) => one.format === format))
+    return targets.every((repository) => this.#gate.decide(principal, 'admin', repository).allowed)
+  }
+
   /** Throws like `requireAccess`. */
   require(principal: Principal, action: Action, repository: RepositoryRecord, paths: readonly string[]): void {
     for (const path of paths) requireAccess(this.#gate, principal, action, repository, path)

@@ -9,7 +9,7 @@ import type { VersionKey, VersionRecord } from '../../../protocol/records/packag
 import { recordedFiles } from '../../../protocol/retention.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { matchesAny } from '../../../protocol/runtime/glob.js'
-import { includesFile, shownAs } from '../../packages/admission/versions.js'
+import { includesFile, isAdmitted, shownAs } from '../../packages/admission/versions.js'
 import { currentScope, type LoggedEntry, type PastRows, type ReleaseHistory } from './history.js'
 import { notesSteps, type RepositoryChange } from './package-change.js'
 import { keyText, type StageRepository } from './stage-repository.js'
@@ -35,6 +35,8 @@ export interface RollbackPlan extends RepositoryChange {
   remarks: string[]
   /** The files that are removed, alone or with their versions. */
   removedPaths: string[]
+  /** The versions that clients get instead: those that tags return to, or else the last one that was published. */
+  returning: VersionRecord[]
 }
 
 /** A package as it is, and as the rollback leaves it so far. */
@@ -77,6 +79,7 @@ class Rollback {
   readonly #going = new Set<string>()
   readonly #steps: Step[] = []
   readonly #remarks = new Set<string>()
+  readonly #returning: VersionRecord[] = []
 
   constructor(input: RollbackInput) {
     this.#input = input
@@ -99,7 +102,7 @@ class Rollback {
       .filter((one) => this.#going.has(keyText(one)))
     const withdrawn = this.#steps.filter((step) => step.kind === 'withdraw')
     const removedPaths = [...going.flatMap(({ files }) => files), ...withdrawn].map(({ path }) => path)
-    return { target, steps: this.#steps, locks, remarks: [...this.#remarks], removedPaths }
+    return { target, steps: this.#steps, locks, remarks: [...this.#remarks], removedPaths, returning: this.#returning }
   }
 
   async #read(name: string): Promise<PackageState> {
@@ -198,6 +201,12 @@ class Rollback {
     for (const { version } of state.versions)
       if (!left.has(version)) this.#steps.push({ kind: 'remove', package: name, version })
     this.#steps.push(...notesSteps(target, name, versions, notes))
+    const usable = versions.filter((record) => record.files.length > 0 && isAdmitted(target.format, record))
+    const moved = new Set(
+      [...tags.wanted].flatMap(([tag, version]) => (tags.present.get(tag) === version ? [] : version)),
+    )
+    if (moved.size > 0) this.#returning.push(...usable.filter(({ version }) => moved.has(version)))
+    else if (versions.length < state.versions.length) this.#returning.push(...usable.slice(-1))
   }
 
   #remaining({ versions }: PackageState): VersionRecord[] {

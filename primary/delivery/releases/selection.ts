@@ -1,13 +1,14 @@
 /**
  * Finds the versions that people name for a release, within one stage:
  *
- *     npm-dev/web@1.4.0     images-dev/shop:1.4     files-dev/docs/manual.pdf     pkg:npm/web@1.4.0
+ *     npm-dev/web@1.4.0     images-dev/shop:1.4     files-dev/docs/manual.pdf     pkg:npm/web@1.4.0     web@1.4.0
  */
 import { inFull, readPackage } from '../../../protocol/catalogue/reader.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { packageUrl } from '../../../protocol/format/purl.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { retainable } from '../../../protocol/retention.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
 import type { StageRepository } from './stage-repository.js'
@@ -17,9 +18,11 @@ export interface SelectedVersion {
   record: VersionRecord
 }
 
+type SeesFile = (repository: RepositoryRecord, path: string) => boolean
+
 const PACKAGE_URL = /^(pkg:[^/]+\/)([^@?#]+)(?:@([^?#]+))?(?:[?#].*)?$/
 
-/** The key of the repository that a reference begins with; undefined for a package URL. */
+/** The first segment of a reference, which may be the key of a repository; undefined for a package URL. */
 export function repositoryIn(reference: string): string | undefined {
   return reference.startsWith('pkg:') ? undefined : reference.split('/', 1)[0]
 }
@@ -27,26 +30,38 @@ export function repositoryIn(reference: string): string | undefined {
 export class VersionSelection {
   readonly #repositories: readonly StageRepository[]
   readonly #metadata: Pick<Metadata, 'names'>
+  readonly #sees: SeesFile
 
   /** `repositories`: those of the stage. */
-  constructor(repositories: readonly StageRepository[], metadata: Pick<Metadata, 'names'>) {
+  constructor(repositories: readonly StageRepository[], metadata: Pick<Metadata, 'names'>, sees: SeesFile) {
+    this.#sees = sees
     this.#repositories = repositories
     this.#metadata = metadata
   }
 
-  /** undefined: there is no such version. Layers and other parts of versions cannot be named. */
+  /**
+   * undefined: there is no such version that the reader may see. Layers and other parts of versions cannot be named. Throws `invalid` if
+   * a reference without a repository fits several.
+   */
   async find(reference: string): Promise<SelectedVersion | undefined> {
     const key = repositoryIn(reference)
-    const repository = this.#repositories.find(({ record, format }) =>
+    const named = this.#repositories.find(({ record, format }) =>
       key === undefined ? reference.startsWith(packageUrl(format, NO_PACKAGE)) : record.key === key,
     )
-    if (!repository) return undefined
-    const record = await (key === undefined
-      ? this.#byUrl(repository, reference)
-      : byText(repository, reference.slice(key.length + 1)))
-    return record && record.files.length > 0 && isAdmitted(repository.format, record)
-      ? { repository, record }
-      : undefined
+    if (key === undefined) return named && this.#selected(named, await this.#byUrl(named, reference))
+    if (named) return this.#selected(named, await byText(named, reference.slice(key.length + 1)))
+    const tried = await Promise.all(
+      this.#repositories.map(async (one) => this.#selected(one, await byText(one, reference))),
+    )
+    const found = tried.filter((one) => one !== undefined)
+    if (found.length <= 1) return found[0]
+    const choices = found.map(({ repository }) => `${repository.record.key}/${reference}`)
+    throw new RegistryError('invalid', `${reference} is in several repositories; write ${choices.join(' or ')}`)
+  }
+
+  #selected(repository: StageRepository, record: VersionRecord | undefined): SelectedVersion | undefined {
+    if (!record || record.files.length === 0 || !isAdmitted(repository.format, record)) return undefined
+    return record.files.every(({ path }) => this.#sees(repository.record, path)) ? { repository, record } : undefined
   }
 
   /** Package URLs spell some names in their own way, so a name that is not found is compared with those of all packages. */

@@ -19,7 +19,12 @@ export function gapsOfStage(parts: StageGapParts, stage: StageRecord): string[] 
   if (!stage.sealed && !hasConditions(stage)) return []
   if (stage.after === undefined) return [`${stage.id} is a first stage, so its conditions are never checked`]
   const direct = `${stage.id} is not sealed, so whoever may promote to it can also publish there directly, past its conditions`
-  return [...(stage.sealed ? [] : [direct]), ...shortcuts(parts, stage), ...mixtures(parts, stage)]
+  return [
+    ...(stage.sealed ? [] : [direct]),
+    ...shortcuts(parts, stage),
+    ...replacements(parts, stage),
+    ...mixtures(parts, stage),
+  ]
 }
 
 /** A release can be created in any stage, so an open stage in the middle is a way around the ones before it. */
@@ -31,6 +36,15 @@ function shortcuts({ stages }: StageGapParts, stage: StageRecord): string[] {
         `${one.id} is not sealed, so a version that is published there can reach ${stage.id} without having been promoted from ${one.after}`,
       )
   return found
+}
+
+/** Clients go by keys, so they use a repository that was created under the key of a deleted one. */
+function replacements({ metadata, stages, sees }: StageGapParts, stage: StageRecord): string[] {
+  const own = new Set(stages.repositoriesOf(stage).map(({ key }) => key))
+  return metadata
+    .repositories()
+    .filter((record) => stage.repositories.includes(record.key) && !own.has(record.key) && sees(record))
+    .map(({ key }) => `${key} was deleted and created again, and the new repository does not belong to ${stage.id}`)
 }
 
 /** Virtual repositories that serve the stage together with versions that never entered it. */

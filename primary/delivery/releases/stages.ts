@@ -102,6 +102,11 @@ export class Stages {
       )
     const conditions = { ...before.conditions, ...storedChanges(changedConditions) }
     conditions.validators = [...new Set(conditions.validators)]
+    if (conditions.advisoriesFrom === undefined && changes.refuse_unrated)
+      throw new RegistryError(
+        'invalid',
+        'Refusing unrated advisories needs a severity that stops a release, such as --advisories-from critical',
+      )
     const own = keys?.map((key) => this.#free(key, id)) ?? this.repositoriesOf(before)
     refuseSameFormat(own)
     const isRearranged = place !== undefined || keys !== undefined

@@ -1,0 +1,72 @@
+/** What advisories say about the versions of a release, and about those that a rollback brings back into use. */
+
+import type { Principal } from '../../../protocol/ports.js'
+import type { StageRecord } from '../../../protocol/resources/release-records.js'
+import { storedConditions } from '../../../protocol/resources/stage.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
+import { includesFile, shownAs } from '../../packages/admission/versions.js'
+import type { Assess, AssessedVersion, Assessment } from '../../protection/assessment/assessment.js'
+import { lineOf } from './advisory-condition.js'
+import type { ReleaseContext } from './context.js'
+import { placesOf, type Release } from './history.js'
+import { listed } from './refusal.js'
+import type { RollbackPlan } from './rollback-plan.js'
+
+/**
+ * Assesses each version in the furthest stage that the principal sees and that still has the released bytes, whatever conditions the
+ * stages have. undefined: there is no such stage.
+ */
+export async function assessRelease(
+  context: ReleaseContext,
+  assess: Assess,
+  release: Release,
+  principal: Principal,
+): Promise<(Assessment | undefined)[]> {
+  const places = placesOf(release)
+    .toReversed()
+    .flatMap((entry) => context.openScopes(entry))
+    .filter(({ record }) => context.gate.sees(principal, record))
+  const located = await Promise.all(
+    release.versions.map(async (released): Promise<AssessedVersion | undefined> => {
+      for (const place of places.filter(({ format }) => format.name === released.format)) {
+        const record = await place.version(released)
+        if (record && released.files.every((file) => includesFile(record.files, file)))
+          return { repository: place.record, record, shown: released.shown }
+      }
+      return undefined
+    }),
+  )
+  const assessments = (await assess(located.filter((one) => one !== undefined))).values()
+  return located.map((one) => one && assessments.next().value)
+}
+
+/**
+ * Warns of versions that have turned bad since they were promoted. They do not stop a rollback, which is often urgent, and they were in the
+ * stage all along. The stage's severity counts, or else `critical`.
+ */
+export async function rollbackWarnings(
+  { gate }: ReleaseContext,
+  assess: Assess,
+  stage: StageRecord,
+  plans: readonly RollbackPlan[],
+  principal: Principal,
+): Promise<string[]> {
+  const versions = plans.flatMap(({ target, returning }) =>
+    returning
+      .filter(({ files }) => files.every(({ path }) => gate.maySeeMetadata(principal, target.record, path)))
+      .map((record) => ({
+        repository: target.record,
+        record,
+        shown: shownAs(target.format, record),
+        refusal: target.refusalOf(record),
+      })),
+  )
+  const assessments = await assess(versions, storedConditions(stage).advisoriesFrom ?? 'critical')
+  return versions.flatMap(({ shown, refusal }, i) => {
+    const assessment = assessments[i]
+    const findings = assessment?.outcome === 'found' ? listed(assessment.findings.map(lineOf), 3) : undefined
+    const start = `Warning: the rollback returns to ${labelOf(shown)}`
+    if (refusal) return `${start}, which clients cannot get: ${refusal}`
+    return findings ? `${start}, which advisories now affect: ${findings}` : []
+  })
+}

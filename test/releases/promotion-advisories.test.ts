@@ -1,0 +1,90 @@
+/** What a promotion, a release and a rollback say about advisories: found, clean or unknown, and the ways past a lasting gap. */
+import assert from 'node:assert/strict'
+import { after, before, describe, it } from 'node:test'
+import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
+import { consoleSession } from '../support/console-session.js'
+import { ADMIN_PASSWORD } from '../support/fleet.js'
+import { type Commands, StagedFleet } from './staged-fleet.js'
+
+describe('advisories about a release', () => {
+  let staged: StagedFleet
+  let admin: Commands
+  before(async () => {
+    staged = await StagedFleet.open()
+    admin = staged.admin
+    const advisories = [
+      osv('TEST-CRITICAL', affected('npm', 'leaky', 'introduced:0 fixed:2.0.0'), rated('CRITICAL')),
+      osv('TEST-UNRATED', affected('npm', 'vague', 'introduced:0')),
+    ]
+    await imported(staged.fleet, 'test', archiveOf([...wholeEcosystems('npm'), ...advisories]))
+  })
+  after(() => staged?.fleet.close())
+
+  const conditionOf = async (release: string) => (await admin.json(`release show ${release}`)).next[0].conditions[0]
+
+  it('a clean release says what was examined, and one with a finding ends with 5 and a link to the manual', async () => {
+    await staged.stages('a', ['npm'], '--advisories-from critical')
+    for (const version of ['1.0.0', '2.0.0']) await staged.npm('npm-a1', 'leaky', version)
+    for (const options of ['', ' --dry-run', ' --accept-gaps anyway'])
+      assert.match(
+        await admin.refused(`release promote npm-a1/leaky@1.0.0${options}`),
+        /^5 .*TEST-CRITICAL.*See http.*\/docs\/repositories\/stages/s,
+      )
+    const [clean] = (await admin.json('release promote npm-a1/leaky@2.0.0')).conditions
+    assert.deepEqual([clean.state, clean.outcome, clean.gaps], ['met', 'clean', []])
+    assert.match(clean.examined, /leaky@2\.0\.0.* as of \d{4}-\d\d-\d\d/)
+  })
+
+  it('unrated advisories are counted and listed, and stop a release only where the stage refuses them', async () => {
+    await staged.stages('u', ['npm'], '--advisories-from low')
+    await staged.npm('npm-u1', 'vague', '1.0.0')
+    await admin.run('release create vague npm-u1/vague@1.0.0')
+    const { state, outcome, unrated, sentence, details } = await conditionOf('vague')
+    assert.deepEqual([state, outcome, unrated], ['met', 'unknown', 1])
+    assert.match(`${sentence} ${details}`, /1 matching advisory is not rated.*TEST-UNRATED/)
+    await admin.run('stage update u2 --refuse-unrated')
+    assert.match(await admin.refused('release promote vague --accept-gaps anyway'), /^5 .*not rated.*TEST-UNRATED/)
+  })
+
+  it('a gap ends with 9, until an administrator accepts it on record or the stage tolerates its kind', async () => {
+    await staged.stages('g', ['debian'], '--advisories-from high')
+    const writer = await staged.user('writer', { 'debian-g*': ['read', 'write'] })
+    for (const version of ['1.0', '2.0']) {
+      await staged.deb('debian-g1', 'agent', version)
+      await writer.run(`release create agent-${version} debian-g1/agent@${version}`)
+    }
+    assert.match(
+      await writer.refused('release promote agent-1.0'),
+      /^9 .*No source of advisories covers.*--accept-gaps/,
+    )
+    assert.match(await writer.refused('release promote agent-1.0 --dry-run'), /^9 +unknown/)
+    assert.match(await writer.refused('release promote agent-1.0 --accept-gaps hurry'), /^4 .*Only an administrator/)
+    assert.match(await admin.run('release promote agent-1.0 --accept-gaps scanned'), /The gaps are accepted/)
+    assert.match(await writer.run('release show agent-1.0'), /admin +promoted, accepting gaps: scanned +g2/)
+    const trail = await staged.fleet.api('GET', '/api/v1/admin/audit?subject=agent-1.0')
+    assert.match(JSON.stringify(trail), /"accepted_gaps":"[^"]*No source of advisories covers/)
+
+    await admin.run('stage update g2 --tolerated-gaps uncertain')
+    assert.match(await writer.refused('release promote agent-2.0'), /^9 /)
+    await admin.run('stage update g2 --tolerated-gaps no_source,unread')
+    assert.match(
+      await writer.run('release promote agent-2.0'),
+      /do not cover all of the release.*No source of advisories/s,
+    )
+  })
+
+  it('a release shows its findings before the button that promotes it, and a rollback warns of them', async () => {
+    await staged.stages('r', ['npm'])
+    for (const version of ['1.0.0', '2.0.0']) {
+      await staged.npm('npm-r1', 'leaky', version)
+      await admin.run(`release create r-${version} npm-r1/leaky@${version}`)
+    }
+    const session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const { text } = await session.get('/admin/releases/r-1.0.0')
+    const [, link = ''] = /Findings and gaps.*?href="([^"]*TEST-CRITICAL)".*Promote to r2/s.exec(text) ?? []
+    assert.equal((await session.get(link)).status, 200)
+    assert.doesNotMatch((await session.get('/admin/releases/r-2.0.0')).text, /Findings and gaps/)
+    for (const version of ['1.0.0', '2.0.0']) await admin.run(`release promote r-${version}`)
+    assert.match(await admin.run('release rollback r2 --dry-run'), /Warning: .* returns to leaky@1.0.0.*TEST-CRITICAL/)
+  })
+})
