@@ -8,6 +8,7 @@ import { checkMessage, messageEnd } from '../../primary/people/identity/ldap/mes
 import { normalDn } from '../../primary/people/identity/ldap/names.js'
 import { parseFilter, parseTarget } from '../../primary/people/scim/filter.js'
 import { user } from '../../primary/people/scim/schema.js'
+import { revokedIn } from '../../primary/protection/signatures/revoked-certificates.js'
 import { parseCredentials } from '../../protocol/access/credentials.js'
 import { addressList } from '../../protocol/http/address.js'
 import { cookieOf } from '../../protocol/http/cookie.js'
@@ -82,6 +83,14 @@ export const MESSAGES: FuzzTarget[] = [
   ),
   ofText('times', (input) => readMoment(input, 'at'), '2026-01-01T12:00:00+01:00'),
   ofBytes('OpenPGP keys', readKeys, KEY.publicKeyBytes),
+  ofBytes(
+    'lists of revoked certificates',
+    (input) => revokedIn(`-----BEGIN X509 CRL-----\n${Buffer.from(input).toString('base64')}\n-----END X509 CRL-----`),
+    Buffer.from(
+      'MIGVMEkwBQYDK2VwMAwxCjAIBgNVBAMMAUEXDTI2MTIyOTAzMTA1NVoXDTI2MTIzMDAzMTA1NVowFDASAgEBFw0yNjAxMDEwMDAwMDBaMAUGAytlcANBALLoDMG751QgUpGe+ovPMfXqucEIQFvqMIDyQhzr/e5MHyCOotqObygw8vgycZ9tSAmsBDDDTSl1oXwGD9CoqAY=',
+      'base64',
+    ),
+  ),
   ofText('OpenPGP armour', parseKeys, armour('PUBLIC KEY BLOCK', KEY.publicKeyBytes)),
   ofBytes(
     'OpenPGP signatures',

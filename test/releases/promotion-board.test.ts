@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD } from '../support/fleet.js'
+import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { StagedFleet } from './staged-fleet.js'
 
 describe('the board of stages', () => {
@@ -30,9 +30,13 @@ describe('the board of stages', () => {
   })
 
   it('each version that it offers becomes a release, which the page of the package then names', async () => {
-    const { text } = await session.get('/admin/stages')
-    const offered = [...text.matchAll(/name="versions" value="([^"]*)"/g)].map(([, value = '']) => value)
-    assert.equal(offered.length, 3, String(offered))
+    const onBoard = async () => {
+      const { text } = await session.get('/admin/stages')
+      return [...text.matchAll(/name="versions" value="([^"]*)"/g)].map(([, value = '']) => value)
+    }
+    // The catalogue follows a publish after a moment.
+    await until(async () => (await onBoard()).length === 3, 60_000)
+    const offered = await onBoard()
     for (const [i, versions] of offered.entries()) {
       const reply = await session.post('/admin/stages', { do: 'release', of: 'dev', name: `ticked-${i}`, versions })
       assert.equal(reply.status, 303, reply.text)

@@ -342,16 +342,16 @@ describe('conditions', () => {
   })
 
   it('an image that can be run does not travel with the release whose image it names as its subject', async () => {
-    await staged.stages('i', ['oci'])
+    await staged.stages('d', ['oci'])
     const shop = imageOf(['shop'])
-    await staged.image('oci-i1', 'shop', ['1.0'], ['shop'])
-    await admin.run('release create alone oci-i1/shop:1.0')
+    await staged.image('oci-d1', 'shop', ['1.0'], ['shop'])
+    await admin.run('release create alone oci-d1/shop:1.0')
     const config = JSON.stringify({ os: 'linux', architecture: 'amd64' })
     const referrer = JSON.parse(about(shop, 'stowaway'))
     Object.assign(referrer.config, { digest: digestOf(config), size: config.length })
-    const digest = await staged.image('oci-i1', 'shop', [], [config, 'stowaway'], JSON.stringify(referrer))
+    const digest = await staged.image('oci-d1', 'shop', [], [config, 'stowaway'], JSON.stringify(referrer))
     await admin.run('release promote alone')
-    assert.equal(await staged.imageState('oci-i2', 'shop', digest), '404')
+    assert.equal(await staged.imageState('oci-d2', 'shop', digest), '404')
   })
 
   it('a named validator and those of the target judge every version', async () => {

@@ -27,7 +27,7 @@ describe('a sealed stage', () => {
   const assertSealed = (reply: string) => assert.match(reply, new RegExp(`^403 .*${SEALED.source}`, 's'))
 
   for (const { format, writes } of scripts)
-    it(`refuses everything that the script of ${format} publishes`, async () => {
+    it(`refuses what the script of ${format} publishes`, async () => {
       const { fleet } = staged
       const repository = `${fleet.primaryUrl}/repository/${format}-s2`
       const statuses: number[] = []
@@ -42,8 +42,10 @@ describe('a sealed stage', () => {
         authorization: fleet.admin,
         user: { name: 'admin', password: ADMIN_PASSWORD },
       }
-      // The steps expect that their publishes succeed.
-      for (const step of writes) await Promise.resolve(step.run(place)).catch(() => undefined)
+      // The steps expect that their publishes succeed, and later ones would wait for those, so the first failure ends the script.
+      await assert.rejects(async () => {
+        for (const step of writes) await step.run(place)
+      })
       assert.ok(statuses.includes(403), String(statuses))
       const page = await fleet.api('GET', `/api/v1/repositories/${format}-s2/artifacts`)
       const files = (page as { items: { package: string }[] }).items.filter((file) => !isIndexSet(file.package))
