@@ -5,6 +5,7 @@ import type { Format } from '../protocol/format.js'
 import { bareFiles } from './generic/bare-file.js'
 import { clients } from './generic/clients.js'
 import { get } from './generic/get.js'
+import { installed } from './generic/installed.js'
 import { put } from './generic/put.js'
 import { remove } from './generic/remove.js'
 import { readUpload } from './generic/upload.js'
@@ -15,6 +16,7 @@ export const generic: Format = {
   title: 'Files',
   sign: { letters: './', colour: '#5c6268' },
   isPlain: true,
+  installed,
   hashes: [],
   routes: [
     write('GET', '/-/uploads/:path*', readUpload, { subject: ({ path = '' }) => path }),

@@ -15,7 +15,7 @@ import type { Grammar } from './format/grammar.js'
 import type { ImageSupport } from './format/images.js'
 import type { ImportSupport } from './format/imported-file.js'
 import type { IndexSetSupport } from './format/index-set.js'
-import type { InstalledFile, InstalledProgram } from './format/installed.js'
+import type { InstalledArchive, InstalledFile, InstalledProgram } from './format/installed.js'
 import type { Inventory } from './format/inventory.js'
 import type { ExportLayout } from './format/layout.js'
 import type { PromotionSupport } from './format/promotion.js'
@@ -106,8 +106,8 @@ export interface Format {
    * throws, whatever the entry contains. Default: nothing is known.
    */
   facts?(version: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts
-  /** The files by which installed packages are found in images. Default: they are not found. */
-  readonly installed?: readonly (InstalledFile | InstalledProgram)[]
+  /** The files by which installed packages are found in images and packages. Default: they are not found. */
+  readonly installed?: readonly (InstalledFile | InstalledArchive | InstalledProgram)[]
   /** Loads what SBOMs need to know about images. Default: its versions are no images. */
   images?(): Promise<ImageSupport>
   /** How packages are written in package URLs. Default: like everywhere, with the name of the format. */

@@ -37,7 +37,7 @@ export function sbomCommand(terminal: Terminal): Command {
   return commandGroup('sbom', 'get and attach software bills of materials (CycloneDX, SPDX)', terminal, [
     aboutVersion(get, '[package]')
       .addOption(new Option('--id <id>', 'an uploaded SBOM from `cairn sbom list`').conflicts('format'))
-      .option('--contents', 'in the SBOM of a repository, list the packages of each image, too')
+      .option('--contents', 'in the SBOM of a repository, list the packages inside each version, too')
       .action((key, name, version, flags: GetFlags) =>
         download(addressOfSbom([key, name, version], flags), flags, terminal),
       ),

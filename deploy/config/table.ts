@@ -135,7 +135,9 @@ export const SETTINGS = {
     help: 'Address ranges and hosts that are allowed for the S3 service besides public addresses',
   }),
   storageCacheBytes: setting(kinds.bytes, PRIMARY, '10GiB', { help: 'Disk space for cached files of a bucket' }),
-  readImages: setting(kinds.flag, PRIMARY, 'yes', { help: 'Read each layer once, for the packages in it' }),
+  readImages: setting(kinds.flag, PRIMARY, 'yes', {
+    help: 'Read each image and package once, for the packages inside it',
+  }),
   storageRedirects: setting(kinds.flag, PRIMARY, 'no', {
     help: 'Send clients to the bucket for large files that are not cached',
   }),

@@ -134,7 +134,7 @@ export class TarReader {
       return
     }
     if (this.#limits.isOnlyRead && type !== '5') {
-      this.#visitor.link?.(path, '', false)
+      this.#visitor.link?.(path, '12'.includes(type) ? linkpath : '', type === '1')
       this.#expect(size, undefined, () => undefined)
       return
     }

@@ -1,10 +1,12 @@
 /**
  * The crates in an ELF program that cargo-auditable has built: compressed JSON in the section `.dep-v0`. Only the table of sections at the
- * end of the file says where that is. The section is not loaded into memory, so what follows the loaded parts is kept.
+ * end of the file says where that is. The section is not loaded into memory, so what follows the loaded parts is kept. Any other
+ * Rust program is a gap.
  */
 import { inflateSync } from 'node:zlib'
 import type {
   BeforeUnpacking,
+  InstalledFile,
   InstalledItems,
   InstalledProgram,
   ProgramScanner,
@@ -23,12 +25,64 @@ const MOST_JSON = 8 * 1024 * 1024
 /** No data in deflate unpacks to more than this many times its size. */
 const DEFLATE_RATIO = 1032
 
-export const installed: readonly InstalledProgram[] = [
+/**
+ * The paths of source files that Rust keeps for its panics. Distributions build with other paths, and their own advisories cover those
+ * programs.
+ */
+const RUST_PATHS = ['/rustc/', 'cargo/registry/src/', 'cargo\\registry\\src\\'].map((text) => Buffer.from(text))
+const RUST_PATH = /^(?:\/rustc\/[0-9a-f]{40}|cargo.registry.src.[\w.]{1,30}-[0-9a-f]{16})/
+const PATH_BYTES = 80
+
+export const installed: readonly (InstalledProgram | InstalledFile)[] = [
   {
     scan: (beginning, size) =>
-      beginning.toString('latin1') === '\x7fELF' && size > ELF_HEADER ? new SectionScanner(size) : undefined,
+      new RustScanner(
+        beginning.toString('latin1') === '\x7fELF' && size > ELF_HEADER ? new SectionScanner(size) : undefined,
+      ),
+  },
+  {
+    path: /^[^/]+\/Cargo\.toml$/,
+    within: /\.crate$/,
+    bytes: 64 * 1024,
+    read: (content) => {
+      // Cargo rewrites the file when it packs a crate, with the table `package` first.
+      const [name, version] = [/^name = "(.+)"/m, /^version = "(.+)"/m].map((field) => field.exec(String(content))?.[1])
+      return name && version ? [{ package: name, version }] : []
+    },
   },
 ]
+
+class RustScanner implements ProgramScanner {
+  readonly #sections: SectionScanner | undefined
+  /** The end of the bytes so far, in which a path may begin. */
+  #cut: Buffer = Buffer.alloc(0)
+  #isRust = false
+
+  constructor(sections: SectionScanner | undefined) {
+    this.#sections = sections
+  }
+
+  write(chunk: Buffer): void {
+    this.#sections?.write(chunk)
+    if (this.#isRust) return
+    const seam = Buffer.concat([this.#cut, chunk.subarray(0, PATH_BYTES)])
+    this.#isRust = hasRustPath(seam) || hasRustPath(chunk)
+    this.#cut = Buffer.from((chunk.length > PATH_BYTES ? chunk : seam).subarray(-PATH_BYTES))
+  }
+
+  async *end(report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems {
+    if (this.#sections?.hasList) yield* this.#sections.end(report, beforeUnpacking)
+    else if (this.#isRust)
+      report('is a Rust program whose crates are not known, since it is no ELF file built with cargo-auditable')
+  }
+}
+
+function hasRustPath(bytes: Buffer): boolean {
+  for (const beginning of RUST_PATHS)
+    for (let at = bytes.indexOf(beginning); at >= 0; at = bytes.indexOf(beginning, at + PATH_BYTES / 2))
+      if (RUST_PATH.test(bytes.toString('latin1', at, at + PATH_BYTES))) return true
+  return false
+}
 
 interface ElfSection {
   /** Where its name is in the section of names. */
@@ -46,6 +100,10 @@ class SectionScanner implements ProgramScanner {
   constructor(size: number) {
     this.#size = size
     this.#head = Buffer.alloc(Math.min(size, HEAD_BYTES))
+  }
+
+  get hasList(): boolean {
+    return this.#find() !== undefined
   }
 
   write(chunk: Buffer): void {

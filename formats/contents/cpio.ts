@@ -1,4 +1,5 @@
 /** Reads the files of a cpio archive (the form "newc" that RPM packages contain) as it arrives. Its memory use is bounded. */
+import type { ArchiveEntry } from '../../protocol/format/archives.js'
 import { brokenArchive } from '../archive/tar-header.js'
 import { type EntryVisitor, plain } from './visitor.js'
 
@@ -28,6 +29,8 @@ export class CpioReader {
   #filled = 0
   /** Bytes to skip before the next part: padding, and the rest of a file. */
   #skip = 0
+  /** The file whose content is passing, and the number of its bytes that are still to come. */
+  #passing: { entry: ArchiveEntry; left: number } | undefined
   #finish: (part: Buffer) => void = (part) => this.#header(part)
 
   /** `limit`: the number of entries. */
@@ -39,10 +42,12 @@ export class CpioReader {
   write(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length && !this.#ended; ) {
       const skipped = Math.min(this.#skip, chunk.length - at)
+      this.#pass(chunk.subarray(at, at + skipped))
       this.#skip -= skipped
       at += skipped
       const taken = chunk.subarray(at, at + this.#part.length - this.#filled)
       if (this.#skip > 0) continue
+      this.#pass(taken)
       this.#part.set(taken, this.#filled)
       this.#filled += taken.length
       at += taken.length
@@ -52,6 +57,14 @@ export class CpioReader {
 
   end(): void {
     if (!this.#ended) throw brokenArchive('ends inside an entry')
+  }
+
+  #pass(bytes: Uint8Array): void {
+    const file = this.#passing
+    if (!file || file.left === 0 || bytes.length === 0) return
+    const part = bytes.subarray(0, file.left)
+    file.left -= part.length
+    this.#visitor.part?.(file.entry, part)
   }
 
   #expect(size: number, finish: (part: Buffer) => void): void {
@@ -80,6 +93,7 @@ export class CpioReader {
     const type = mode & TYPE
     const entry = { path: plain(path), size, modified, isFile: type === FILE }
     const wanted = type === FOLDER ? undefined : this.#visitor.entry(entry)
+    this.#passing = entry.isFile ? { entry, left: size } : undefined
     const taken = Math.min(wanted ?? 0, size)
     const next = () => {
       this.#skip = size - taken + padding(size)

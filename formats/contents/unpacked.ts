@@ -46,13 +46,16 @@ export interface UnpackOptions {
   /** Put before the paths of an archive's entries; '' or with a trailing slash. */
   folder: string
   signal: AbortSignal
+  /** The unpacked size from which the ratio is limited. Default: 64 MiB. */
+  ratioFrom?: number
 }
 
 /** Throws `invalid`, and whatever the visitor throws. */
 export async function visitUnpacked(span: ByteSpan, visitor: EntryVisitor, options: UnpackOptions): Promise<void> {
-  const { packing, signal } = options
+  const { packing, signal, ratioFrom = INFLATE.ratioFrom } = options
+  const limits = { ...INFLATE, ratioFrom }
   const content = new UnpackedContent(visitor, options)
-  const meter = new InflateMeter(INFLATE)
+  const meter = new InflateMeter(limits)
   const metered = (bytes: Uint8Array) => {
     meter.wrote(bytes.length)
     content.write(bytes)
@@ -62,7 +65,7 @@ export async function visitUnpacked(span: ByteSpan, visitor: EntryVisitor, optio
     packing === 'none'
       ? undefined
       : packing === 'gz'
-        ? new Inflater((bytes) => content.write(bytes), INFLATE)
+        ? new Inflater((bytes) => content.write(bytes), limits)
         : new Unpacking(packing, metered)
   try {
     for await (const chunk of readSpan(span, signal)) {
@@ -133,8 +136,9 @@ function tarReader(visitor: EntryVisitor, folder: string): ContentReader {
       file: (file) => visitor.entry(entryOf(file)),
       content: (file, bytes) => visitor.content(entryOf(file), bytes),
       part: (file, bytes) => visitor.part?.(entryOf(file), bytes),
-      link: (path, sum) => {
+      link: (path, sum, isHard) => {
         visitor.entry({ path: folder + plain(path), size: 0, modified: 0, isFile: false, sum })
+        visitor.link?.(folder + plain(path), sum, isHard)
       },
     },
     { entries: MAX_ENTRIES, name: MAX_NAME, isOnlyRead: true },
@@ -156,6 +160,7 @@ class SingleFile implements ContentReader {
 
   write(chunk: Uint8Array): void {
     this.#size += chunk.length
+    this.#visitor.single?.(chunk)
     const part = chunk.subarray(0, MAX_SINGLE - this.#kept)
     if (part.length === 0) return
     this.#kept += part.length

@@ -7,8 +7,12 @@ export interface EntryVisitor {
   entry(entry: ArchiveEntry): number | undefined
   /** Called with the first bytes of a wanted entry, fewer if it is shorter. They stay valid. */
   content(entry: ArchiveEntry, bytes: Buffer): void
-  /** Called with all bytes of each file in a tar archive, in order. They are valid only during the call. */
+  /** Called with all bytes of each file in a tar or cpio archive, in order. They are valid only during the call. */
   part?(entry: Pick<ArchiveEntry, 'path' | 'size'>, bytes: Uint8Array): void
+  /** Called after `entry` for a link in a tar archive, with its target as written. */
+  link?(path: string, target: string, isHard: boolean): void
+  /** Called with all bytes of a compressed file that is no archive, before `entry`. They are valid only during the call. */
+  single?(bytes: Uint8Array): void
   /** The walk waits for this between its steps, so that a visitor can work on contents while others are served. */
   catchUp?(): Promise<void>
 }

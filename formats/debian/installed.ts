@@ -1,4 +1,4 @@
-/** The database of dpkg. Images without dpkg keep a file for each package in `status.d`, which names no status. */
+/** The database of dpkg, and packed packages. Images without dpkg keep a file for each package in `status.d`, which names no status. */
 import type { InstalledFile, InstalledPackage } from '../../protocol/format/installed.js'
 import { packagesInParagraphs } from '../text/installed.js'
 import { sourceEntry } from './advisories.js'
@@ -17,6 +17,12 @@ export const installed: readonly InstalledFile[] = [
     bytes: 32 * 1024 * 1024,
     isWhole: true,
     read: (content, _, report) => packagesInParagraphs(content, report, packageIn),
+  },
+  {
+    path: /^control$/,
+    within: /\.u?deb!\/control\.tar(?:\.\w+)?$/,
+    bytes: 64 * 1024,
+    read: (content) => [packageIn(String(content))],
   },
   { path: /^usr\/share\/doc\/[^/]+\/copyright$/, bytes: 1024 * 1024, isNotice: true, read: noticeIn },
 ]

@@ -87,5 +87,7 @@ function* modulesIn(text: string): Iterable<InstalledPackage | undefined> {
     if (isModule) last = { package: path, version }
     else if (kind === '=>') last = { package: version === '' ? (last?.package ?? path) : path, version }
   }
-  yield last
+  // Distributions build without modules. The program then names only its own package.
+  const [, main] = /path\t([^\s/]+\/\S+)/.exec(text.slice(0, 1024)) ?? []
+  yield last ?? (main === undefined ? undefined : { package: main, version: '', isUnpublished: true })
 }

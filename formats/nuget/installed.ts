@@ -1,9 +1,23 @@
-/** The packages of a published .NET application, and the runtime that it brings along, as its `deps.json` lists them. */
-import type { InstalledFile } from '../../protocol/format/installed.js'
+/** The packages of a published .NET application, and the runtime that it brings along, as its `deps.json` lists them; and packed ones. */
+import type { InstalledFile, InstalledProgram } from '../../protocol/format/installed.js'
 import { objectInFile } from '../text/installed.js'
 import { isObject } from '../text/json.js'
+import { windowsPrograms } from '../text/windows-program.js'
 
-export const installed: readonly InstalledFile[] = [
+export const installed: readonly (InstalledFile | InstalledProgram)[] = [
+  // Most assemblies have the name and the product version of their package, but nothing guarantees that.
+  windowsPrograms(({ file, version, isAssembly }) =>
+    isAssembly ? { package: file, version, isUnidentified: true } : undefined,
+  ),
+  {
+    path: /^[^/]+\.nuspec$/,
+    within: /\.nupkg$/i,
+    bytes: 64 * 1024,
+    read: (content) => {
+      const [name, version] = [/<id>([^<]+)</, /<version>([^<]+)</].map((field) => field.exec(String(content))?.[1])
+      return name && version ? [{ package: name.trim(), version: version.trim() }] : []
+    },
+  },
   {
     path: /\.deps\.json$/,
     bytes: 8 * 1024 * 1024,

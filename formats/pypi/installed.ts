@@ -1,9 +1,21 @@
-/** Installed distributions, by the metadata that pip and setuptools leave beside them. */
+/** Installed distributions, by the metadata that pip and setuptools leave beside them; packed ones; and vendored ones. */
 import type { InstalledFile } from '../../protocol/format/installed.js'
 
 export const installed: readonly InstalledFile[] = [
   {
-    path: /\.dist-info\/METADATA$|\.egg-info(?:\/PKG-INFO)?$|\.egg\/EGG-INFO\/PKG-INFO$/,
+    // The list from which pip, setuptools and others have copied libraries into their own source.
+    path: /(?:^|\/)(?:_?vendor(?:ed)?|_?extern|patched)\/(?:vendor(?:ed)?|patched)\.txt$/,
+    bytes: 64 * 1024,
+    isWhole: true,
+    *read(content) {
+      for (const line of String(content).split('\n')) {
+        const [, name, version] = /^(\w[\w.-]*)(?:\[[^\]]*\])? ?== ?([\w.!+-]+)/.exec(line.trim()) ?? []
+        yield name && version ? { package: name, version } : undefined
+      }
+    },
+  },
+  {
+    path: /\.dist-info\/METADATA$|\.egg-info(?:\/PKG-INFO)?$|(?:^|\.egg\/)EGG-INFO\/PKG-INFO$|^[^/]+\/PKG-INFO$/,
     bytes: 128 * 1024,
     read: (content) => {
       const [head = ''] = content.toString().split(/\r?\n\r?\n/, 1)

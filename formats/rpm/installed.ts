@@ -1,10 +1,11 @@
-/** The database of rpm, which keeps the header of each installed package. */
+/** The database of rpm, which keeps the header of each installed package; and packed packages. */
 import type { InstalledFile, InstalledPackage } from '../../protocol/format/installed.js'
 import { headersInBerkeley, headersInNdb, headersInSqlite, type StoredHeaders } from './database.js'
-import { RpmHeader } from './header.js'
+import { headerSize, INTRO_BYTES, RpmHeader } from './header.js'
 import { Tag } from './package.js'
 import { versionOf } from './version.js'
 
+const LEAD_BYTES = 96
 const LARGEST = 256 * 1024 * 1024
 /** The number of tags that rpm accepts. */
 const MOST_TAGS = 0xffff
@@ -13,6 +14,7 @@ export const installed: readonly InstalledFile[] = [
   database('rpmdb\\.sqlite', headersInSqlite),
   database('Packages\\.db', headersInNdb),
   database('Packages', headersInBerkeley),
+  { path: /(?<!\.src)\.rpm$/, bytes: 16 * 1024 * 1024, read: packedPackage },
   {
     path: pathOf('rpmdb\\.sqlite-wal'),
     bytes: 1,
@@ -22,6 +24,13 @@ export const installed: readonly InstalledFile[] = [
     },
   },
 ]
+
+/** A package's file begins with a lead, a signature and its header. The stored form of a header lacks the first eight bytes. */
+function packedPackage(content: Buffer): (InstalledPackage | undefined)[] {
+  if (content.toString('hex', 0, 4) !== 'edabeedb') return []
+  const signature = headerSize(content.subarray(LEAD_BYTES, LEAD_BYTES + INTRO_BYTES)).all
+  return [packageIn(content.subarray(LEAD_BYTES + INTRO_BYTES + Math.ceil(signature / 8) * 8 + 8))]
+}
 
 function pathOf(name: string): RegExp {
   return new RegExp(`^(?:var/lib|usr/lib/sysimage|usr/share)/rpm/${name}$`)

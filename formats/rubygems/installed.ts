@@ -1,7 +1,20 @@
-/** Installed gems, by the specifications that RubyGems writes. Their line `# stub:` exists so that they need not be evaluated. */
+/**
+ * Packed gems, and installed ones by the specifications that RubyGems writes. Their line `# stub:` exists so that they need not be
+ * evaluated.
+ */
 import type { InstalledFile } from '../../protocol/format/installed.js'
 
 export const installed: readonly InstalledFile[] = [
+  {
+    path: /^metadata$/,
+    within: /\.gem!\/metadata\.gz$/,
+    bytes: 4096,
+    read: (content) => {
+      const fields = [/^name: ["']?([^\s"']+)/m, /^version: .*\n {1,8}version: ["']?([^\s"']+)/m]
+      const [name, version] = fields.map((field) => field.exec(String(content))?.[1])
+      return name && version ? [{ package: name, version }] : []
+    },
+  },
   {
     path: /(?:^|\/)specifications\/(?:default\/)?[^/]+\.gemspec$/,
     bytes: 256 * 1024,

@@ -96,6 +96,10 @@ export class CatalogueView {
     return this.#gate.maySeeMetadataBelow(this.#principal, this.repository.record, this.#pathOf(name))
   }
 
+  get principal(): Principal {
+    return this.#principal
+  }
+
   maySeeMetadata(path: string): boolean {
     return this.#gate.maySeeMetadata(this.#principal, this.repository.record, path)
   }

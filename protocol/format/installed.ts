@@ -1,4 +1,4 @@
-/** How packages of a format are recognised where they are installed, as in the layers of an image. */
+/** How packages of a format are recognised where they are installed, as in the layers of an image, or inside other packages. */
 import type { VersionKey } from '../records/packages.js'
 
 /** `version` is as the format records it; '' if the file does not tell. Texts are the publisher's, and may contain anything. */
@@ -13,6 +13,10 @@ export interface InstalledPackage extends VersionKey {
   isUnidentified?: true
   /** The SHA-256 of the package's own file, if that does not say for sure which package it is. A repository may know these bytes. */
   digest?: string
+  /** Other last parts that its name may have. */
+  aliases?: string[]
+  /** It comes from no repository, as test data or a part of a runtime. SBOMs list it, but advisories about its name do not apply. */
+  isUnpublished?: true
 }
 
 /**
@@ -34,6 +38,8 @@ export type BeforeUnpacking = (bytes: number) => Promise<void>
 export interface InstalledFile {
   /** Matches paths without a leading slash. */
   readonly path: RegExp
+  /** The file counts only in an archive whose place matches, such as `gems/a.gem!/metadata.gz`. Default: anywhere. */
+  readonly within?: RegExp
   /** How many of the file's first bytes are read. */
   readonly bytes: number
   /** The beginning of the file is not enough, so a larger file is reported and not read. */
@@ -44,10 +50,27 @@ export interface InstalledFile {
   read(content: Buffer, path: string, report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems
 }
 
+/** A kind of zip archive that is a package itself, such as a jar. It may have any size, and its entries are read like all other files. */
+export interface InstalledArchive {
+  /** Matches the usual names. An archive with another name is of this kind if it has notes. */
+  readonly archive: RegExp
+  /** Matches the entries that describe the archive. The functions below get their first 64 KiB as text, by path. */
+  readonly notes: RegExp
+  described(notes: ReadonlyMap<string, string>): InstalledItems
+  /** What the archive probably is, unless `found`, the result of `described`, has it. A repository with the same bytes overrules it. */
+  guess(
+    path: string,
+    notes: ReadonlyMap<string, string>,
+    found: readonly InstalledPackage[],
+  ): InstalledPackage | undefined
+}
+
 /** A kind of compiled program that names the packages which it was built from. Programs can have any path and size. */
 export interface InstalledProgram {
   /** `beginning`: the first four bytes of a program. undefined: it cannot be of this kind. */
-  scan(beginning: Buffer, size: number): ProgramScanner | undefined
+  scan(beginning: Buffer, size: number, path?: string): ProgramScanner | undefined
+  /** What the scanner finds is dropped if the program's folder, or one above it, has a file whose path matches. */
+  readonly unlessListedBy?: RegExp
 }
 
 /** Keeps a bounded part of the program. */

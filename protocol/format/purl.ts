@@ -29,9 +29,10 @@ export function packageUrl(
   { vendor = '', qualifiers = {} }: Omit<PackageUrlDetails, 'version'> = {},
 ): string {
   const path = [vendor, ...(purl.name?.(of.package) ?? of.package).split('/')].filter(Boolean).map(encoded).join('/')
-  const query = Object.entries(qualifiers).flatMap(([key, value]) => (value ? `${key}=${encoded(value)}` : []))
+  const sorted = Object.entries(qualifiers).sort(([a], [b]) => (a < b ? -1 : 1))
+  const query = sorted.flatMap(([key, value]) => (value ? `${key}=${encoded(value)}` : []))
   const version = of.version === '' ? '' : `@${encoded(of.version)}`
-  return `pkg:${purl.type ?? format}/${path}${version}${query.length === 0 ? '' : `?${query.sort().join('&')}`}`
+  return `pkg:${purl.type ?? format}/${path}${version}${query.length === 0 ? '' : `?${query.join('&')}`}`
 }
 
 /** A colon is never encoded. Half of a surrogate pair cannot be. */

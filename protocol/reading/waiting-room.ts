@@ -78,6 +78,14 @@ class WaitingRoom {
     }
   }
 
+  /** An empty file in the same folder, to append to and to read. It has no name, so closing it frees its room. */
+  async scratchFile(): Promise<FileHandle> {
+    const path = join(this.#folder ?? tmpdir(), `cairn-reading-${randomUUID()}`)
+    const file = await this.#create(path)
+    await rm(path).catch(() => undefined)
+    return file
+  }
+
   /** Returns whether there is room. */
   #count(client: string, bytes: number): boolean {
     const own = (this.#bytesOf.get(client) ?? 0) + bytes
@@ -89,7 +97,7 @@ class WaitingRoom {
 
   async #create(path: string): Promise<FileHandle> {
     if (this.#folder !== undefined) await mkdir(this.#folder, { recursive: true })
-    return open(path, 'ax', 0o600)
+    return open(path, 'ax+', 0o600)
   }
 }
 

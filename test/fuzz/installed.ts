@@ -6,17 +6,21 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ecosystemsOf } from '../../formats/ecosystems.js'
 import { formats } from '../../formats/index.js'
+import { readLayer } from '../../primary/protection/inventory/layers.js'
 import { missing, program } from '../clients/client.js'
 import { controlOf } from '../support/debian-package.js'
 import {
+  assembly,
   auditableProgram,
   berkeleyOf,
+  bytesOf,
   goProgram,
   ndbOf,
   sqliteStatements,
   storedHeader,
 } from '../support/installed-files.js'
 import { metadataOf } from '../support/python-package.js'
+import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { type FuzzTarget, writeAll } from './target.js'
 
@@ -31,6 +35,13 @@ const ignore = async () => undefined
 function file(path: string, ...samples: FuzzTarget['samples']): FuzzTarget {
   const kind = KINDS.filter((one) => 'path' in one).find((one) => one.path.test(path)) ?? assert.fail(path)
   return { name: path, samples, throwsAnything: true, read: (input) => kind.read(input, path, ignore, ignore) }
+}
+
+/** A package's file, with all archives inside it. */
+function blob(name: string, ...samples: FuzzTarget['samples']): FuzzTarget {
+  const read = (input: Buffer) =>
+    readLayer(bytesOf(input), ecosystemsOf(formats), new AbortController().signal, { name })
+  return { name, samples, read }
 }
 
 /** SQLite itself writes the sample. */
@@ -49,7 +60,7 @@ function sqliteDatabase(): FuzzTarget {
 
 async function scan(input: Buffer): Promise<void> {
   for (const kind of KINDS) {
-    const scanner = 'scan' in kind && kind.scan(input.subarray(0, 4), input.length)
+    const scanner = 'scan' in kind && kind.scan(input.subarray(0, 4), input.length, 'Leaf.dll')
     if (scanner)
       await writeAll({ write: (chunk) => scanner.write(chunk), end: () => scanner.end(ignore, ignore) }, input)
   }
@@ -65,7 +76,22 @@ export const INSTALLED: FuzzTarget[] = [
   file('var/lib/rpm/Packages', berkeleyOf(HEADERS)),
   file('var/lib/rpm/Packages.db', ndbOf(HEADERS)),
   sqliteDatabase(),
-  file('app/a-1.0.jar', JAR, zip([{ name: 'lib/b-1.0.jar', content: JAR, stored: true }])),
+  blob('a-1.0.jar', JAR, zip([{ name: 'lib/b-1.0.jar', content: JAR, stored: true }])),
+  blob(
+    'a.tar',
+    tar([
+      { name: 'store/1', content: JAR },
+      { name: 'b-1.0.jar', type: '1', target: 'store/1' },
+      { name: 'package.json', type: '2', target: 'store/1' },
+    ]),
+  ),
+  file('pip/_vendor/vendor.txt', 'leaf==1.0\n    moss[fern]==2.0  # patched\n'),
+  file('leaf.nuspec', '<package><metadata><id>Leaf</id><version>1.0.0</version></metadata></package>'),
+  file(
+    'metadata',
+    '--- !ruby/object:Gem::Specification\nname: leaf\nversion: !ruby/object:Gem::Version\n  version: 1.0\n',
+  ),
+  file('leaf-1.0.0/Cargo.toml', '[package]\nname = "leaf"\nversion = "1.0.0"\n'),
   file(
     'node_modules/leaf/package.json',
     '{"name":"leaf","version":"1.0.0","license":{"type":"MIT"},"author":{"name":"A"}}',
@@ -77,8 +103,9 @@ export const INSTALLED: FuzzTarget[] = [
     '  s.name = "leaf".freeze\n  s.version = "1.0"\n  s.licenses = ["MIT".freeze]\n',
   ),
   {
-    name: 'Go and Rust programs',
+    name: 'programs of Go, Rust and .NET',
     samples: [
+      assembly('1.2.3'),
       goProgram(['dep\texample.test/leaf\tv1.0.0\th1:a']),
       auditableProgram([{ name: 'leaf', version: '1.0.0', source: 'registry' }]),
     ],

@@ -12,12 +12,12 @@ import { imageBudget } from '../../primary/protection/inventory/image-budget.js'
 import { inventoryOf } from '../../primary/protection/inventory/image-inventory.js'
 import { type LayerContents, readLayer } from '../../primary/protection/inventory/layers.js'
 import { identityOf } from '../../primary/protection/sbom/identity.js'
-import type { Bytes } from '../../protocol/blobs/store.js'
 import { spdxExpression } from '../../protocol/licences/spdx.js'
 import { built, missing, newHome, program, succeeds } from '../clients/client.js'
 import {
   auditableProgram,
   berkeleyOf,
+  bytesOf,
   goProgram,
   ndbOf,
   sqliteStatements,
@@ -61,14 +61,7 @@ const FILES: Entry[] = Object.entries({
 
 /** `step`: bytes of each chunk. */
 function read(layer: Buffer, step = 65_536) {
-  const bytes: Bytes = {
-    size: layer.length,
-    source: 'cache',
-    async *read({ start, end } = { start: 0, end: layer.length }) {
-      for (let at = start; at < end; at += step) yield layer.subarray(at, Math.min(end, at + step))
-    },
-  }
-  return readLayer(bytes, ecosystems, new AbortController().signal)
+  return readLayer(bytesOf(layer, step), ecosystems, new AbortController().signal)
 }
 
 function stacked(layers: LayerContents[], budget = imageBudget()) {

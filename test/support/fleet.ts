@@ -24,7 +24,7 @@ export interface TestFleet {
   admin: string
   /** Ends the primary, and an embedded database; `startPrimary` brings it back on the same ports. */
   stopPrimary(): Promise<void>
-  startPrimary(): Promise<void>
+  startPrimary(changed?: Partial<PrimarySettings>): Promise<void>
   stopNode(index: number): Promise<void>
   startNode(index: number): Promise<void>
   /** JSON REST call at the primary as administrator; throws for a status of 400 and above. */
@@ -72,8 +72,8 @@ export async function testFleet(draft: FleetDraft = {}): Promise<TestFleet> {
       await primary?.close()
       primary = undefined
     },
-    startPrimary: async () => {
-      primary ??= await startPrimary(primarySettings, PROGRAM)
+    startPrimary: async (changed) => {
+      primary ??= await startPrimary({ ...primarySettings, ...changed }, PROGRAM)
     },
     stopNode: async (index) => {
       await nodes[index]?.close()

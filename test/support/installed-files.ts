@@ -1,5 +1,6 @@
 /** Writes the files by which installed packages are found: the databases of rpm, and programs that name what they were built from. */
 import { deflateSync } from 'node:zlib'
+import type { Bytes } from '../../protocol/blobs/store.js'
 import { rpmHeader } from './rpm-package.js'
 
 /** A header as rpm stores it. `padding`: the length of its description. */
@@ -92,6 +93,33 @@ export function goProgram(lines: string[], flags = 2): Buffer {
   const modules = Buffer.from(`${'<'.repeat(16)}path\tmain\n${lines.join('\n')}\n${'>'.repeat(16)}`)
   const length = Buffer.from([0x80 | (modules.length & 0x7f), modules.length >> 7])
   return elfOf('.go.buildinfo', Buffer.concat([header, Buffer.from('\x08go1.22.3'), length, modules]))
+}
+
+/** A program that the official toolchain of Rust has built, without cargo-auditable. */
+export function rustProgram(): Buffer {
+  return elfOf('.rodata', Buffer.from(`/rustc/${'5a'.repeat(20)}/library/core/src/option.rs`))
+}
+
+/** A PE file with a header of the .NET runtime, and a product version among its resources. */
+export function assembly(version: string): Buffer {
+  const head = Buffer.alloc(512)
+  head.write('MZ')
+  head.writeUInt32LE(128, 60)
+  head.write('PE', 128)
+  head.writeUInt16LE(0x10b, 152)
+  head.writeUInt32LE(0x2008, 360)
+  return Buffer.concat([head, Buffer.from(`ProductVersion\0${version}\0`, 'utf16le')])
+}
+
+/** `step`: bytes of each chunk. */
+export function bytesOf(blob: Buffer, step = 65_536): Bytes {
+  return {
+    size: blob.length,
+    source: 'cache',
+    async *read({ start, end } = { start: 0, end: blob.length }) {
+      for (let at = start; at < end; at += step) yield blob.subarray(at, Math.min(end, at + step))
+    },
+  }
 }
 
 function little(...numbers: number[]): Buffer {

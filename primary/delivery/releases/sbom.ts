@@ -9,11 +9,12 @@ import type { SbomKind } from '../../../protocol/format/attachment.js'
 import type { Reply } from '../../../protocol/http/reply.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { ReleasedVersion } from '../../../protocol/resources/release-records.js'
+import type { SbomSource } from '../../protection/sbom/found.js'
 import type { LargeSbomTurn } from '../../protection/sbom/large-sboms.js'
 import type { SbomCall, SbomParts } from '../../protection/sbom/replies.js'
 import { sbomSourceOf, wholeSbomReply } from '../../protection/sbom/replies.js'
 import type { Sbom, SbomComponent } from '../../protection/sbom/sbom.js'
-import { componentOf, contentsOf, ownFiles, type SbomSource } from '../../protection/sbom/version.js'
+import { componentOf, contentsOf, ownFiles } from '../../protection/sbom/version.js'
 import { placesOf, type Release } from './history.js'
 import type { OpenReleases } from './open.js'
 
@@ -85,7 +86,7 @@ async function describe(released: ReleasedVersion, sources: SbomSource[], gaps: 
     if (!released.files.every(({ digest }) => digests.has(digest))) continue
     const component = componentOf(format, version, own, await view.repository.package(version.record.package))
     const contents = await contentsOf(source, version, gaps)
-    return contents.length > 0 ? { ...component, parts: contents } : component
+    return contents.length > 0 ? { ...component, parts: [...(component.parts ?? []), ...contents] } : component
   }
   const { package: name, version } = released.shown
   gaps.push(`${name} ${version} was removed, changed or refused in its stages, so only its files are named`)

@@ -7,8 +7,9 @@ import type { InstalledPackage } from '../../../protocol/format/installed.js'
 import { isOverBudget } from '../../../protocol/reading/budget.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import { type ImageBudget, refuseSpent, TEXT, textCostOf, WORK } from './image-budget.js'
-import type { LayerFile } from './layer-files.js'
+import { type LayerFile, placeOf } from './layer-files.js'
 import type { LayerContents } from './layers.js'
+import { BROKEN_LINK, type LayerLink } from './links.js'
 import type { ImageSystem } from './system.js'
 
 export interface PackageInImage extends InstalledPackage {
@@ -30,16 +31,16 @@ export interface ImageInventory {
 }
 
 /**
- * `digests`: the lowest layer first. `contentsOf`: undefined for a layer that is left out. `name`: the only digest is that of a package's
+ * `digests`: the lowest layer first. `contentsOf`: undefined for a layer that is left out; see `BlobRole` for `links`. `name`: the only digest is that of a package's
  * file with this name. An image over its budget has a `problem`.
  */
 export async function inventoryOf(
   digests: readonly string[],
-  contentsOf: (digest: string) => Promise<LayerContents | undefined>,
+  contentsOf: (digest: string, links?: readonly LayerLink[]) => Promise<LayerContents | undefined>,
   budget: ImageBudget,
   name?: string,
 ): Promise<ImageInventory> {
-  const stack = new LayerStack(budget)
+  const stack = new LayerStack(budget, name === undefined ? '/' : '')
   const withinBudget = (error: unknown) => {
     if (!isOverBudget(error)) throw error
     stack.noteProblem(error.message)
@@ -49,16 +50,23 @@ export async function inventoryOf(
     // A layer that occurs twice overwrites all of its own files, so only its topmost occurrence counts.
     for (const digest of new Set(digests.toReversed())) {
       refuseSpent(budget)
+      const linked = stack.links.length > 0 ? await contentsOf(digest, stack.links) : undefined
+      if (linked) await stack.addLinked(linked)
       const layer = await contentsOf(digest)
       if (layer) await stack.addBelow(name === undefined ? `The layer ${digest}` : `The file ${name}`, layer)
     }
+    await stack.giveUpLinks()
   }
   await addAll().catch(withinBudget)
   return stack.inventory()
 }
 
 class LayerStack {
+  /** The links of the layers above whose targets have not been found yet. */
+  links: readonly LayerLink[] = []
   readonly #budget: ImageBudget
+  /** Stands before a path in a sentence. */
+  readonly #root: string
   readonly #found: Omit<ImageInventory, 'packages'> = { gaps: [] }
   /** The paths that the layers above have deleted or replaced. */
   readonly #gone = new Set<string>()
@@ -67,7 +75,8 @@ class LayerStack {
   /** The licences in notice files, by format and package. */
   readonly #noticed = new Map<string, string[] | undefined>()
 
-  constructor(budget: ImageBudget) {
+  constructor(budget: ImageBudget, root: string) {
+    this.#root = root
     this.#budget = budget
   }
 
@@ -76,7 +85,8 @@ class LayerStack {
     this.#found.gaps.push(gap)
   }
 
-  async addBelow(what: string, { files, deleted, system, release, problem, costs }: LayerContents): Promise<void> {
+  async addBelow(what: string, layer: LayerContents): Promise<void> {
+    const { files, links = [], deleted, system, release, problem, costs } = layer
     if (problem !== undefined) this.noteProblem(problem, `${what} was not read to its end: ${problem}`)
     this.#found.system ??= system
     this.#found.release ??= release
@@ -84,6 +94,7 @@ class LayerStack {
       if (!this.#isGone(file.path)) await this.#show(file)
       if (pace.isDue) await pace.rest()
     }
+    this.links = [...this.links, ...links.filter(({ path }) => !this.#isGone(path))]
     for (const path of deleted) {
       if (!this.#gone.has(path)) this.#budget.spend(TEXT, textCostOf(path))
       this.#gone.add(path)
@@ -92,11 +103,23 @@ class LayerStack {
     for (const cost of WORK) this.#budget.spend(cost, costs?.[cost] ?? 0)
   }
 
+  /** Adds the files that the next layer has for `links`. */
+  async addLinked({ files, links = this.links, costs }: LayerContents): Promise<void> {
+    const paths = new Set(this.links.map(({ path }) => path))
+    for (const file of files.toReversed()) if (paths.has(file.path)) await this.#show(file)
+    this.links = links
+    for (const cost of WORK) this.#budget.spend(cost, costs?.[cost] ?? 0)
+  }
+
+  async giveUpLinks(): Promise<void> {
+    for (const { path } of this.links) await this.#show({ path, format: '', packages: [], gap: BROKEN_LINK })
+  }
+
   async inventory(): Promise<ImageInventory> {
     const packages: PackageInImage[] = []
     for (let file = this.#visible.pop(); file; file = this.#visible.pop())
       for (const one of file.packages) {
-        const { format, path: place } = file
+        const [format, place] = [file.format, placeOf(file)]
         const licences = this.#noticed.get(`${format} ${one.package}`) ?? one.licences
         packages.push(Object.assign({ format, place }, one, { licences }))
         if (pace.isDue) await pace.rest()
@@ -105,7 +128,8 @@ class LayerStack {
   }
 
   async #show(file: LayerFile): Promise<void> {
-    const { path, format, packages, notices = [], gap, isOverLimit } = file
+    const { format, packages, notices = [], gap, isOverLimit } = file
+    const path = placeOf(file)
     this.#budget.spend('packages', packages.length)
     for (const one of [...packages, ...notices]) {
       this.#budget.spend(TEXT, textCostOf(one) + path.length)
@@ -115,7 +139,7 @@ class LayerStack {
       if (!this.#noticed.has(`${format} ${name}`)) this.#noticed.set(`${format} ${name}`, licences)
     this.#visible.push(file)
     if (gap === undefined) return
-    const sentence = `/${path} ${gap}`
+    const sentence = `${this.#root}${path} ${gap}`
     this.#budget.spend(TEXT, textCostOf(sentence))
     if (isOverLimit) this.noteProblem(sentence)
     else this.#found.gaps.push(sentence)

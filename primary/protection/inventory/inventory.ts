@@ -7,7 +7,9 @@ import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { Principal } from '../../../protocol/ports.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
+import type { PackageInImage } from './image-inventory.js'
 import type { LayerStore } from './layer-store.js'
+import { type PackageNaming, withNames } from './naming.js'
 import { InventoryQueue, type InventoryQueueParts } from './queue.js'
 import { readVersion, type VersionInventory } from './version-inventory.js'
 
@@ -78,6 +80,11 @@ export class Inventory {
     const answers: VersionInventory[] = []
     for (const version of versions) answers.push(await readVersion(this.#parts, version, { patience, unread, reader }))
     return answers
+  }
+
+  /** Names the packages of blobs that the caller has combined itself, as `of` does. */
+  named(packages: readonly PackageInImage[], reader: Principal): Promise<(PackageInImage & PackageNaming)[]> {
+    return withNames(this.#parts, packages, reader)
   }
 
   /** One query. Repositories whose versions were all read whole are left out. It lags behind publishes by a few seconds. */

@@ -16,6 +16,8 @@ import { type ImageBudget, refuseSpent, TEXT, textCostOf } from './image-budget.
 
 export interface LayerFile {
   path: string
+  /** The place inside the archive at `path`, with `!/` behind each further archive. */
+  inner?: string
   format: string
   packages: InstalledPackage[]
   /** The licences from notice files (`InstalledFile.isNotice`). */
@@ -24,6 +26,11 @@ export interface LayerFile {
   gap?: string
   /** A limit is the reason for the gap. */
   isOverLimit?: true
+}
+
+/** Such as `shop.war!/WEB-INF/lib/logs.jar`. */
+export function placeOf({ path, inner }: LayerFile): string {
+  return inner === undefined ? path : `${path}!/${inner}`
 }
 
 export type ReadItems = (report: ReportGap, beforeUnpacking: BeforeUnpacking) => InstalledItems
@@ -71,6 +78,12 @@ export class LayerFileReader {
     if (file.packages.length === 0 && file.gap === undefined) return undefined
     this.#budget.spend(TEXT, textCostOf(path) + textCostOf(file.gap ?? ''))
     return { ...file, path: detached(path) }
+  }
+
+  /** Counts a file again that is listed under a second path. */
+  count({ packages }: LayerFile): void {
+    this.#budget.spend('packages', packages.length)
+    for (const one of packages) this.#budget.spend(TEXT, textCostOf(one))
   }
 
   /** Waits for the turn if a file of this size needs it, and gives the turn up if not. */

@@ -1,4 +1,5 @@
 /** Caches the contents of layers and of packages' files, so that each is read once, however many versions and requests need it. */
+import { createHash } from 'node:crypto'
 import type pg from 'pg'
 import type { Bytes } from '../../../protocol/blobs/store.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -6,7 +7,7 @@ import type { Format } from '../../../protocol/format.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
-import { type LayerContents, readersOf, readLayer } from './layers.js'
+import { type BlobRole, type LayerContents, readersOf, readLayer } from './layers.js'
 
 export interface LayerStoreParts {
   pool: Pick<pg.Pool, 'query'>
@@ -36,15 +37,14 @@ export class LayerStore {
   /**
    * The caller has made sure that its repository has the layer. The reading goes on if the caller gives up, so that a second request finds
    * the result. Throws what `open` throws, `throttled`, and `unavailable` with the code `layer_too_slow` after the deadline; none of that is kept.
-   * `name`: the name of a package's file. Absent: the blob is a layer.
    */
-  async contentsOf(digest: string, open: () => Promise<Bytes>, name?: string): Promise<LayerContents> {
-    const key = keyOf(digest, name)
+  async contentsOf(digest: string, open: () => Promise<Bytes>, role: BlobRole = {}): Promise<LayerContents> {
+    const key = keyOf(digest, role)
     const wanted = this.#wanted.get(key)
     if (wanted) return wanted
     if (this.#wanted.size >= MOST_WAITING)
       throw new RegistryError('throttled', 'Too many layers are waiting to be read', { retryAfter: 30 })
-    const found = this.#find(digest, open, name).finally(() => this.#wanted.delete(key))
+    const found = this.#find(digest, open, role).finally(() => this.#wanted.delete(key))
     this.#wanted.set(key, found)
     return found
   }
@@ -59,42 +59,45 @@ export class LayerStore {
   }
 
   /** undefined: the blob has not been read by today's readers. */
-  stored(digest: string, name?: string): Promise<LayerContents | undefined> {
+  stored(digest: string, role: BlobRole = {}): Promise<LayerContents | undefined> {
     const { pool, formats } = this.#parts
     return this.#loading.run(async () => {
       const { rows } = await pool.query<{ contents: string }>(
         'select contents from layer_contents where digest = $1 and readers = $2',
-        [keyOf(digest, name), readersOf(formats)],
+        [keyOf(digest, role), readersOf(formats)],
       )
       return rows[0] && (JSON.parse(rows[0].contents) as LayerContents)
     })
   }
 
-  async #find(digest: string, open: () => Promise<Bytes>, name: string | undefined): Promise<LayerContents> {
+  async #find(digest: string, open: () => Promise<Bytes>, role: BlobRole): Promise<LayerContents> {
     const { pool, formats } = this.#parts
-    const stored = await this.stored(digest, name)
+    const stored = await this.stored(digest, role)
     if (stored) return stored
-    const contents = await this.#queue.run(() => this.#read(open, name))
+    const contents = await this.#queue.run(() => this.#read(open, role))
     await pool.query(
       `insert into layer_contents (digest, contents, readers) values ($1, $2, $3)
        on conflict (digest) do update set contents = excluded.contents, readers = excluded.readers`,
-      [keyOf(digest, name), JSON.stringify(contents), readersOf(formats)],
+      [keyOf(digest, role), JSON.stringify(contents), readersOf(formats)],
     )
     return contents
   }
 
-  async #read(open: () => Promise<Bytes>, name: string | undefined): Promise<LayerContents> {
+  async #read(open: () => Promise<Bytes>, role: BlobRole): Promise<LayerContents> {
     const { formats, ending } = this.#parts
     ending.throwIfAborted()
     const limit = deadline(LAYER_MS, ending)
-    return readLayer(await open(), formats, limit, name).catch((cause: unknown) => {
+    return readLayer(await open(), formats, limit, role).catch((cause: unknown) => {
       const isLate = limit.aborted && !ending.aborted
       throw isLate ? new RegistryError('unavailable', TOO_SLOW, { cause, code: 'layer_too_slow' }) : cause
     })
   }
 }
 
-/** The name of a file can tell what it is, so the same bytes are read again under another name. Its end says the most. */
-function keyOf(digest: string, name: string | undefined): string {
-  return name === undefined ? digest : `${digest}/${name.slice(-200)}`
+/** The name of a file can tell what it is, so the same bytes are read again in another role. */
+function keyOf(digest: string, { name, links }: BlobRole): string {
+  if (name === undefined && links === undefined) return digest
+  return `${digest} ${createHash('sha256')
+    .update(JSON.stringify([name, links]))
+    .digest('base64url')}`
 }

@@ -13,7 +13,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { PackageInImage } from './image-inventory.js'
 
 export interface PackageNaming {
-  /** False: `package` is only a part of the name, or `version` is ''. No advisory about it may be ruled out by its name alone. */
+  /** False: `package` is a guess, or only a part of the name. No advisory about it may be ruled out by its name alone. */
   isCertain: boolean
   /** For a package that is not certain: the names in advisories that it may have. A match with one of them is uncertain. */
   mayBe?: readonly string[]
@@ -39,7 +39,7 @@ const MOST_COPIES = 50
 const byLastPart = new WeakMap<ReadonlySet<string>, Map<string, string[]>>()
 
 /** The part of a name that a file without its group still tells: `spring-beans` of `org.springframework:spring-beans`. */
-function lastPartOf(name: string): string {
+export function lastPartOf(name: string): string {
   return name.slice(name.lastIndexOf(':') + 1)
 }
 
@@ -60,7 +60,7 @@ export async function withNames(
       ({ repository, file }) =>
         repository.format === one.format && (!reader || parts.gate.maySeeMetadata(reader, repository, file.path)),
     )
-    const { isUnidentified: _, ...rest } = one
+    const { isUnidentified: _, isUnpublished: __, aliases = [], ...rest } = one
     const names = new Map(same.toReversed().map((copy) => [`${copy.file.package} ${copy.file.version}`, copy]))
     for (const { repository, file } of names.values()) {
       const namedBy = { scope: repository.scope, path: file.path }
@@ -72,9 +72,10 @@ export async function withNames(
     )
     if (isNamed) continue
     if (one.isUnidentified || one.digest !== undefined) {
-      const mayBe = await namesEndingLike(parts, one)
+      const guesses = [one.package, ...aliases].map((name) => namesEndingLike(parts, { ...one, package: name }))
+      const mayBe = [...new Set((await Promise.all(guesses)).flat())]
       named.push({ ...one, isCertain: false, mayBe })
-    } else named.push({ ...one, isCertain: one.version !== '' })
+    } else named.push({ ...one, isCertain: true })
   }
   return named
 }

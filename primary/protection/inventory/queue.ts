@@ -11,6 +11,7 @@ import type { Follower } from '../../events/follower.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import { addDependencies, type DependencyRow, type DependentVersion, namesOf } from '../who-uses/dependency-table.js'
 import { TOO_SLOW } from './layer-store.js'
+import { lastPartOf } from './naming.js'
 import { digestKey, followVersions, forgetContents, PRIORITY, type QueueingParts } from './queueing.js'
 import { type InventoryPackage, readVersion, type VersionInventoryParts } from './version-inventory.js'
 
@@ -124,7 +125,15 @@ export class InventoryQueue {
       ...(namedBy && { namedBy }),
       ...(!isCertain && { isUncertain: true as const }),
     }
-    const names = found.version === '' ? [] : namesOf(format, found, details)
+    const { package: name, version, aliases = [] } = found
+    // Who-uses looks for a package that is not certain by the last part of the name.
+    const guesses = isCertain ? [] : [lastPartOf(name), ...aliases].filter((guess) => guess !== name)
+    const names = [
+      ...namesOf(format, found, details),
+      ...guesses.flatMap((guess) =>
+        namesOf(format, { package: guess, version }, { ...details, binary: { package: name, version } }),
+      ),
+    ]
     const rows = names.map((row): DependencyRow => ({ kind: 'contains', ...key, ...row }))
     if (digest === undefined) return rows
     return [...rows, { kind: 'contains', ...key, key: digestKey(digest), wanted: '', details: owner }]

@@ -16,6 +16,7 @@ import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
 import { columnsOf, type StoredSubject, type SubjectKey } from '../advisories/subject-table.js'
 import { readersOf } from './layers.js'
+import { isFileSystem } from './version-inventory.js'
 
 export interface QueueingParts extends Pick<HoldingsParts, 'recorded'> {
   pool: pg.Pool
@@ -152,7 +153,7 @@ async function entriesOf(
     }
     const image = await recorded(record).held().recorded(key.package, key.version).catch(ignoreRefusal)
     const { layers = [] } = (image && format.facts?.(image, undefined)) ?? {}
-    const archives = layers.filter(({ mediaType }) => /[./]tar\b/.test(mediaType))
+    const archives = layers.filter(isFileSystem)
     if (archives.length === 0) continue
     entries.push({
       ...entry,

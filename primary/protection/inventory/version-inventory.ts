@@ -2,23 +2,24 @@
  * Puts the inventory of one version together from the contents of its blobs: the layers of an image, the images of an index, or the files
  * of a package. Nothing is fetched from upstreams, and only blobs that the version's own repository has are looked at.
  */
-import { canonicalName } from '../../../protocol/advisories/affects.js'
+import { KEPT_LAYERS } from '../../../formats/text/facts.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
-import type { ImageSupport } from '../../../protocol/format/images.js'
+import type { ImageParts, ImageSupport } from '../../../protocol/format/images.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
-import type { RecordedFile } from '../../../protocol/records/files.js'
+import type { RecordedFile, StoredBlob } from '../../../protocol/records/files.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import { imageBudget } from './image-budget.js'
 import { type ImageInventory, inventoryOf, type PackageInImage } from './image-inventory.js'
+import { withoutItself } from './itself.js'
 import { type LayerStore, TOO_SLOW } from './layer-store.js'
-import type { LayerContents } from './layers.js'
+import type { BlobRole, LayerContents } from './layers.js'
 import { type NamingParts, type PackageNaming, withNames } from './naming.js'
 
 export interface InventoryPackage extends PackageInImage, PackageNaming {
@@ -57,6 +58,7 @@ export interface VersionReading {
 
 /** Indexes may list each other many times over. */
 export const MOST_IMAGES = 100
+export const NO_FILE = 'No file of the version is stored here, so its contents are not known'
 /** Kinds of errors that a retry would not cure. */
 const LASTING = ['invalid', 'too_large', 'missing', 'corrupt']
 
@@ -96,13 +98,14 @@ class VersionReader {
   async addImage(images: ImageSupport, key: VersionKey, image: InventoryPackage['image']): Promise<void> {
     const what = `The image ${key.version}${image?.platform === undefined ? '' : ` for ${image.platform}`}`
     const record = await this.#held.recorded(key.package, key.version).catch(ignoreRefusal)
-    const parts = record && (await images.partsOf(this.#held, record).catch(ignoreRefusal))
+    const parts = record && ((await images.partsOf(this.#held, record).catch(ignoreRefusal)) ?? this.#layersIn(record))
     if (!parts) return this.#addGap(`${what} is not here, or its manifest cannot be read`)
     const paths = new Map(parts.layers.map(({ digest, path }) => [digest, path]))
-    const layerOf = async (digest: string): Promise<LayerContents | undefined> => {
-      const file = await this.#held.file(paths.get(digest) ?? '').catch(ignoreRefusal)
-      if (file) return this.#contentsOf(`The layer ${digest}`, file, undefined)
-      this.#addGap(`The layer ${digest} is not here`)
+    const layerOf = async (digest: string, links?: BlobRole['links']): Promise<LayerContents | undefined> => {
+      const file =
+        (await this.#held.file(paths.get(digest) ?? '').catch(ignoreRefusal)) ?? (await this.#fileWith(digest))
+      if (file) return this.#contentsOf(`The layer ${digest}`, file, { links })
+      if (!links) this.#addGap(`The layer ${digest} is not here`)
       return undefined
     }
     const digests = parts.layers.map(({ digest }) => digest)
@@ -116,16 +119,32 @@ class VersionReader {
   async addPackage(key: VersionKey): Promise<void> {
     const record = await this.#held.recorded(key.package, key.version).catch(ignoreRefusal)
     const files = await this.#filesOf(key, record)
-    if (files.length === 0 && record?.files.length !== 0) return this.#addGap('No file of the version is here')
+    if (files.length === 0 && record?.files.length !== 0) return this.#addGap(NO_FILE)
     const { grammar } = this.#format
     const own = { package: key.package, version: grammar?.version?.(record?.meta ?? '') ?? key.version }
     for (const file of files) {
       const name = file.path.slice(file.path.lastIndexOf('/') + 1)
-      const contentsOf = () => this.#contentsOf(`The file ${name}`, file, name)
+      const contentsOf = () => this.#contentsOf(`The file ${name}`, file, { name })
       const inventory = await inventoryOf([file.digest], contentsOf, this.#budget, name)
-      const packages = inventory.packages.filter((one) => !isItself(this.#format, one, [key, own], file))
+      const packages = withoutItself(this.#format, inventory.packages, [key, own], file.digest)
       await this.#add({ ...inventory, packages }, undefined)
     }
+  }
+
+  /** The entry of an image names its layers, too. That is enough if its manifest cannot be read, as in quarantine. */
+  #layersIn(image: VersionRecord): ImageParts | undefined {
+    const { layers = [] } = this.#format.facts?.(image, undefined) ?? {}
+    if (layers.length === 0 || layers.length >= KEPT_LAYERS) return undefined
+    return { layers: layers.filter(isFileSystem).map(({ digest }) => ({ digest, path: '' })), images: [] }
+  }
+
+  /** A client that has a layer from another image does not download it again under this image's name. */
+  async #fileWith(digest: string): Promise<RecordedFile | undefined> {
+    const { rows } = await this.#parts.pool.query<{ name: string; value: string }>(
+      `select name, value from record where kind = 'file' and until is null and digest = $1 and scope = $2 limit 1`,
+      [digest.replace('sha256:', ''), this.#held.record.scope],
+    )
+    return rows[0] && { ...(JSON.parse(rows[0].value) as StoredBlob), path: rows[0].name }
   }
 
   /** Upstreams list files that nobody has requested, or list versions without their files. */
@@ -147,15 +166,14 @@ class VersionReader {
     return [...files.values()].filter((file) => !isAttachment(file))
   }
 
-  /** `name`: the name of a package's file; undefined: a layer. */
-  async #contentsOf(what: string, file: RecordedFile, name: string | undefined): Promise<LayerContents | undefined> {
+  async #contentsOf(what: string, file: RecordedFile, role: BlobRole): Promise<LayerContents | undefined> {
     const { layers } = this.#parts
     const { patience, unread } = this.#reading
     try {
       const contents = patience?.aborted
-        ? await layers.stored(file.digest, name)
+        ? await layers.stored(file.digest, role)
         : await unlessAborted(
-            layers.contentsOf(file.digest, () => this.#held.open(file), name),
+            layers.contentsOf(file.digest, () => this.#held.open(file), role),
             patience,
           )
       if (contents) return contents
@@ -177,6 +195,7 @@ class VersionReader {
     this.found.problem ??= problem
     const distributions = this.#parts.formats.filter(({ advisories }) => advisories?.distribution)
     for (const one of await withNames(this.#parts, packages, this.#reading.reader)) {
+      if (one.isUnpublished) continue
       const isOfRelease = release !== undefined && distributions.some(({ name }) => name === one.format)
       this.found.packages.push({ ...one, ...(isOfRelease && { releases: [release] }), ...(image && { image }) })
     }
@@ -187,13 +206,8 @@ class VersionReader {
   }
 }
 
-/** An archive describes its own package, too. */
-function isItself(format: Format, found: PackageInImage, names: readonly VersionKey[], file: RecordedFile): boolean {
-  if (found.format !== format.name) return false
-  const isSame = ({ package: name, version }: VersionKey): boolean =>
-    canonicalName(format, name) === canonicalName(format, found.package) &&
-    (version === found.version || format.grammar?.compare?.(version, found.version) === 0)
-  return found.digest === file.digest || names.some(isSame)
+export function isFileSystem({ mediaType }: { mediaType: string }): boolean {
+  return /[./]tar\b/.test(mediaType)
 }
 
 /** undefined: the signal came first. The work goes on. */

@@ -3,33 +3,24 @@
  * upstreams.
  */
 
-import { type CatalogueView, ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { ImageParts, ImageSupport } from '../../../protocol/format/images.js'
 import { packageUrl } from '../../../protocol/format/purl.js'
 import type { Format } from '../../../protocol/format.js'
-import { pace } from '../../../protocol/reading/pace.js'
 import type { VersionRecord } from '../../../protocol/records/packages.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { imageBudget, TEXT } from '../inventory/image-budget.js'
 import { inventoryOf } from '../inventory/image-inventory.js'
-import type { LayerStore } from '../inventory/layer-store.js'
-import type { LayerContents } from '../inventory/layers.js'
+import type { BlobRole, LayerContents } from '../inventory/layers.js'
 import { MOST_IMAGES } from '../inventory/version-inventory.js'
-import { identityOf } from './identity.js'
-import type { LargeSbomTurn } from './large-sboms.js'
+import { componentsOf, orGap, type SbomSource } from './found.js'
 import type { SbomComponent } from './sbom.js'
 
-export interface ImageContentsParts {
-  view: CatalogueView
-  format: Format
+interface ImageContentsParts extends SbomSource {
   images: ImageSupport
-  layers: Pick<LayerStore, 'contentsOf'>
-  ecosystems: readonly Format[]
   /** Gets a sentence for everything that could not be read. */
   gaps: string[]
-  turn: LargeSbomTurn
-  signal: AbortSignal
 }
 
 /** Layers with more characters of names and paths than this make a large SBOM. That is about 5,000 packages. */
@@ -49,7 +40,11 @@ export class ImageContents {
   }
 
   async of(image: VersionRecord): Promise<SbomComponent[]> {
-    const parts = await this.#orGap(`The manifest ${image.version}`, this.#parts.images.partsOf(this.#held, image))
+    const parts = await orGap(
+      this.#parts.gaps,
+      `The manifest ${image.version}`,
+      this.#parts.images.partsOf(this.#held, image),
+    )
     if (!parts) return []
     const components = await this.#installed(parts.layers)
     for (const part of parts.images) {
@@ -73,29 +68,17 @@ export class ImageContents {
   }
 
   async #installed(named: ImageParts['layers']): Promise<SbomComponent[]> {
-    const { gaps, ecosystems } = this.#parts
+    const { gaps } = this.#parts
     const paths = new Map(named.map(({ digest, path }) => [digest, path]))
-    const layerOf = (digest: string) => this.#orGap(`The layer ${digest}`, this.#layerInTurn(paths.get(digest) ?? ''))
+    const layerOf = (digest: string, links?: BlobRole['links']) =>
+      orGap(this.#parts.gaps, `The layer ${digest}`, this.#layerInTurn(paths.get(digest) ?? '', links))
     const { system, ...found } = await inventoryOf(
       named.map(({ digest }) => digest),
       layerOf,
       this.#budget,
     )
     for (const gap of found.gaps) gaps.push(gap)
-    const components = new Map<string, SbomComponent>()
-    for (const one of found.packages) {
-      if (pace.isDue) await pace.rest()
-      const identity = identityOf(
-        ecosystems.find(({ name }) => name === one.format) ?? { name: one.format },
-        one,
-        system,
-      )
-      const key = identity.purl ?? `${one.format} ${one.package} ${one.version}`
-      const { licences, supplier } = one
-      if (!components.has(key)) components.set(key, { kind: 'library', ...identity, licences, supplier, places: [] })
-      components.get(key)?.places?.push(`/${one.place}`)
-    }
-    const packages = [...components.keys()].sort().flatMap((key) => components.get(key) ?? [])
+    const packages = await componentsOf(this.#parts, found.packages, { root: '/', system })
     if (!system) return packages
     return [
       { kind: 'operating-system', name: system.id, version: system.version, description: system.title },
@@ -104,34 +87,24 @@ export class ImageContents {
   }
 
   /** The layer that makes the SBOM large is dropped and loaded again, so that a request uses little memory while it waits for its turn. */
-  async #layerInTurn(path: string): Promise<LayerContents> {
-    if (this.#characters > LARGE) return this.#layer(path)
-    const small = await this.#layer(path).then((layer) => {
+  async #layerInTurn(path: string, links: BlobRole['links']): Promise<LayerContents> {
+    if (this.#characters > LARGE) return this.#layer(path, links)
+    const small = await this.#layer(path, links).then((layer) => {
       this.#characters += layer.costs?.[TEXT] ?? 0
       return this.#characters > LARGE ? undefined : layer
     })
     if (small) return small
     await this.#parts.turn.wait()
-    return this.#layer(path)
+    return this.#layer(path, links)
   }
 
   /** A manifest can name any digest, so the store is asked only about a layer that this repository has and shows. */
-  async #layer(path: string): Promise<LayerContents> {
-    const { view, layers, signal } = this.#parts
+  async #layer(path: string, links: BlobRole['links']): Promise<LayerContents> {
+    const { view, inventory, signal } = this.#parts
     signal.throwIfAborted()
     const file = view.maySeeMetadata(path) ? await this.#held.file(path).catch(ignoreRefusal) : undefined
     if (!file) throw new RegistryError('missing', 'It is not here')
-    return layers.contentsOf(file.digest, () => this.#held.open(file))
-  }
-
-  async #orGap<T>(what: string, reading: Promise<T>): Promise<T | undefined> {
-    try {
-      return await reading
-    } catch (error) {
-      if (!(error instanceof RegistryError) || error.kind === 'throttled') throw error
-      this.#parts.gaps.push(`${what} was not read: ${error.message}`)
-      return undefined
-    }
+    return inventory.layers.contentsOf(file.digest, () => this.#held.open(file), { links })
   }
 }
 

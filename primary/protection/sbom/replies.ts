@@ -1,4 +1,5 @@
 /** Answers the requests for SBOMs. The endpoints load this file when the first one arrives. */
+
 import type { z } from 'zod'
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { refuseStale, requireAccess } from '../../../protocol/access/refusal.js'
@@ -26,12 +27,13 @@ import {
   targetOf,
 } from './attached.js'
 import { cyclonedxOf } from './cyclonedx.js'
+import type { SbomSource } from './found.js'
 import { LargeSbomTurn } from './large-sboms.js'
 import { repositorySbom } from './repository.js'
 import type { Sbom } from './sbom.js'
 import { spdxOf } from './spdx.js'
 import { readAttestedSbom } from './uploaded.reader.js'
-import { type SbomSource, versionSbom } from './version.js'
+import { versionSbom } from './version.js'
 
 export interface SbomParts extends ViewParts, Pick<BareFilesOptions, 'registry' | 'handleFor'> {
   inventory: Inventory
@@ -165,7 +167,7 @@ export function sbomSourceOf(
 ): SbomSource {
   const { format } = view
   if (!format) throw formatMissingError(view.repository.record)
-  return { view, format, layers: inventory.layers, ecosystems: ecosystemsOf(formats), turn, signal }
+  return { view, format, inventory, ecosystems: ecosystemsOf(formats), turn, signal }
 }
 
 /** Replies with an SBOM whose components have all been read, so that its gaps are known in advance. */

@@ -3,6 +3,7 @@
  * because only they show what a remote repository stores. No upstream is asked. Declared dependencies are left out, since the repository
  * need not have them.
  */
+
 import { readVisible } from '../../../protocol/api/artifacts.js'
 import { inFull, type ShownVersion, shownVersion } from '../../../protocol/catalogue/reader.js'
 import { answeringFor } from '../../../protocol/catalogue/refused.js'
@@ -10,8 +11,9 @@ import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import { ParallelQueue } from '../../../protocol/runtime/parallel.js'
+import type { SbomSource } from './found.js'
 import type { Sbom, SbomComponent, SbomRemarks } from './sbom.js'
-import { componentOf, contentsOf, ownFiles, type SbomSource, unlistedFiles } from './version.js'
+import { componentOf, contentsOf, ownFiles, unlistedFiles } from './version.js'
 
 /** Packages that are read at the same time, so that other requests still get connections to the database. */
 const AT_ONCE = 4
@@ -24,7 +26,7 @@ interface StoredVersion {
   component: SbomComponent
 }
 
-/** `source.view` is limited to stored versions. `withContents`: the packages in images are listed as their parts. */
+/** `source.view` is limited to stored versions. `withContents`: the packages inside a version are listed among its parts. */
 export function repositorySbom(source: SbomSource, withContents: boolean): Sbom {
   const { key, description, createdAt } = source.view.repository.record
   const remarks = { at: createdAt, gaps: [] }
@@ -46,7 +48,7 @@ async function* componentsOf(
       const { publishedAt } = version.record
       if (Date.parse(publishedAt) > Date.parse(remarks.at)) remarks.at = publishedAt
       const contents = withContents ? await contentsOf(source, version, remarks.gaps) : []
-      yield contents.length > 0 ? { ...component, parts: contents } : component
+      yield contents.length > 0 ? { ...component, parts: [...(component.parts ?? []), ...contents] } : component
     }
   }
 }

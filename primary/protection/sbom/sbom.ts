@@ -20,7 +20,7 @@ export interface SbomComponent {
   /** The file to which `hashes` belong. */
   path?: string | undefined
   hashes?: PromisedHashes | undefined
-  /** The files of an image that name it. */
+  /** The files of an image or a package that name it. */
   places?: string[]
   /**
    * Set for a dependency that the subject only declares, and which therefore has no version. Absent: the subject contains the component.

@@ -6,10 +6,13 @@ import type { SbomKind } from '../../../protocol/format/attachment.js'
 import { checked } from '../../../protocol/reading/checked.js'
 import { checkJsonBudget } from '../../../protocol/reading/json-budget.js'
 import { reader } from '../../../protocol/reading/reader.js'
+import { describeJsonError } from '../../../protocol/runtime/json-error.js'
 import { jsonIn } from '../../../protocol/runtime/json-in.js'
+import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
 
 const module = new URL('./uploaded.reader.js', import.meta.url)
 export const SBOM_BYTES = 32 * 1024 * 1024
+const WANTED = 'Cairn takes CycloneDX and SPDX in JSON'
 
 /** A schema for each entry would copy the list. */
 const named = z
@@ -34,7 +37,12 @@ export const readSbom = reader({
   what: 'The SBOM',
   mostBytes: SBOM_BYTES,
   read(document: Buffer, _: undefined): SbomKind {
-    const value = valueIn(document.toString().replace(/^\uFEFF/, ''), 'The SBOM')
+    const text = textOf(document)
+    const value = valueIn(text, 'The SBOM')
+    if (value === undefined)
+      throw new RegistryError('invalid', `The SBOM is not JSON (${describeJsonError(text)}). ${WANTED}`, {
+        code: 'invalid_sbom',
+      })
     const kind = checked(cyclonedx, value).data ? 'cyclonedx' : checked(spdx, value).data && 'spdx'
     if (kind) return kind
     throw new RegistryError('invalid', 'The document is neither CycloneDX nor SPDX in JSON', { code: 'invalid_sbom' })
@@ -57,6 +65,12 @@ export const readAttestedSbom = reader({
     return Buffer.from(`${JSON.stringify(data.predicate)}\n`)
   },
 })
+
+/** PowerShell writes UTF-16 when the output of a scanner is redirected. Stray bytes in UTF-8 do not make an SBOM unreadable. */
+function textOf(document: Buffer): string {
+  const isWide = ['fffe', 'feff'].includes(document.toString('hex', 0, 2))
+  return isWide ? decodeSavedText(document, 'The SBOM') : document.toString().replace(/^\uFEFF/, '')
+}
 
 /** undefined: the source is not JSON. Throws `too_large`. */
 function valueIn(source: string | Buffer, what: string): unknown {

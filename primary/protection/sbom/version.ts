@@ -1,4 +1,4 @@
-/** The SBOM of one version: the facts from its index entry and its files, its declared dependencies, and the contents of an image. */
+/** The SBOM of one version: the facts from its index entry and its files, its declared dependencies, and the packages inside it. */
 import { readVisible } from '../../../protocol/api/artifacts.js'
 import { filesOf } from '../../../protocol/api/packages.js'
 import type { ShownVersion } from '../../../protocol/catalogue/reader.js'
@@ -8,21 +8,16 @@ import type { VersionDependency } from '../../../protocol/format/facts.js'
 import type { Format } from '../../../protocol/format.js'
 import type { PackageFile } from '../../../protocol/records/files.js'
 import type { FileRecord, Package } from '../../../protocol/records/packages.js'
+import type { SbomSource } from './found.js'
 import { identityOf } from './identity.js'
-import { containerOf, ImageContents, type ImageContentsParts } from './image.js'
+import { containerOf, ImageContents } from './image.js'
+import { packedContents } from './packed.js'
 import type { Sbom, SbomComponent } from './sbom.js'
-
-/** A repository as one reader sees it. */
-export interface SbomSource extends Pick<ImageContentsParts, 'layers' | 'ecosystems' | 'turn' | 'signal'> {
-  view: CatalogueView
-  format: Format
-}
 
 export async function versionSbom(source: SbomSource, version: ShownVersion): Promise<Sbom> {
   const { view, format } = source
   const entry = await view.repository.package(version.record.package)
-  const named = await ownFiles(view, version)
-  const files = named.length > 0 ? named : await fetchedFiles(source, version)
+  const files = await filesOfVersion(source, version)
   const { parts = [], ...subject } = componentOf(format, version, files, entry)
   const { dependencies = [] } = format.facts?.(version.record, entry) ?? {}
   const gaps: string[] = []
@@ -31,14 +26,16 @@ export async function versionSbom(source: SbomSource, version: ShownVersion): Pr
   return { subject, components, remarks: { at: version.record.publishedAt, gaps } }
 }
 
-/** Empty unless the version is an image. */
-export async function contentsOf(
-  source: SbomSource,
-  { record }: ShownVersion,
-  gaps: string[],
-): Promise<SbomComponent[]> {
+/** The packages inside an image, or inside the files of a package. */
+export async function contentsOf(source: SbomSource, version: ShownVersion, gaps: string[]): Promise<SbomComponent[]> {
   const images = await source.format.images?.()
-  return images ? new ImageContents({ ...source, images, gaps }).of(record) : []
+  if (images) return new ImageContents({ ...source, images, gaps }).of(version.record)
+  return packedContents(source, version, await filesOfVersion(source, version), gaps)
+}
+
+async function filesOfVersion(source: SbomSource, version: ShownVersion): Promise<PackageFile[]> {
+  const named = await ownFiles(source.view, version)
+  return named.length > 0 ? named : fetchedFiles(source, version)
 }
 
 /** The files that the reader may see, without layers and attached SBOMs. */

@@ -1,0 +1,28 @@
+/** An archive describes its own package, too. That is no content of the package. */
+import { canonicalName } from '../../../protocol/advisories/affects.js'
+import type { Format } from '../../../protocol/format.js'
+import type { VersionKey } from '../../../protocol/records/packages.js'
+import type { PackageInImage } from './image-inventory.js'
+
+/** The packages in a file with this digest, without the one that the file belongs to. `names`: how that is recorded, and shown. */
+export function withoutItself(
+  format: Format,
+  packages: readonly PackageInImage[],
+  names: readonly VersionKey[],
+  digest: string,
+): PackageInImage[] {
+  return packages.filter((found) => {
+    if (found.format !== format.name || format.isPlain) return true
+    // The repositories of distributions may record a package under the name of its file.
+    if (found.digest === digest || format.purl?.isOfDistribution) return false
+    return !names.some((own) => isSame(format, own, found))
+  })
+}
+
+function isSame(format: Format, own: VersionKey, found: PackageInImage): boolean {
+  const [ownName, name] = [canonicalName(format, own.package), canonicalName(format, found.package)]
+  // The package `Acme.Shop` has assemblies such as `Acme.Shop.Data`, with versions of their own.
+  if (found.isUnidentified && found.digest === undefined) return `${name}.`.startsWith(`${ownName}.`)
+  if (name !== ownName) return false
+  return own.version === found.version || format.grammar?.compare?.(own.version, found.version) === 0
+}

@@ -1,0 +1,242 @@
+/** What is found in the files of packages and behind the links of layers, and what is named as a gap. */
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { describe, it } from 'node:test'
+import { gzipSync } from 'node:zlib'
+import { ecosystemsOf } from '../../formats/ecosystems.js'
+import { formats } from '../../formats/index.js'
+import { imageBudget } from '../../primary/protection/inventory/image-budget.js'
+import { type ImageInventory, inventoryOf } from '../../primary/protection/inventory/image-inventory.js'
+import { type BlobRole, readLayer } from '../../primary/protection/inventory/layers.js'
+import { packageUrl } from '../../protocol/format/purl.js'
+import { ar, controlOf, membersOf } from '../support/debian-package.js'
+import { gemOf } from '../support/gem.js'
+import { assembly, auditableProgram, bytesOf, goProgram, rustProgram } from '../support/installed-files.js'
+import { xz, zstd } from '../support/packing.js'
+import { assembled, rpmPackage } from '../support/rpm-package.js'
+import { type Entry, tar, tgz } from '../support/tar-writer.js'
+import { zip } from '../support/zip-writer.js'
+
+type Files = Record<string, Buffer | string>
+
+const entriesOf = (files: Files) => Object.entries(files).map(([name, content]) => ({ name, content }))
+const zipOf = (files: Files): Buffer => zip(entriesOf(files))
+const tgzOf = (files: Files): Buffer => tgz(entriesOf(files))
+const manifest = (name: string, more: object = {}): string => JSON.stringify({ name, version: '1.0.0', ...more })
+const POM = { 'META-INF/maven/org.acme/logs/pom.properties': 'version=2.1\n' }
+const LOGS = zipOf(POM)
+const GO = goProgram(['dep\tgo.example/text\tv0.3.0\th1:x'])
+const IN_GO = ['go stdlib 1.22.3', 'go go.example/text v0.3.0']
+
+function read(blob: Buffer, role: BlobRole) {
+  return readLayer(bytesOf(blob), ecosystemsOf(formats), new AbortController().signal, role)
+}
+
+function inFile(name: string, blob: Buffer): Promise<ImageInventory> {
+  return inventoryOf(['file'], () => read(blob, { name }), imageBudget(), name)
+}
+
+function inImage(...layers: Entry[][]): Promise<ImageInventory> {
+  return inventoryOf(Object.keys(layers), (at, links) => read(tgz(layers[Number(at)] ?? []), { links }), imageBudget())
+}
+
+function namesIn({ packages }: ImageInventory): string[] {
+  return packages.map((one) => `${one.format} ${one.package} ${one.version}`)
+}
+
+function cpioOf(files: Files): Buffer {
+  const padded = (bytes: Buffer) => Buffer.concat([bytes], Math.ceil(bytes.length / 4) * 4)
+  const parts = entriesOf({ ...files, 'TRAILER!!!': '' }).flatMap(({ name, content }) => {
+    const fields = [0, 0o100755, 0, 0, 1, 0, content.length, 0, 0, 0, 0, name.length + 1, 0]
+    const header = `070701${fields.map((one) => one.toString(16).padStart(8, '0')).join('')}${name}\0`
+    return [padded(Buffer.from(header)), padded(Buffer.from(content))]
+  })
+  return Buffer.concat(parts)
+}
+
+describe('the packages inside a file', () => {
+  const [version, control] = membersOf(tgzOf({ './control': controlOf({ package: 'tool' }) }))
+  const rpm = rpmPackage({ name: 'tool', payload: '' })
+  const cases: [string, Buffer, string[]][] = [
+    [
+      'a.ear',
+      zipOf({ 'a.war': zipOf({ 'WEB-INF/lib/logs-2.1.jar': LOGS, ...POM }), ...POM }),
+      Array(3).fill('maven org.acme:logs 2.1'),
+    ],
+    ['launcher', Buffer.concat([Buffer.from('#!/bin/sh\n'), zipOf({ 'lib/x': LOGS })]), ['maven org.acme:logs 2.1']],
+    ['wide.zip', zip(entriesOf({ '../odd\\logs.jar': LOGS }), { wide: true }), ['maven org.acme:logs 2.1']],
+    ['a.tgz', tgzOf({ 'package/node_modules/pad/package.json': manifest('pad') }), ['npm pad 1.0.0']],
+    [
+      'a.whl',
+      zipOf({
+        'a/_vendor/vendor.txt': 'moss==1.2\n    fern[x]==3  # patched\nloose>=1\n',
+        'a/_vendor/leaf-2.dist-info/METADATA': 'Name: leaf\nVersion: 2\n',
+        'a/native.so': auditableProgram([{ name: 'serde', version: '1.0.1' }]),
+      }),
+      ['pypi moss 1.2', 'pypi fern 3', 'pypi leaf 2', 'cargo serde 1.0.1'],
+    ],
+    ['tool', GO, IN_GO],
+    [
+      'runtimes.tgz',
+      tgzOf({
+        'jdk-21/release': 'IMPLEMENTOR="Acme"\nJAVA_VERSION="21.0.2"\n',
+        'include/node/node_version.h': ['MAJOR_VERSION 20', 'MINOR_VERSION 1', 'PATCH_VERSION 0']
+          .map((one) => `#define NODE_${one}\n`)
+          .join(''),
+        'launcher.exe': Buffer.from('\u5a4dProductName\0Launcher\0ProductVersion\0\u00001.1\0', 'utf16le'),
+      }),
+      ['generic openjdk 21.0.2', 'generic node 20.1.0', 'generic Launcher 1.1'],
+    ],
+    ['tool.gz', gzipSync(GO), IN_GO],
+    ['tool.zip', zipOf({ 'tool.tar.zst': zstd(tar(entriesOf({ 'bin/tool.xz': xz(GO) }))) }), IN_GO],
+    [
+      'tool.deb',
+      ar([version, control, { name: 'data.tar.xz', content: xz(tar(entriesOf({ './usr/bin/tool': GO }))) }]),
+      ['debian tool 1.0', ...IN_GO],
+    ],
+    [
+      'tool.rpm',
+      Buffer.concat([rpm, gzipSync(cpioOf({ './a': 'x', './bin/tool': GO }))]),
+      ['rpm tool 1.0-1.noarch', ...IN_GO],
+    ],
+    [
+      'shine.gem',
+      gemOf({ name: 'shine', version: '1.0' }, entriesOf({ 'lib/logs.jar': LOGS })),
+      ['rubygems shine 1.0', 'maven org.acme:logs 2.1'],
+    ],
+    [
+      'app.zip',
+      zipOf({
+        'new/app.deps.json': '{"libraries":{"Leaf/2.0.0":{"type":"package"}}}',
+        'new/runtimes/Leaf.dll': assembly('2.0.0'),
+        'old/Acme.Json.dll': assembly('12.0.3+abc'),
+      }),
+      ['nuget Leaf 2.0.0', 'nuget Acme.Json 12.0.3'],
+    ],
+  ]
+  for (const [name, blob, expected] of cases)
+    it(`are found in ${name}`, async () => {
+      const found = await inFile(name, blob)
+      assert.deepEqual([namesIn(found), found.gaps], [expected, []])
+    })
+
+  it('are found in a jar of 130 MiB inside a layer', async () => {
+    const large = zip([
+      { name: 'data', content: Buffer.alloc(130 * 1024 * 1024), stored: true },
+      ...entriesOf({ 'lib/logs.jar': LOGS }),
+    ])
+    const layer = await read(tar([{ name: 'large-1.0.jar', content: large }]), {})
+    const found = await inventoryOf(['layer'], async () => layer, imageBudget())
+    assert.deepEqual(
+      [found.packages.map(({ place }) => place), found.gaps],
+      [['large-1.0.jar!/lib/logs.jar', 'large-1.0.jar'], []],
+    )
+  })
+
+  it('have the digest of their jar and the names in its manifest if the jar has no POM', async () => {
+    const jar = zipOf({
+      'META-INF/MANIFEST.MF': 'Bundle-SymbolicName: org.acme.cat-core;a:=b\nBundle-Version: 9.0.1\n',
+    })
+    const [found] = (await inFile('a.zip', zipOf({ 'lib/core.jar': jar }))).packages
+    assert.deepEqual(
+      [found?.package, found?.version, found?.aliases, found?.digest],
+      ['core', '9.0.1', ['cat-core'], createHash('sha256').update(jar).digest('hex')],
+    )
+  })
+
+  it('are not taken for published ones if they are test data, entry points or parts of a runtime', async () => {
+    const { packages } = await inImage(
+      entriesOf({
+        'node_modules/a/test/case/package.json': manifest('case'),
+        'node_modules/a/hooks/package.json': manifest('a-hooks', { private: true }),
+        'node_modules/a/dist/copy/package.json': manifest('copy'),
+        'node_modules/a/part/package.json': '{"name":"a/part"}',
+        'test/node_modules/b/package.json': manifest('b', { private: true }),
+        'opt/jdk/lib/jrt-fs.jar': zipOf({ 'A.class': '' }),
+      }),
+    )
+    assert.deepEqual(
+      packages.flatMap((one) => (one.isUnpublished ? [] : one.package)),
+      ['copy', 'b'],
+    )
+  })
+})
+
+describe('gaps', () => {
+  const text = 'Neither of the known kinds of archives. '.repeat(3)
+  const cases: [string, Buffer | string, RegExp][] = [
+    ['cut.jar', LOGS.subarray(0, 60), /is damaged/],
+    ['cut.war', zip([{ name: 'logs.jar', content: LOGS, stored: true }]).subarray(0, 38 + LOGS.length), /is damaged/],
+    ['cut.tgz', tgzOf({ a: text }).subarray(0, 70), /is damaged/],
+    ['old', goProgram([], 0), /Go before 1\.18/],
+    ['rusty', rustProgram(), /cargo-auditable/],
+    ['a.bin', Buffer.from('377abcaf271c0004', 'hex'), /packed in a way that is not read/],
+    ['a.tar.lzma', text, /packed in a way that is not read/],
+    ['a.rpm', Buffer.concat([assembled(Buffer.alloc(0)).subarray(0, 100)]), /is damaged/],
+    ['vendor/composer/installed.json', '{}', /Composer/],
+    ['var/lib/pacman/local/a-1/desc', '%NAME%', /pacman/],
+  ]
+  for (const [name, content, reason] of cases)
+    it(`name ${name} in an image and in a package`, async () => {
+      const [image, file] = [await inImage([{ name, content }]), await inFile('a.zip', zipOf({ [name]: content }))]
+      assert.ok(image.gaps[0]?.startsWith(`/${name} `), image.gaps[0])
+      assert.ok(file.gaps[0]?.startsWith(`a.zip!/${name} `), file.gaps[0])
+      for (const { gaps } of [image, file]) assert.match(gaps.join(), reason)
+    })
+
+  it('leave out what every base image has', async () => {
+    const files = {
+      'usr/share/man/man1/a.1.gz': gzipSync(text),
+      'usr/lib/libc.a': `!<arch>\n${text}`,
+      'usr/lib/go/src/archive/zip/testdata/cut.zip': LOGS.subarray(0, 60),
+      'var/lib/apt/lists/Packages.lz4': Buffer.from('04224d18', 'hex'),
+    }
+    const link = { name: 'usr/share/java/gone.jar', type: '2', target: '/etc/alternatives/gone' }
+    assert.deepEqual((await inImage([...entriesOf(files), link])).gaps, [])
+  })
+})
+
+describe('links in layers', () => {
+  const STORE = entriesOf({ 'store/1': manifest('pad'), 'store/2': GO, 'store/3': zipOf({ 'A.class': '' }) })
+  const hard = (name: string, target: string): Entry => ({ name, type: '1', target })
+  const PAD = hard('app/node_modules/pad/package.json', './store/1')
+  const places = ({ packages, gaps }: ImageInventory) => [
+    ...packages.map((one) => `${one.package} ${one.place}`),
+    ...gaps,
+  ]
+
+  it('keep their packages when an upper layer deletes the store', async () => {
+    const links = [
+      PAD,
+      hard('b/package.json', 'store/1'),
+      hard('bin/tool', 'store/2'),
+      hard('beans-5.3.jar', 'store/3'),
+    ]
+    assert.deepEqual(places(await inImage([...STORE, ...links], [{ name: '.wh.store' }])).sort(), [
+      'beans beans-5.3.jar',
+      'go.example/text bin/tool',
+      'pad app/node_modules/pad/package.json',
+      'pad b/package.json',
+      'stdlib bin/tool',
+    ])
+  })
+
+  it('lead to files of lower layers, whether they are hard or symbolic', async () => {
+    const symbolic = { ...PAD, type: '2', target: '../../../store/1' }
+    for (const link of [PAD, symbolic])
+      assert.deepEqual(places(await inImage(STORE.slice(0, 1), [{ name: 'other' }], [link])), [`pad ${PAD.name}`])
+  })
+
+  it('are gaps if no layer has their files, until they are deleted', async () => {
+    assert.deepEqual(places(await inImage([PAD])), [`/${PAD.name} is a link to a file that was not found`])
+    assert.deepEqual(places(await inImage([PAD], [{ name: '.wh.app' }])), [])
+  })
+})
+
+it('the qualifiers of a package URL are sorted by their keys', () => {
+  const qualifiers = { 'compiler.version': '13', compiler: 'gcc' }
+  assert.equal(
+    packageUrl({ name: 'conan' }, { package: 'a', version: '1' }, { qualifiers }),
+    'pkg:conan/a@1?compiler=gcc&compiler.version=13',
+  )
+})
