@@ -146,6 +146,63 @@ describe('plugins of a registry', () => {
     assert.deepEqual(await factsOf('npm-far', 'far'), [{ plugin: 'gate', label: 'MIT', value: '1', url: null }])
   })
 
+  it("an upstream's version is judged again when its validator changes, unless a person has rejected it", async () => {
+    const keys = ['npm-freed', 'npm-rejected']
+    for (const key of keys) {
+      const remote = { key, name: key, format: 'npm', repo_type: 'remote', is_public: true }
+      await fleet.api('POST', '/api/v1/repositories', {
+        ...remote,
+        upstream_url: `${fleet.primaryUrl}/repository/npm-other/`,
+      })
+    }
+    await publish(first('moody'), 'npm-other')
+    const code = `export const validate = (_, { settings: { verdict } }) => (verdict === 'pass' ? undefined : { [verdict]: 'No' })`
+    await install(pluginSource({ name: 'mood', settings: { verdict: { type: 'text', default: 'hold' } } }, code))
+    const statuses = () => Promise.all(keys.map((key) => download('moody', key)))
+    const state = async () => JSON.parse(await run('explain', 'npm-freed', 'moody@1.0.0', '--json')).rule
+    assert.deepEqual(await statuses(), [403, 403])
+    await run('quarantine', 'reject', 'npm-rejected', 'moody@1.0.0')
+    await run('plugin', 'configure', 'mood', '--set', 'verdict=refuse')
+    await until(async () => (await state()) === 'rejected')
+    await run('plugin', 'disable', 'mood')
+    await until(async () => (await state()) !== 'rejected')
+    await run('plugin', 'enable', 'mood', '--set', 'verdict=hold')
+    assert.deepEqual([await statuses(), await state()], [[403, 403], 'held'], 'a withdrawn verdict is no approval')
+    await run('plugin', 'remove', 'mood')
+    await until(async () => (await download('moody', 'npm-freed', fleet.nodeUrls[0])) === 200)
+    assert.deepEqual(await statuses(), [200, 403])
+  })
+
+  it('a validator that only reports refuses nothing, and tells what it would have refused and how often that is downloaded', async () => {
+    await run('repo', 'create', 'npm-watched', '--format', 'npm', '--public')
+    const code = `export function validate({ package: name }) { if (name === 'crash') throw 1; return { refuse: 'No' } }`
+    await install(pluginSource({ name: 'strict' }, code), { only_reports: true, repositories: ['npm-watched'] })
+    for (const name of ['crash', 'idle', 'used']) await publish(first(name), 'npm-watched')
+    assert.deepEqual([await download('used', 'npm-watched'), await download('used', 'npm-watched')], [200, 200])
+    assert.match(await run('plugin', 'list'), /enabled, but only reports/)
+    assert.match(
+      await run('plugin', 'logs', 'strict'),
+      /crash 1.0.0 in npm-watched, which passed unchecked.*Would refuse idle 1.0.0 in npm-watched: No/s,
+    )
+    assert.match(
+      await run('plugin', 'try', 'strict'),
+      /REASON\nnpm-watched +used +1.0.0 +refuse +2 +No\n.*not pass: 2\./s,
+    )
+    await run('plugin', 'configure', 'strict', '--enforce')
+    await assert.rejects(publish(first('late'), 'npm-watched'), /strict: No/)
+  })
+
+  it('the log tells when a validator lets a version pass that it could not read whole', async () => {
+    await run('repo', 'create', 'large', '--format', 'generic')
+    const code = `export async function validate({ files: [{ path }] }, host) { await host.files.read(path) }`
+    await install(pluginSource({ name: 'hasty', may: ['read-files'] }, code))
+    for (const size of [10, 2 ** 20])
+      await fleet.api('PUT', `/api/v1/repositories/large/artifacts/${size}.txt`, 'a'.repeat(size))
+    assert.deepEqual(await printed('hasty'), [
+      'It let a version pass although it got only the beginning of 1048576.txt',
+    ])
+  })
+
   it('a trial tells what a validator would say about stored versions, and changes nothing', async () => {
     await run('repo', 'create', 'npm-old', '--format', 'npm', '--public')
     for (const name of ['bad', 'good', 'noisy']) await publish(first(name), 'npm-old')
@@ -159,7 +216,7 @@ describe('plugins of a registry', () => {
     const said = await run('plugin', 'try', 'new', '--repository', 'npm-old')
     assert.match(
       said,
-      /^npm-old +bad +1.0.0 +refuse +It is bad\nnpm-old +noisy +1.0.0 +fail .*a trial only reads\nVersions: 3. Would pass: 1/m,
+      /^npm-old +bad +1.0.0 +refuse +0 +It is bad\nnpm-old +noisy +1.0.0 +fail .*a trial only reads\nVersions: 3. Would pass: 1/m,
     )
     assert.deepEqual([await download('bad', 'npm-old'), server.received], [200, []])
     await run('plugin', 'enable', 'new')

@@ -11,6 +11,8 @@ export interface ChoiceFlags {
   repository?: string[]
   deadline?: number
   whenBroken?: string
+  onlyReport?: boolean
+  enforce?: boolean
 }
 
 export function withChoices(command: Command): Command {
@@ -26,11 +28,13 @@ export function withChoices(command: Command): Command {
     )
     .option('--deadline <ms>', 'milliseconds that a validator has; at first: 2000', wholeNumber(10, 60_000))
     .addOption(whenBroken.choices(['refuse', 'hold', 'pass']))
+    .option('--only-report', 'a validator refuses nothing, and logs what it would have decided')
+    .addOption(new Option('--enforce', 'a validator that only reported decides from now on').conflicts('onlyReport'))
 }
 
 /** The fields for REST. `declared`: the settings that the plugin has. */
 export async function choicesOf(
-  { set = [], secret = [], unset = [], repository, deadline, whenBroken }: ChoiceFlags,
+  { set = [], secret = [], unset = [], repository, deadline, whenBroken, onlyReport, enforce }: ChoiceFlags,
   declared: readonly { name: string; type: string }[],
   terminal: Terminal,
 ): Promise<Fields> {
@@ -44,7 +48,13 @@ export async function choicesOf(
     if (!isSecret(name)) throw usageError(`The plugin has no secret setting ${name}`)
     settings[name] = await (terminal.interactive ? ask(`${name}: `, terminal, true) : readLine(terminal))
   }
-  return { settings, repositories: repository, deadline_ms: deadline, when_broken: whenBroken }
+  return {
+    settings,
+    repositories: repository,
+    deadline_ms: deadline,
+    when_broken: whenBroken,
+    only_reports: enforce ? false : onlyReport,
+  }
 }
 
 /** Reads the values of `--set`. */

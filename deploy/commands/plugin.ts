@@ -136,6 +136,7 @@ function trialText({
   refuse,
   hold,
   fail,
+  downloads,
   findings,
   is_complete,
 }: z.output<typeof pluginTrialShape>): string {
@@ -144,6 +145,7 @@ function trialText({
     PACKAGE: 'package',
     VERSION: 'version',
     VERDICT: 'verdict',
+    DOWNLOADS: 'downloads',
     REASON: 'reason',
   }
   return [
@@ -151,6 +153,7 @@ function trialText({
     ...(findings.length < versions - pass ? [`Only the first ${findings.length} are listed.`] : []),
     ...(is_complete ? [] : ['The trial ended early, because the plugin kept failing.']),
     `Versions: ${versions}. Would pass: ${pass}, be refused: ${refuse}, be quarantined: ${hold}. Failed runs: ${fail}. Nothing was changed.`,
+    `Downloads in the last 30 days of versions that would not pass: ${downloads}.`,
   ].join('\n')
 }
 
@@ -201,8 +204,9 @@ function settingLine({ name, type, about, value, is_set, is_required }: ShownPlu
   return `  ${name} (${type}): ${value === null ? unshown : JSON.stringify(value)}${about && `  # ${about}`}`
 }
 
-function stateOf({ is_enabled, failing_since }: Fields): string {
-  return is_enabled ? (failing_since ? `failing since ${failing_since}` : 'enabled') : 'disabled'
+function stateOf({ is_enabled, only_reports, failing_since }: Fields): string {
+  if (!is_enabled) return 'disabled'
+  return `${failing_since ? `failing since ${failing_since}` : 'enabled'}${only_reports ? ', but only reports' : ''}`
 }
 
 function pathOf(name: string): string {

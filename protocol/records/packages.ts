@@ -77,6 +77,8 @@ export interface ReviewReason {
   /** Name of the validator; absent if the reason is the repository's or a reviewer's. */
   validator?: string
   reason: string
+  /** The validator only lacks a file. The reason lapses when the version gets another one, and is judged again. */
+  waits?: true
 }
 
 /** Tells readers of the log what a step means for a review. Rows do not depend on it. */

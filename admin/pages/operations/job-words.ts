@@ -87,6 +87,10 @@ const KINDS = new Map<string, KindWords>(
         some(n('missing') + n('failed'), (them) => `did not accept ${them}`, 'version'),
       ],
     },
+    'judge-again': {
+      title: 'New verdicts of a plugin',
+      outcome: (n) => [`freed ${count(n('freed'), 'version')}`, `still withholds ${grouped(n('withheld'))}`],
+    },
     'try-plugin': {
       title: 'Trial of a plugin',
       outcome: (n) => [`saw ${count(n('versions'), 'version')}`, `would let ${grouped(n('pass'))} pass`],

@@ -8,6 +8,11 @@ import { type Content, html } from '../../html.js'
 export type ShownPlugin = z.output<typeof pluginShape>
 type ShownSetting = ShownPlugin['settings'][number]
 
+const MODES = [
+  ['enforce', 'Enforce them', 'The plugin refuses and quarantines versions'],
+  ['report', 'Only report them', 'Every version passes, and the log says what the plugin would have decided'],
+] as const
+
 const WHEN_BROKEN = [
   ['refuse', 'Refuse the version', 'Nothing gets in unchecked'],
   ['hold', 'Quarantine it', 'Publishers can go on'],
@@ -29,6 +34,7 @@ export function choiceFields(fields: FieldBuilder, plugin: ShownPlugin): Content
       hint: 'Separated by spaces. * stands for any text, and alone for all repositories',
     }),
     plugin.kinds.includes('validator') && [
+      fields.radios('mode', 'Verdicts', MODES, plugin.only_reports ? 'report' : 'enforce'),
       fields.text('deadline', 'Deadline in milliseconds', {
         type: 'number',
         value: String(plugin.deadline_ms),
@@ -43,6 +49,7 @@ export function choicesIn(form: URLSearchParams): object {
   const validating = form.has('deadline') && {
     deadline_ms: Number(form.get('deadline')),
     when_broken: form.get('when_broken'),
+    ...(form.has('mode') && { only_reports: form.get('mode') === 'report' }),
   }
   return { settings: changedSettings(form), repositories: listOf(form, 'repositories'), ...validating }
 }

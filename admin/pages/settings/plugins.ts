@@ -3,7 +3,7 @@ import { jobList } from '../../../protocol/api/shapes/jobs.js'
 import { pluginList, pluginLogList, pluginShape, pluginTrialShape } from '../../../protocol/api/shapes/plugins.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
-import { ago, type LivePart, live, moment, pager, properties, row, table } from '../../table.js'
+import { ago, type LivePart, live, moment, numbers, pager, properties, row, table } from '../../table.js'
 import { count } from '../../units.js'
 import {
   type AdminPage,
@@ -54,6 +54,7 @@ const one: AdminPage = {
       is_enabled
         ? forms.form('disable', { button: 'Disable' })
         : forms.form('enable', { button: 'Enable', isMain: true }),
+      isValidator && !is_enabled && forms.form('enable', { button: 'Enable, and only report', of: 'report' }),
       isValidator && forms.form('try', { button: 'Try on stored versions' }),
     ]
     return {
@@ -67,7 +68,8 @@ ${administers && [settings(plugin, context), await logOf(name, context)]}`,
   },
   live: lastTrial,
   handlers: {
-    enable: (change) => configure(change, { is_enabled: true }, 'Enabled'),
+    enable: (change) =>
+      configure(change, { is_enabled: true, ...(change.of === 'report' && { only_reports: true }) }, 'Enabled'),
     disable: (change) => configure(change, { is_enabled: false }, 'Disabled'),
     edit: (change) => configure(change, choicesIn(change.form), 'Saved'),
     try: async ({ rest, params: { name = '' } }) => {
@@ -130,15 +132,15 @@ async function lastTrial({ rest, params, nowMs }: LiveContext): Promise<LivePart
       isChanging: false,
       content: section(html`<p>${link} did not finish: ${job.error ?? 'somebody cancelled it'}</p>`),
     }
-  const { versions, pass, refuse, hold, fail, findings, is_complete } = pluginTrialShape.parse(job.result)
-  const rows = findings.map(({ repository, package: name, version, verdict, reason }) =>
-    row(`${name} ${version}`, repository, verdict, html`<div class="subject">${reason}</div>`),
+  const { versions, pass, refuse, hold, fail, downloads, findings, is_complete } = pluginTrialShape.parse(job.result)
+  const rows = findings.map(({ repository, package: name, version, verdict, reason, downloads: own }) =>
+    row(`${name} ${version}`, repository, verdict, own, html`<div class="subject">${reason}</div>`),
   )
   return {
     isChanging: false,
     content:
-      section(html`<p>${link} saw ${count(versions, 'version')} ${ago(job.ended_at, nowMs)}: ${pass} would pass, ${refuse} would be refused and ${hold} quarantined.${fail > 0 && ` The plugin failed for ${fail}.`}${!is_complete && ' The trial ended early because of that.'}${findings.length < versions - pass && ` The first ${findings.length} are listed.`}</p>
-${rows.length > 0 && table(['Version', 'Repository', 'Verdict', 'Reason'], rows, '')}`),
+      section(html`<p>${link} saw ${count(versions, 'version')} ${ago(job.ended_at, nowMs)}: ${pass} would pass, ${refuse} would be refused and ${hold} quarantined.${versions > pass && ` Those that would not pass had ${count(downloads, 'download')} in the last 30 days.`}${fail > 0 && ` The plugin failed for ${fail}.`}${!is_complete && ' The trial ended early because of that.'}${findings.length < versions - pass && ` The first ${findings.length} are listed.`}</p>
+${rows.length > 0 && table(['Version', 'Repository', 'Verdict', numbers('Downloads'), 'Reason'], rows, '')}`),
   }
 }
 
@@ -155,8 +157,9 @@ function repositoriesOf({ repositories }: ShownPlugin): string {
   return repositories.includes('*') ? 'all' : repositories.join(', ')
 }
 
-function stateOf({ is_enabled, failing_since }: ShownPlugin, nowMs: number): Content {
+function stateOf({ is_enabled, only_reports, failing_since }: ShownPlugin, nowMs: number): Content {
   if (!is_enabled) return html`<span class="state">disabled</span>`
+  if (failing_since === null && only_reports) return html`<span class="state pending">only reports</span>`
   if (failing_since === null) return html`<span class="state online">enabled</span>`
   return html`<span class="state offline">failing</span> <small>first ${ago(failing_since, nowMs)}</small>`
 }

@@ -30,6 +30,9 @@ export type ApprovalRequest = z.output<typeof approvalShape>
 /** Finds the version that a run is about. undefined: there is none. */
 export type VersionFiles = () => Promise<Pick<AdmissionCandidate, 'read' | 'entries' | 'readEntry'> | undefined>
 
+/** Is told what a plugin asked for and did not get whole, in words that can follow "although". */
+export type GapListener = (gap: string) => void
+
 const MOST_ENTRIES = 10_000
 const OWN_HEADERS = /^(?:host|connection|content-length|keep-alive|expect|upgrade|te|trailer|transfer-.*|proxy-.*)$/i
 
@@ -66,7 +69,18 @@ const readShape = z.strictObject({
   encoding: z.enum(['utf8', 'latin1', 'base64']).default('utf8'),
 })
 
-export function hostCalls(plugin: InstalledPlugin, parts: HostParts, files?: VersionFiles): RunHost['answer'] {
+const entriesShape = z.strictObject({ named: z.array(name).max(100).optional() })
+
+export function hostCalls(
+  plugin: InstalledPlugin,
+  parts: HostParts,
+  files?: VersionFiles,
+  onGap?: GapListener,
+): RunHost['answer'] {
+  const unread = (path: string) => (error: unknown) => {
+    onGap?.(`${path} could not be read`)
+    throw error
+  }
   const need = (right: PluginRight) => {
     if (!plugin.manifest.may.includes(right)) throw denied(`It needs "${right}" in \`may\` of its manifest`)
   }
@@ -92,15 +106,26 @@ export function hostCalls(plugin: InstalledPlugin, parts: HostParts, files?: Ver
         const version = await files?.()
         const found = await (entry === undefined
           ? version?.read(path, READ_BYTES, signal)
-          : version?.readEntry(path, entry, READ_BYTES, signal))
+          : version?.readEntry(path, entry, READ_BYTES, signal)
+        )?.catch(unread(path))
+        if (found && found.bytes.length < found.size)
+          onGap?.(`it got only the beginning of ${entry ? `${entry} in ` : ''}${path}`)
         return found && { text: found.bytes.toString(encoding), isComplete: found.bytes.length === found.size }
       }
       case 'entries': {
         need('read-files')
-        const found = await (await files?.())?.entries(validate(first, name, 'path'), signal)
+        const archive = validate(first, name, 'path')
+        const { named } = validate(second ?? {}, entriesShape, 'second argument')
+        const found = await (await files?.())?.entries(archive, signal).catch(unread(archive))
         if (!found) return undefined
-        const entries = found.entries.slice(0, MOST_ENTRIES).map(({ path, size, isFile }) => ({ path, size, isFile }))
-        return { entries, isComplete: found.isComplete && entries.length === found.entries.length }
+        const names = named && new Set(named.map((one) => one.toLowerCase()))
+        const wanted = found.entries.filter(
+          ({ path }) => names?.has(path.slice(path.lastIndexOf('/') + 1).toLowerCase()) ?? true,
+        )
+        const entries = wanted.slice(0, MOST_ENTRIES).map(({ path, size, isFile }) => ({ path, size, isFile }))
+        const isComplete = found.isComplete && entries.length === wanted.length
+        if (!isComplete) onGap?.(`it got only a part of the entries of ${archive}`)
+        return { entries, isComplete }
       }
       case 'release': {
         need('release')

@@ -5,6 +5,7 @@ import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'
 import type { CodeRequest } from './code.js'
+import { judgingAgain } from './judging-again.js'
 import type { PluginCode } from './plugin.js'
 import { PluginLog } from './plugin-log.js'
 import { PluginTable } from './plugin-table.js'
@@ -15,7 +16,7 @@ import { trialJob } from './trial.js'
 
 export interface OpenPluginsParts extends SurroundingsParts {
   downloads: Downloads
-  jobs: Pick<Jobs, 'define'>
+  jobs: Pick<Jobs, 'define' | 'add'>
   life: Lifetime
 }
 
@@ -40,7 +41,8 @@ export async function openPlugins(parts: OpenPluginsParts): Promise<OpenPlugins>
     enable: async (plugin) => (await load()).enable(plugin),
     setValidators: (validators) => admission.setValidators(validators),
   })
-  const installed = new Plugins({ table, runtime, metadata, nowMs: Date.now })
+  const judgeAgain = judgingAgain({ pool, metadata, admission, jobs })
+  const installed = new Plugins({ table, runtime, metadata, judgeAgain, nowMs: Date.now })
   downloads.onWritten((counts) => runtime.count(counts))
   life.onClose(async () => {
     await installed.close()
@@ -52,6 +54,7 @@ export async function openPlugins(parts: OpenPluginsParts): Promise<OpenPlugins>
     trialJob({
       plugins: installed,
       metadata,
+      downloads,
       storedCandidates: (repository) => admission.storedCandidates(repository),
       hostOf: async (plugin) => (await load()).hostOf(plugin),
     }),

@@ -20,6 +20,8 @@ export interface PluginChoices {
   deadlineMs: number
   /** What happens to a version if the validator fails or is late. */
   whenBroken: (typeof WHEN_BROKEN)[number]
+  /** The validator lets every version pass, and logs what it would have decided. */
+  onlyReports?: boolean
 }
 
 export interface InstalledPlugin extends PluginCode, PluginChoices, PluginValues {

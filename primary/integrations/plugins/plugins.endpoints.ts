@@ -43,6 +43,9 @@ const choices = z
     when_broken: z
       .enum(WHEN_BROKEN)
       .meta({ description: 'The verdict of a validator that fails or is late. Default: refuse' }),
+    only_reports: z
+      .boolean()
+      .meta({ description: 'A validator refuses nothing, and logs what it would. Default: false' }),
     settings: z.record(z.string(), z.unknown()).meta({ description: 'Only those that change; null removes a value' }),
   })
   .partial()
@@ -56,6 +59,7 @@ export function pluginEndpoints({ plugins, jobs, metadata, gate }: PluginEndpoin
       repositories: plugin.repositories,
       deadline_ms: plugin.deadlineMs,
       when_broken: plugin.whenBroken,
+      only_reports: plugin.onlyReports ?? false,
       installed_at: plugin.installedAt,
       failing_since: failure?.since ?? null,
       failure: failure?.sentence ?? null,
@@ -222,7 +226,7 @@ function described({ manifest, sha256: digest, origin }: PluginCode, values: Plu
 
 function changesOf(body: z.output<typeof choices>): PluginChanges {
   const { is_enabled: isEnabled, repositories, deadline_ms: deadlineMs, when_broken: whenBroken, settings } = body
-  return { isEnabled, repositories, deadlineMs, whenBroken, settings }
+  return { isEnabled, repositories, deadlineMs, whenBroken, onlyReports: body.only_reports, settings }
 }
 
 function codeNote({ manifest, sha256: digest }: PluginCode): object {
@@ -235,6 +239,7 @@ function choicesNote({
   repositories,
   deadline_ms,
   when_broken,
+  only_reports,
   settings,
 }: z.output<typeof choices>): object {
   const names =
@@ -243,6 +248,13 @@ function choicesNote({
       .join(', ')
       .replace(/[^\w, ]/g, '')
       .slice(0, 1000)
-  const all = { is_enabled, repositories: repositories?.join(', '), deadline_ms, when_broken, settings: names }
+  const all = {
+    is_enabled,
+    repositories: repositories?.join(', '),
+    deadline_ms,
+    when_broken,
+    only_reports,
+    settings: names,
+  }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }

@@ -11,6 +11,8 @@ export interface PluginsParts {
   table: Pick<PluginTable, 'all' | 'save' | 'remove'>
   runtime: Pick<PluginRuntime, 'put' | 'close'>
   metadata: Pick<Metadata, 'head' | 'repository'>
+  /** Called when the verdicts of a plugin may have changed. */
+  judgeAgain: (name: string) => Promise<void>
   nowMs: () => number
 }
 
@@ -99,6 +101,7 @@ export class Plugins {
       await this.#parts.table.remove(name)
       this.#installed.delete(name)
       await this.#parts.runtime.put(name, undefined)
+      await this.#parts.judgeAgain(name)
     })
   }
 
@@ -113,6 +116,7 @@ export class Plugins {
       repositories: changes.repositories ?? before.repositories,
       deadlineMs: changes.deadlineMs ?? before.deadlineMs,
       whenBroken: changes.whenBroken ?? before.whenBroken,
+      onlyReports: changes.onlyReports ?? before.onlyReports ?? false,
     }
     const missing = missingSettings(declared, plugin)
     if (plugin.isEnabled && missing.length > 0)
@@ -120,6 +124,7 @@ export class Plugins {
     await table.save(plugin, metadata.head)
     this.#installed.set(plugin.name, plugin)
     await runtime.put(plugin.name, plugin)
+    await this.#parts.judgeAgain(plugin.name)
     return plugin
   }
 

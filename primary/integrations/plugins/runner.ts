@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { normalLicence } from '../../../protocol/licences/normal.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../packages/admission/validator.js'
 import { censor } from './censor.js'
-import { type HostParts, hostCalls, type VersionFiles } from './host.js'
+import { type GapListener, type HostParts, hostCalls, type VersionFiles } from './host.js'
 import type { PluginFunction } from './manifest.js'
 import type { InstalledPlugin } from './plugin.js'
 import { Sandbox, type SandboxOptions } from './sandbox/sandbox.js'
@@ -23,6 +23,7 @@ export type RunReport = (name: PluginFunction, about: string, outcome: RunOutcom
 export interface RunSubject {
   input: unknown
   files?: VersionFiles
+  onGap?: GapListener
 }
 
 export interface PluginFact {
@@ -36,7 +37,9 @@ const REASON_CHARACTERS = 500
 const MOST_FACTS = 20
 
 const sentence = z.string().trim().min(1)
-const verdictShape = z.union([z.strictObject({ refuse: sentence }), z.strictObject({ hold: sentence })]).optional()
+const verdictShape = z
+  .union([z.strictObject({ refuse: sentence }), z.strictObject({ hold: sentence }), z.strictObject({ wait: sentence })])
+  .optional()
 const factsShape = z
   .array(
     z.strictObject({
@@ -71,12 +74,18 @@ export class PluginRunner {
   }
 
   async validate(version: RunSubject, late: AbortSignal): Promise<RunOutcome<ValidatorVerdict>> {
-    const outcome = await this.run('validate', version, late)
+    const gaps = new Set<string>()
+    const outcome = await this.run('validate', { ...version, onGap: (gap) => gaps.add(gap) }, late)
     if ('failure' in outcome) return outcome
     const { success, data } = verdictShape.safeParse(outcome.value)
-    if (!success) return { failure: 'It returned something else than nothing, { refuse: "…" } or { hold: "…" }' }
-    if (!data) return { value: { verdict: 'pass' } }
-    const [verdict, reason] = 'refuse' in data ? (['refuse', data.refuse] as const) : (['hold', data.hold] as const)
+    if (!success)
+      return { failure: 'It returned something else than nothing, { refuse: "…" }, { hold: "…" } or { wait: "…" }' }
+    if (!data) {
+      const [gap] = gaps
+      if (gap) this.#parts.print(this.#censor(`It let a version pass although ${gap}`, LINE_CHARACTERS))
+      return { value: { verdict: 'pass' } }
+    }
+    const [verdict, reason] = verdictIn(data)
     return { value: { verdict, reason: this.#censor(reason, REASON_CHARACTERS) } }
   }
 
@@ -98,14 +107,14 @@ export class PluginRunner {
   }
 
   /** Never rejects. The value is not censored. */
-  async run(name: PluginFunction, { input, files }: RunSubject, late: AbortSignal): Promise<RunOutcome> {
+  async run(name: PluginFunction, { input, files, onGap }: RunSubject, late: AbortSignal): Promise<RunOutcome> {
     const plugin = this.#plugin
     const declared = plugin.manifest.settings
     const missing = missingSettings(declared, plugin)
     if (missing.length > 0) return { failure: `It has no value for ${missing.join(', ')}` }
     const call = { name, input, settings: withDefaults(declared, plugin), secrets: plugin.secrets }
     const log = (line: string) => this.#parts.print(this.#censor(line, LINE_CHARACTERS))
-    const outcome = await this.#sandbox.run(call, { log, answer: hostCalls(plugin, this.#parts, files) }, late)
+    const outcome = await this.#sandbox.run(call, { log, answer: hostCalls(plugin, this.#parts, files, onGap) }, late)
     return 'failure' in outcome ? { failure: this.#censor(outcome.failure, REASON_CHARACTERS) } : outcome
   }
 }
@@ -114,6 +123,11 @@ export class PluginRunner {
 export function withSpdxLicence<Facts extends { licence?: string }>(facts: Facts): Facts & { spdxLicence?: string } {
   const spdxLicence = normalLicence(facts.licence)
   return spdxLicence === undefined ? facts : { ...facts, spdxLicence }
+}
+
+function verdictIn(returned: NonNullable<z.output<typeof verdictShape>>): ['refuse' | 'hold' | 'wait', string] {
+  if ('refuse' in returned) return ['refuse', returned.refuse]
+  return 'hold' in returned ? ['hold', returned.hold] : ['wait', returned.wait]
 }
 
 /** The fields are listed explicitly, because they are part of the plugin API. */

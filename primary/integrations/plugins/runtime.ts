@@ -73,7 +73,7 @@ export class PluginRuntime {
       .filter(({ validator }) => validator)
       .map(({ plugin }) => ({
         name: plugin.name,
-        mustAgree: plugin.whenBroken !== 'pass',
+        mustAgree: plugin.whenBroken !== 'pass' && !plugin.onlyReports,
         appliesTo: ({ key }) => sees(plugin, key),
         // A request may hold on to this object while the plugin is replaced or disabled.
         validate: async (candidate) =>

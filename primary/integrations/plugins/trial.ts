@@ -3,6 +3,7 @@
  * forgotten, and requests other than GET and HEAD stop the run.
  */
 import { z } from 'zod'
+import type { pluginTrialShape } from '../../../protocol/api/shapes/plugins.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -10,6 +11,7 @@ import { deadline } from '../../../protocol/runtime/deadline.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import type { ValidatorHost } from '../../packages/admission/validator.js'
+import type { Downloads } from '../../packages/repositories/downloads.js'
 import type { HostParts } from './host.js'
 import { type InstalledPlugin, sees } from './plugin.js'
 import type { Plugins } from './plugins.js'
@@ -20,11 +22,15 @@ import { scratchStore } from './store.js'
 export interface TrialParts extends Pick<ValidatorHost, 'storedCandidates'> {
   plugins: Pick<Plugins, 'get'>
   metadata: Pick<Metadata, 'repositories'>
+  downloads: Pick<Downloads, 'recent' | 'flush'>
   hostOf: (plugin: string) => Promise<HostParts>
 }
 
+type TrialFinding = z.output<typeof pluginTrialShape>['findings'][number]
+
 export const TRIAL_JOB = 'try-plugin'
 const MOST_FINDINGS = 200
+const RECENT_DAYS = 30
 const MOST_PRINTED = 200
 /** A trial ends early after so many failures in a row, each of which may take the whole deadline. */
 const MOST_FAILURES = 10
@@ -73,27 +79,32 @@ async function tryPlugin(
   const { PluginRunner, subjectOf } = await import('./runner.js')
   const runner = new PluginRunner(plugin, withoutEffect(await parts.hostOf(plugin.name), job), { mostThreads: 1 })
   const counts = { pass: 0, refuse: 0, hold: 0, fail: 0 }
-  const findings: object[] = []
+  const findings: TrialFinding[] = []
+  let downloads = 0
   let done = 0
   let failuresInRow = 0
-  const result = (isComplete: boolean) => ({ versions: done, ...counts, is_complete: isComplete, findings })
+  const result = (isComplete: boolean) => ({ versions: done, ...counts, is_complete: isComplete, downloads, findings })
   try {
     await runner.start()
+    await parts.downloads.flush()
     for (const repository of repositories)
       for await (const candidate of parts.storedCandidates(repository)) {
         job.signal.throwIfAborted()
         if (failuresInRow === MOST_FAILURES) return result(false)
         const outcome = await runner.validate(subjectOf(candidate), deadline(plugin.deadlineMs, job.signal))
         const found = 'value' in outcome ? outcome.value : ({ verdict: 'fail', reason: outcome.failure } as const)
-        counts[found.verdict]++
+        counts[found.verdict === 'wait' ? 'hold' : found.verdict]++
         failuresInRow = found.verdict === 'fail' ? failuresInRow + 1 : 0
-        if (found.verdict !== 'pass' && findings.length < MOST_FINDINGS)
-          findings.push({
-            repository: repository.key,
-            package: candidate.package,
-            version: candidate.version,
-            ...found,
-          })
+        if (found.verdict !== 'pass') {
+          const { package: name, version, files } = candidate
+          const count = await parts.downloads.recent(
+            repository.scope,
+            files.map(({ path }) => path),
+            RECENT_DAYS,
+          )
+          downloads += count
+          keep(findings, { repository: repository.key, package: name, version, ...found, downloads: count })
+        }
         job.progress({ done: ++done, unit: 'versions' })
       }
     job.signal.throwIfAborted()
@@ -101,6 +112,12 @@ async function tryPlugin(
   } finally {
     runner.close()
   }
+}
+
+/** Keeps the findings with the most downloads, in that order. */
+function keep(findings: TrialFinding[], finding: TrialFinding): void {
+  findings.splice(findings.findLastIndex(({ downloads }) => downloads >= finding.downloads) + 1, 0, finding)
+  findings.splice(MOST_FINDINGS)
 }
 
 function withoutEffect({ send, store }: HostParts, job: RunningJob): RunnerParts {

@@ -27,7 +27,8 @@ export function admitArrival(context: AdmissionContext, proposal: Proposal, arri
     // Where files are versions, the record of an approved one is replaced by that of the file.
     if (!review)
       return ledger.commit(own?.review && !format.upstream?.listing ? { ...proposal, redeploy: true } : proposal)
-    if (review !== own?.review)
+    // A recorded quarantine would also keep out the file that the validators wait for.
+    if (review !== own?.review && !review.reasons.every(({ waits }) => waits))
       await ledger.commit({
         scope: repository.scope,
         by: proposal.by,
@@ -49,7 +50,7 @@ function isOfVersion({ format }: AdmissionContext, { file, ...key }: ArrivedFile
 }
 
 /** The version as the upstream lists it, with the files that are stored here. */
-async function manifestOf(
+export async function manifestOf(
   { recorded, metadata, repository, now }: AdmissionContext,
   arrived: ArrivedFile,
 ): Promise<Manifest> {
@@ -87,7 +88,9 @@ async function judge(
   })
   const decided = { since: now(), by: 'upstream', arrived: [file] }
   if (refusals.length > 0) return { state: 'rejected', reasons: refusals, ...decided }
-  if (approved?.arrived.every(({ path }) => path !== file.path) && !panel.reconsiders(approved.by)) return undefined
+  // An approval without files is a verdict that was withdrawn (new-verdict.ts), and covers nothing.
+  const isCovered = approved?.arrived.length && approved.arrived.every(({ path }) => path !== file.path)
+  if (isCovered && !panel.reconsiders(approved.by)) return undefined
   const isNew = storedFiles(manifest.files).length === 1
   const reasons = repository.rules?.holdsNew && isNew ? [AWAITS_APPROVAL, ...holds] : holds
   return reasons.length === 0 ? undefined : { state: 'held', reasons, ...decided }

@@ -55,11 +55,12 @@ export class ValidatorPanel {
     const answers = await Promise.all(
       validators.map(async (one) => ({ validator: one.name, ...(await one.validate(candidate, this.#signal)) })),
     )
-    const reasons = (verdict: 'refuse' | 'hold') =>
+    const reasons = (verdict: 'refuse' | 'hold' | 'wait') =>
       answers.flatMap((answer) =>
         answer.verdict === verdict ? [{ validator: answer.validator, reason: oneLine(answer.reason) }] : [],
       )
-    return { refusals: reasons('refuse'), holds: reasons('hold') }
+    const waits = reasons('wait').map((one): ReviewReason => ({ ...one, waits: true }))
+    return { refusals: reasons('refuse'), holds: [...reasons('hold'), ...waits] }
   }
 
   /** Why a version that is admitted already may not get more tags. */

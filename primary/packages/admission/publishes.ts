@@ -29,6 +29,7 @@ import {
 } from '../../../protocol/rules/review.js'
 import type { CandidateDraft } from './candidate.js'
 import type { AdmissionContext } from './context.js'
+import { approvalSteps } from './decisions.js'
 import { type PackageView, packageView } from './package-view.js'
 import type { PanelVerdict } from './panel.js'
 import { freeingSteps, partsIn, withholdingSteps, withNewPartsWithheld } from './parts.js'
@@ -127,6 +128,15 @@ class PublishAdmission {
     const earlier = withholds(before?.review) ? before.review : undefined
     const tags = [...new Set([...(earlier?.tags ?? []), ...tagsIn(this.#steps, key)])]
     const judged = isChanged ? await this.#judge({ before, after, arrived, isReplaced, tags }) : earlier
+    if (!judged && earlier && !isReplaced) {
+      // The file that the validators were waiting for has come, and they let the version pass.
+      const decision = {
+        by: earlier.reasons[0]?.validator ?? this.#proposal.by,
+        reason: 'its missing files have arrived',
+      }
+      this.#steps = [...this.#steps, ...(await approvalSteps(this.#context, { ...after, review: earlier }, decision))]
+      return
+    }
     if (!judged) {
       if (!isChanged && tags.length > 0) await this.#checkTags(after, tags)
       this.#steps = [...this.#steps, ...(await listingSteps(this.#context, key))]
@@ -166,7 +176,8 @@ class PublishAdmission {
     const needs = await this.#heldParts(after)
     const awaits = repository.rules?.holdsNew && !(await belongsToUsable(this.#context, after, tags))
     const own = awaits ? [AWAITS_APPROVAL] : needs.length > 0 ? [NEEDS_QUARANTINED] : []
-    const all = [...(earlier?.reasons ?? []), ...own, ...refusals, ...holds]
+    const lasting = [...(earlier?.reasons ?? []).filter(({ waits }) => !waits), ...own, ...refusals]
+    const all = [...holds.filter(({ waits }) => waits), ...lasting, ...holds.filter(({ waits }) => !waits)]
     const reasons = [...new Map(all.map((one) => [one.validator, one])).values()]
     if (reasons.length === 0) return undefined
     const usable = before?.review ? before.review.before : before && this.#isWhole(before) ? before : undefined

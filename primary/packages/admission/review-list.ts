@@ -28,6 +28,21 @@ export async function listUnderReview(
   return rows.map(({ value }) => unmarked(JSON.parse(value) as Tables['version'])).filter(isUnderReview)
 }
 
+const PAGE = 1000
+
+/** All of them, read page by page. */
+export async function* allUnderReview(
+  pool: Pick<pg.Pool, 'query'>,
+  which: ReviewQuery,
+): AsyncGenerator<ReviewedVersion> {
+  for (let after: VersionKey | undefined; ; ) {
+    const page = await listUnderReview(pool, which, { after, limit: PAGE })
+    yield* page
+    if (page.length < PAGE) return
+    after = page.at(-1)
+  }
+}
+
 export async function countUnderReview(pool: Pick<pg.Pool, 'query'>, { scope, state }: ReviewQuery): Promise<number> {
   const { rows } = await pool.query<{ count: string }>(`select count(*) from record where ${IN_STATE}`, [scope, state])
   return Number(rows[0]?.count ?? 0)

@@ -37,8 +37,8 @@ export interface CommittedVersion extends VersionKey {
   paths: readonly string[]
 }
 
-/** `reason`: one sentence for the publisher, or for reviewers. */
-export type ValidatorVerdict = { verdict: 'pass' } | { verdict: 'refuse' | 'hold'; reason: string }
+/** `reason`: one sentence for the publisher, or for reviewers. `wait`: like `hold`, but only until the version gets another file. */
+export type ValidatorVerdict = { verdict: 'pass' } | { verdict: 'refuse' | 'hold' | 'wait'; reason: string }
 
 /** A version as it will be if it is admitted. A version that gains or changes files is a candidate again, with all its files. */
 export interface AdmissionCandidate {

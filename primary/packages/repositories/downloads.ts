@@ -95,6 +95,16 @@ export class Downloads {
     return Number(rows[0]?.sum ?? 0) + this.#pending.of(scope, path)
   }
 
+  /** Downloads of these files in the last days, as far as they are written. */
+  async recent(scope: string, paths: readonly string[], days: number): Promise<number> {
+    const since = new Date(this.#nowMs() - (days - 1) * 86_400_000).toISOString().slice(0, 10)
+    const { rows } = await this.#pool.query<{ sum: string }>(
+      'select coalesce(sum(count), 0) as sum from download where scope = $1 and path = any($2) and day >= $3',
+      [scope, paths, since],
+    )
+    return Number(rows[0]?.sum ?? 0)
+  }
+
   /** Statistics of a repository or of one file, up to the moment, since it flushes first. `days` and `top` cover the same days. */
   async statistics(scope: string, { path, days, members }: StatisticsQuery): Promise<Statistics> {
     await this.flush()

@@ -32,6 +32,10 @@ export const pluginShape = z
     repositories: z.array(z.string()),
     deadline_ms: z.number(),
     when_broken: z.enum(['refuse', 'hold', 'pass']),
+    only_reports: z
+      .boolean()
+      .default(false)
+      .meta({ description: 'The validator refuses nothing, and logs what it would' }),
     installed_at: time,
     failing_since: time.nullable(),
     failure: z.string().nullable().meta({ description: 'Why its last run failed' }),
@@ -58,6 +62,8 @@ export const pluginTrialShape = z.object({
   hold: z.number(),
   fail: z.number(),
   is_complete: z.boolean(),
+  /** Downloads in the last 30 days of the versions that would not pass. */
+  downloads: z.number().default(0),
   findings: z.array(
     z.object({
       repository: z.string(),
@@ -65,6 +71,7 @@ export const pluginTrialShape = z.object({
       version: z.string(),
       verdict: z.string(),
       reason: z.string(),
+      downloads: z.number().default(0),
     }),
   ),
 })

@@ -35,7 +35,7 @@ export const GUEST = `(send) => {
     },
     files: {
       read: (path, options) => ask('read', path, options ?? {}),
-      entries: (path) => ask('entries', path),
+      entries: (path, options) => ask('entries', path, typeof options === 'object' ? options : {}),
     },
     release: (version) => ask('release', version),
   })

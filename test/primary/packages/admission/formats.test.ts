@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { formats } from '../../../../formats/index.js'
+import { judgeAgain } from '../../../../primary/packages/admission/new-verdict.js'
 import { isPart } from '../../../../primary/packages/admission/parts.js'
 import { isAdmitted } from '../../../../primary/packages/admission/versions.js'
 import { isIndexSet } from '../../../../protocol/format/index-set.js'
@@ -89,6 +90,29 @@ for (const format of formats)
 
     const below = scripts.find((script) => script.format === format.name)?.upstream
     if (below === undefined) return
+    it(`an upstream's version is served once its validator no longer objects: ${format.name}`, async (t) => {
+      const { fleet, ann, validate, front, underReview } = await admittingFleet(t)
+      const { scope } = await fleet.repository('own', format.name)
+      await plant(ann, '/repository/own', format.name, NAME)
+      await fleet.indexer.settled()
+      await fleet.repository('far', format.name, {
+        type: 'remote',
+        upstream: `${await front()}/repository/own${below}`,
+      })
+      let path = ''
+      for await (const version of fleet.ledger.state.allVersions(scope))
+        if (isAdmitted(format, version)) path ||= version.files[0]?.path ?? ''
+      const seen: string[] = []
+      for (const verdict of ['refuse', 'hold', 'refuse', 'pass'] as const) {
+        validate('far', () => (verdict === 'pass' ? PASS : { verdict, reason: 'too purple' }))
+        const context = fleet.admission.contextOf(fleet.ledger.state.repository('far') ?? assert.fail())
+        for (const version of await underReview('far')) await judgeAgain(context, version, 'gate')
+        const { status } = await fleet.client('node')(`/repository/far/${path}`)
+        seen.push(`${status} ${(await underReview('far')).map(({ review }) => review.state)}`)
+      }
+      assert.deepEqual(seen, ['403 rejected', '403 held', '403 rejected', '200 '])
+    })
+
     it(`a file of an upstream is judged once, before its first download: ${format.name}`, async (t) => {
       const { fleet, ann, validate, decide, front, underReview } = await admittingFleet(t)
       const { scope } = await fleet.repository('own', format.name)

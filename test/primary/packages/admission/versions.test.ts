@@ -228,6 +228,23 @@ describe('versions with several files', () => {
         assert.equal((await ann(`${OWN}/org/example/app/${path}`)).status, 404)
     })
 
+  for (const [verdict, after] of [
+    ['wait', 200],
+    ['hold', 403],
+  ] as const)
+    it(`a jar with the verdict ${verdict} is withheld, and gives ${after} once a POM has come that passes`, async (t) => {
+      const { fleet, ann, validate } = await admittingFleet(t)
+      await fleet.repository('own', 'maven')
+      validate('own', ({ isComplete }) => (isComplete ? PASS : { verdict, reason: 'no POM' }))
+      const jar = async () => (await fleet.client('node')(`${OWN}/org/example/app/1.0/app-1.0.jar`)).status
+      assert.deepEqual([(await deploy(ann, 'jar')).status, await jar()], [201, 403])
+      const completing = await deploy(ann, 'pom')
+      assert.deepEqual(
+        [completing.status, completing.headers.has('x-cairn-held'), await jar()],
+        [201, after === 403, after],
+      )
+    })
+
   it('Maven deploys files in parallel to a held version, and finds no metadata meanwhile', async (t) => {
     const { fleet, ann, underReview } = await admittingFleet(t)
     await fleet.repository('own', 'maven', HOLDING)

@@ -1,0 +1,91 @@
+/**
+ * Asks the validators again about a version of an upstream that they refused or quarantined. What a person or a webhook has rejected
+ * stays rejected. If they no longer object, their verdict is withdrawn rather than turned into an approval, so the next download meets
+ * the validators of that moment. Only a version whose files are recorded already, such as an image, is approved.
+ */
+import { RegistryError } from '../../../protocol/errors.js'
+import { markOf } from '../../../protocol/metadata/review-mark.js'
+import type { Step } from '../../../protocol/records/changes.js'
+import type { Manifest, VersionReview } from '../../../protocol/records/packages.js'
+import { AWAITS_APPROVAL, reasonsOf } from '../../../protocol/rules/review.js'
+import { manifestOf } from './arrivals.js'
+import type { AdmissionContext } from './context.js'
+import { approvalSteps, decide, fingerprintOf, type ReviewDecision, type ReviewedVersion } from './decisions.js'
+import type { PanelVerdict } from './panel.js'
+import { includesFile, noteOf } from './versions.js'
+
+/** Whether the validator is one of the reasons why the version is withheld. The reason of a person names no validator. */
+export function objectsTo({ review }: ReviewedVersion, validator: string): boolean {
+  return review.reasons.some((one) => one.validator === validator)
+}
+
+/** Returns whether the version is still withheld. Throws what a validator throws. */
+export async function judgeAgain(
+  context: AdmissionContext,
+  seen: ReviewedVersion,
+  validator: string,
+): Promise<boolean> {
+  const decision = {
+    by: `plugin:${validator}`,
+    reason: `${validator} no longer objects`,
+    fingerprint: fingerprintOf(seen),
+  }
+  let isWithheld = true
+  await decide(context, seen, decision, async (version) => {
+    if (!objectsTo(version, validator)) return []
+    const review = await reviewNow(context, version)
+    isWithheld = review !== undefined
+    if (!review) return withdrawalSteps(context, version, decision)
+    const isSame = review.state === version.review.state && reasonsOf(review) === reasonsOf(version.review)
+    return isSame ? [] : [markStep(context, version, review)]
+  }).catch((error: unknown) => {
+    if (!(error instanceof RegistryError && ['changed', 'not_held'].includes(error.code))) throw error
+  })
+  return isWithheld
+}
+
+/** undefined: nothing withholds the version any more. */
+async function reviewNow(context: AdmissionContext, version: ReviewedVersion): Promise<VersionReview | undefined> {
+  const { review } = version
+  const { refusals, holds } = await verdictNow(context, version)
+  const since = (state: VersionReview['state']) => (state === review.state ? review.since : context.now())
+  if (refusals.length > 0) return { ...review, state: 'rejected', reasons: refusals, since: since('rejected') }
+  const awaited = context.repository.rules?.holdsNew ? [AWAITS_APPROVAL] : []
+  const own = review.state === 'held' ? review.reasons.filter((one) => one.validator === undefined) : awaited
+  const reasons = [...own, ...holds.filter(({ waits }) => !waits)]
+  return reasons.length === 0 ? undefined : { ...review, state: 'held', reasons, since: since('held') }
+}
+
+async function verdictNow(context: AdmissionContext, version: ReviewedVersion): Promise<PanelVerdict> {
+  const { repository, format, panel, recorded, blobs } = context
+  const { arrived, tags = [] } = version.review
+  const file = arrived.find((one) => !includesFile(version.files, one))
+  // Garbage collection removes the bytes of a refused file. The next download fetches and judges them again.
+  if (file && !(await blobs.has(file.digest))) return { refusals: [], holds: [] }
+  const manifest: Manifest = file
+    ? await manifestOf(context, { package: version.package, version: version.version, file })
+    : version
+  const notes = await recorded
+    .held()
+    .package(version.package)
+    .catch(() => undefined)
+  return panel.ask({ repository, format, manifest, notes, arrived, tags, publisher: '' })
+}
+
+async function withdrawalSteps(
+  context: AdmissionContext,
+  version: ReviewedVersion,
+  decision: ReviewDecision,
+): Promise<Step[]> {
+  if (version.review.arrived.every((file) => includesFile(version.files, file)))
+    return approvalSteps(context, version, decision)
+  const { by, reason } = decision
+  return [
+    markStep(context, version, { state: 'released', reasons: [{ reason }], since: context.now(), by, arrived: [] }),
+  ]
+}
+
+function markStep({ format }: AdmissionContext, version: ReviewedVersion, review: VersionReview): Step {
+  const note = noteOf(format, version, { ...review, arrived: version.review.arrived })
+  return { kind: 'add', package: version.package, version: version.version, files: [markOf(review)], note }
+}
