@@ -34,10 +34,11 @@ export interface Setting {
 
 /**
  * Decides about a version before anybody can download it, and again when it gains files. Returning nothing lets it pass. The publisher's
- * client prints the sentence of `refuse`; reviewers see that of `hold`. The administrator chooses the deadline.
+ * client prints the sentence of `refuse`; reviewers see that of `hold`. `wait` is like `hold`, but ends by itself when the version
+ * gains a file and then passes. The administrator chooses the deadline.
  */
 export type Validate = (version: Version, host: Host) => Verdict | Promise<Verdict>
-export type Verdict = { refuse: string } | { hold: string } | undefined
+export type Verdict = { refuse: string } | { hold: string } | { wait: string } | undefined
 
 /** Receives events in order, at least once each. An event that fails is repeated, and the later ones wait. Deadline: 30 s. */
 export type OnEvent = (event: Event, host: Host) => void | Promise<void>
@@ -66,7 +67,7 @@ export interface Version {
   /** Empty for versions of upstreams, and for stored ones. */
   publisher: string
   isFromUpstream: boolean
-  /** False while a main file is still to come, as for a Maven jar without its POM. Facts may be unknown then. */
+  /** False while a main file is still to come, as for a Maven jar without its POM or an upstream's signature. Facts may be unknown then. */
   isComplete: boolean
   /** What the version says about itself. */
   facts: {
@@ -139,9 +140,10 @@ export interface Host {
       path: string,
       options?: { entry?: string; encoding?: 'utf8' | 'latin1' | 'base64' },
     ): Promise<{ text: string; isComplete: boolean } | undefined>
-    /** The first 10,000 entries of an archive. */
+    /** The first 10,000 entries of an archive. `named`: only those with these file names, in any folder and any case. */
     entries(
       path: string,
+      options?: { named?: string[] },
     ): Promise<{ entries: { path: string; size: number; isFile: boolean }[]; isComplete: boolean } | undefined>
   }
   /**

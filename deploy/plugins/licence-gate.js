@@ -1,46 +1,50 @@
 // @ts-check
 
+/** LicenseRef-BSD stands for "BSD License" without a variant. */
+const PERMISSIVE = `MIT MIT-0 MIT-CMU ISC 0BSD BSD-2-Clause BSD-3-Clause LicenseRef-BSD Apache-2.0 PSF-2.0 Python-2.0
+  BlueOak-1.0.0 BSL-1.0 Zlib Unicode-3.0 CC0-1.0 Unlicense LicenseRef-Public-Domain`.split(/\s+/)
+/** Packages of these formats are expected to name a licence. Others are judged only if they name one. */
+const WITH_LICENCES = ['npm', 'pypi', 'maven', 'cargo', 'nuget', 'rubygems', 'rpm']
+
 /** @type {import('./cairn-plugin.js').Manifest} */
 export const manifest = {
   name: 'licence-gate',
-  version: '1.0.0',
-  description: 'Refuses versions whose licence is not allowed, and quarantines those that name none',
+  version: '2.0.0',
+  description: 'Refuses versions whose licence is not allowed, and quarantines those whose licence is unknown',
   settings: {
-    allowed: {
-      type: 'list',
-      about: 'SPDX identifiers, or whole texts as packages write them',
-      default: ['MIT', 'ISC', '0BSD', 'BSD-2-Clause', 'BSD-3-Clause', 'Apache-2.0'],
-    },
+    allowed: { type: 'list', about: 'SPDX identifiers, or whole texts as packages write them', default: PERMISSIVE },
     except: { type: 'list', about: 'Packages that may have any licence', default: [] },
   },
 }
 
 /** @type {import('./cairn-plugin.js').Validate} */
-export function validate({ package: name, facts: { licence }, isComplete }, { settings }) {
-  if (settings.except.includes(name)) return
-  // Maven's licence is in the POM, and the version is checked again when that arrives.
-  if (!licence && !isComplete) return
-  if (!licence) return { hold: 'It names no licence' }
-  if (!isAllowed(licence, settings.allowed))
-    return { refuse: `The licence ${licence} is not allowed here. Allowed are: ${settings.allowed.join(', ')}` }
+export function validate({ package: name, format, facts, isComplete, isFromUpstream }, { settings }) {
+  if (settings.except.includes(name) || isAllowed(facts, settings.allowed)) return
+  if (facts.spdxLicence)
+    return { refuse: `The licence ${facts.spdxLicence} is not allowed here. Allowed are: ${settings.allowed.join(', ')}` }
+  if (facts.licence) return { hold: `Its licence "${facts.licence}" is not recognised` }
+  if (!WITH_LICENCES.includes(format)) return
+  if (isComplete) return { hold: 'It names no licence' }
+  // From an upstream, only files such as signatures come without the package.
+  if (!isFromUpstream) return { wait: 'Its licence is not known until its POM has arrived' }
 }
 
 /** @type {import('./cairn-plugin.js').Facts} */
-export function facts({ package: name, facts: { licence } }, { settings }) {
+export function facts({ package: name, facts }, { settings }) {
   if (settings.except.includes(name)) return [{ label: 'Licence policy', value: 'exempt' }]
-  if (!licence) return []
-  return [{ label: 'Licence policy', value: isAllowed(licence, settings.allowed) ? 'allowed' : 'not allowed' }]
+  if (!facts.licence) return []
+  return [{ label: 'Licence policy', value: isAllowed(facts, settings.allowed) ? 'allowed' : 'not allowed' }]
 }
 
 /**
  * Evaluates an SPDX expression. AND binds more tightly than OR, and an exception (WITH) only grants more.
- * @param {string} licence
+ * @param {import('./cairn-plugin.js').Version['facts']} facts
  * @param {string[]} allowed
  */
-function isAllowed(licence, allowed) {
+function isAllowed({ licence = '', spdxLicence = '' }, allowed) {
   const known = new Set(allowed.map((one) => one.toLowerCase()))
   if (known.has(licence.toLowerCase())) return true
-  const words = licence.toLowerCase().match(/[()]|[^\s()]+/g) ?? []
+  const words = spdxLicence.toLowerCase().match(/[()]|[^\s()]+/g) ?? []
   if (words.length > 200) return false
   const take = (/** @type {string} */ word) => words[0] === word && words.shift() !== undefined
   /** @returns {boolean} */

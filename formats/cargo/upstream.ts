@@ -7,10 +7,11 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import type { OfferedVersion } from '../../protocol/kinds/listing.js'
 import { pace } from '../../protocol/reading/pace.js'
-import { fieldsIn } from '../text/facts.js'
+import { factsOf, fieldsIn } from '../text/facts.js'
 import { isObject, parseJson } from '../text/json.js'
 import { linkFrom } from '../text/link.js'
 import { isoTime } from '../text/time.js'
+import { readCargoToml } from './crate.reader.js'
 import { cratePath, idOf, indexFolder, indexPath } from './name.js'
 
 /** Old crates have names and versions that could not be published today. These patterns accept whatever fits into a path. */
@@ -23,6 +24,10 @@ const CONFIG_SECONDS = 3600
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 
 export const upstream: UpstreamProtocol = {
+  factsIn: async ({ entry }) => {
+    const bytes = await entry(/^[^/]+\/Cargo\.toml$/)
+    return factsOf({ licence: bytes && (await readCargoToml(bytes, undefined, { client: 'upstreams' })).licence })
+  },
   whereToFind: 'https:// and the host that a folder in ~/.cargo/registry/index is named after',
   listing: {
     ask: (name) => (NAME.test(name) ? { path: indexPath(name) } : undefined),

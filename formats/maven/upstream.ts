@@ -3,7 +3,9 @@
  * plugins. Files are not listed there: each is requested by its path, whether there is metadata or not. Checksum files are not requested
  * for clients, because they are computed from the stored bytes.
  */
+
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { factsIn } from './arrived.js'
 import {
   artifactAt,
   checksumOf,
@@ -18,6 +20,7 @@ import {
 import { readUpstreamMetadata } from './maven-metadata.reader.js'
 
 export const upstream: UpstreamProtocol = {
+  factsIn,
   whereToFind: '“mvn help:effective-pom” prints it as the url of the repository “central”',
   listing: {
     ask: (name) => {

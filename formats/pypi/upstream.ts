@@ -2,7 +2,9 @@
  * Reads other Python indexes as upstreams. A project's page becomes a listing by version, with the same records as hosted versions have, so
  * that both are rendered by the same code. Files have the same paths as in hosted repositories.
  */
+
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { factsIn } from './arrived.js'
 import { checkName, encodePath, normalName } from './name.js'
 import { readProjectPage } from './project-page.reader.js'
 
@@ -10,6 +12,7 @@ export const ACCEPT =
   'application/vnd.pypi.simple.v1+json, application/vnd.pypi.simple.v1+html;q=0.5, text/html;q=0.2, */*;q=0.01'
 
 export const upstream: UpstreamProtocol = {
+  factsIn,
   whereToFind: '“pip install --help” names it as the default of --index-url',
   listing: {
     /** The upstream URL is the value of pip's --index-url. If it has no path, /simple/ is added. */

@@ -2,12 +2,21 @@
  * Reads other gem servers as upstreams. The page of a gem in the compact index becomes a listing, whose lines are served unchanged. Lists of
  * all gems are passed on as they are.
  */
+
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { factsOf, textOr } from '../text/facts.js'
 import { readGemInfo, urlOf } from './gem-info.reader.js'
+import { readSpecYaml } from './gemspec.reader.js'
 import { isList, LISTS } from './lists.js'
 import { gemInFile, isName, versionKey } from './name.js'
 
 export const upstream: UpstreamProtocol = {
+  factsIn: async ({ path, entry }) => {
+    if (!path.endsWith('.gem')) return undefined
+    const bytes = await entry(/^metadata\.gz\/metadata$/)
+    const spec = bytes && (await readSpecYaml(bytes, undefined, { client: 'upstreams' }))
+    return factsOf({ licence: textOr(spec?.licenses.join(' OR ')) })
+  },
   whereToFind: '“gem sources” prints it',
   listing: {
     ask: (name) => (isName(name) ? { path: `info/${name}` } : undefined),

@@ -3,6 +3,8 @@ import type { OfferedVersion, PackageListing } from '../kinds/listing.js'
 import type { OwningVersion } from '../kinds/origin.js'
 import type { PromisedHashes } from '../records/files.js'
 import type { Manifest, VersionKey } from '../records/packages.js'
+import type { ArrivedUpstreamFile } from './arrived-file.js'
+import type { VersionFacts } from './facts.js'
 import type { UpstreamIndexSupport } from './index-set.js'
 
 /** How to read registries of an ecosystem as upstreams. */
@@ -82,6 +84,11 @@ export interface UpstreamProtocol {
    * not say. Rules rely on this, and names in paths only keep an upstream from being asked. Default: the listing knows all paths.
    */
   identify?(body: AsyncIterable<Uint8Array>): Promise<PackageIdentity | undefined>
+  /**
+   * For ecosystems whose listings name no licence: reads the facts for validators from the package itself. undefined: the file only
+   * accompanies a package. Throws `invalid` or `too_large`. Default: the listing tells them.
+   */
+  factsIn?(file: ArrivedUpstreamFile): Promise<VersionFacts | undefined>
   /** Whether the bytes under a path may change at the upstream. Default: never. */
   mutable?(path: string): boolean
   /**

@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
 import { pluginSource } from '../support/plugin.js'
 import { cairn } from './scripted.js'
 
@@ -33,6 +34,28 @@ describe('cairn plugin new and test', () => {
     assert.equal(code, 1)
     assert.match(out, /^FAILED +a package with an install script is refused\n +pass\n +expected: refuse/m)
     assert.match((await plugin('new', 'mine')).err, /mine.js exists already/)
+  })
+
+  it("the manual's example refuses exactly the dependencies that npm fetches with Git", async () => {
+    const manual = await readFile(join(packageRoot(), 'admin/manual/protection/plugins.md'), 'utf8')
+    await writeFile(join(folder, 'no-git.js'), /<<'END'\n(.*?)END\n/s.exec(manual)?.[1] ?? '')
+    // npm-package-arg gives the type `git` to the first ranges, and another type to the others.
+    const git =
+      'acme/tool acme/tool#v1 bitbucket:a/b gist:1a git://h.example/a git+ssh://git@h.example/a.git git@github.com:a/b.git https://github.com/a/b https://gitlab.com/a/b.git#v1'
+    const others =
+      '^1.0.0 gitless npm:@acme/tool@1 file:../a ./a https://h.example/a.tgz https://github.com/a/b/archive/v1.tar.gz'
+    const cases = (ranges: string, verdict: string) =>
+      ranges.split(' ').map((range) => ({
+        title: range,
+        validate: { facts: { dependencies: [{ name: 'leaf', range, kind: 'runtime' }] } },
+        expect: [verdict],
+      }))
+    await writeFile(
+      join(folder, 'no-git.test.json'),
+      JSON.stringify({ cases: [...cases(git, 'refuse'), ...cases(others, 'pass')] }),
+    )
+    const { code, out } = await plugin('test', 'no-git.js')
+    assert.equal(code, 0, out)
   })
 
   it('a plugin without cases is run with samples, and none of its requests is sent', async () => {

@@ -79,7 +79,7 @@ export class Admission implements Ledger, ValidatorHost {
   }
 
   storedCandidates(repository: RepositoryRecord): AsyncIterable<AdmissionCandidate> {
-    return storedCandidates(this.contextOf(repository), this.#reading)
+    return storedCandidates(this.contextOf(repository))
   }
 
   /** The supplied validators that judge the new versions of a repository. */
@@ -138,7 +138,19 @@ export class Admission implements Ledger, ValidatorHost {
   contextOf(repository: RepositoryRecord): AdmissionContext {
     const { metadata, rows, blobs, ledger, now } = this.#parts
     const [format, recorded] = [this.#formatOf(repository), this.#requireOpened().recorded(repository)]
-    return { repository, format, recorded, metadata, rows, blobs, ledger, now, panel: this.#panel, locks: this.#locks }
+    return {
+      repository,
+      format,
+      recorded,
+      metadata,
+      rows,
+      blobs,
+      ledger,
+      now,
+      reading: this.#reading,
+      panel: this.#panel,
+      locks: this.#locks,
+    }
   }
 
   #isAdmitting(record: RepositoryRecord): boolean {

@@ -2,6 +2,7 @@
  * Admits a file of an upstream before any client gets a byte of it. A file that passes is recorded, and never judged again. Any other file
  * gets no record, so that no node can serve it; the verdict is recorded as the review of its version.
  */
+import type { VersionFacts } from '../../../protocol/format/facts.js'
 import { errorOf } from '../../../protocol/kinds/screened.js'
 import type { Proposal } from '../../../protocol/ledger.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
@@ -10,6 +11,7 @@ import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
 import { AWAITS_APPROVAL, reviewRefusal, withholds } from '../../../protocol/rules/review.js'
 import type { AdmissionContext } from './context.js'
+import { factsForPanel } from './upstream-facts.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
 
 interface ArrivedFile extends VersionKey {
@@ -17,13 +19,20 @@ interface ArrivedFile extends VersionKey {
 }
 
 /** Throws `forbidden` if the version is quarantined or rejected. */
-export function admitArrival(context: AdmissionContext, proposal: Proposal, arrived: ArrivedFile): Promise<Position> {
+export async function admitArrival(
+  context: AdmissionContext,
+  proposal: Proposal,
+  arrived: ArrivedFile,
+): Promise<Position> {
   const { repository, format, metadata, ledger, locks } = context
   if (!isOfVersion(context, arrived)) return ledger.commit(proposal)
+  const facts = await factsForPanel(context, arrived.file)
   return locks.run(repository.scope, [arrived], async () => {
     const own = await metadata.version(repository.scope, arrived.package, arrived.version)
     const manifest = await manifestOf(context, arrived)
-    const review = withholds(own?.review) ? own.review : await judge(context, manifest, arrived.file, own?.review)
+    const review = withholds(own?.review)
+      ? own.review
+      : await judge(context, manifest, arrived.file, own?.review, facts)
     // Where files are versions, the record of an approved one is replaced by that of the file.
     if (!review)
       return ledger.commit(own?.review && !format.upstream?.listing ? { ...proposal, redeploy: true } : proposal)
@@ -71,6 +80,7 @@ async function judge(
   manifest: Manifest,
   file: RecordedFile,
   approved: VersionReview | undefined,
+  factsInFile: VersionFacts | undefined,
 ): Promise<VersionReview | undefined> {
   if (approved && includesFile(approved.arrived, file)) return undefined
   const notes = await recorded
@@ -85,6 +95,7 @@ async function judge(
     arrived: [file],
     tags: [],
     publisher: '',
+    factsInFile,
   })
   const decided = { since: now(), by: 'upstream', arrived: [file] }
   if (refusals.length > 0) return { state: 'rejected', reasons: refusals, ...decided }

@@ -2,6 +2,7 @@
 
 import type { Blobs } from '../../../protocol/blobs/store.js'
 import type { ArchiveFile, ArchiveReader } from '../../../protocol/format/archives.js'
+import type { VersionFacts } from '../../../protocol/format/facts.js'
 import type { Format } from '../../../protocol/format.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, Package } from '../../../protocol/records/packages.js'
@@ -29,6 +30,8 @@ export interface CandidateDraft {
   view?: PackageView | undefined
   /** Default: the files that have arrived. */
   undecided?: readonly RecordedFile[]
+  /** What a file of an upstream says about itself (upstream-facts.ts). */
+  factsInFile?: VersionFacts | undefined
 }
 
 /** Attestations that are read for one version. */
@@ -37,14 +40,9 @@ const MOST_ATTESTATIONS = 10
 export async function candidateOf(draft: CandidateDraft, parts: CandidateParts): Promise<AdmissionCandidate> {
   const { repository, format, manifest, notes, arrived, tags, publisher } = draft
   const files = storedFiles(manifest.files)
+  const readsFiles = repository.type === 'remote' && format.upstream?.factsIn !== undefined
   const fileAt = (path: string) => files.find((file) => file.path === path)
   const open = (file: RecordedFile) => parts.blobs.open(file, repository.scope)
-  const archiveOf = (file: RecordedFile): ArchiveFile => ({
-    digest: file.digest,
-    name: file.path.split('/').at(-1) ?? '',
-    client: `validators of ${repository.key}`,
-    open: () => open(file),
-  })
   return {
     repository,
     format: format.name,
@@ -52,8 +50,8 @@ export async function candidateOf(draft: CandidateDraft, parts: CandidateParts):
     tags,
     publisher,
     isFromUpstream: repository.type === 'remote',
-    isComplete: format.isComplete?.(manifest) ?? true,
-    facts: format.facts?.(manifest, notes) ?? {},
+    isComplete: readsFiles ? draft.factsInFile !== undefined : (format.isComplete?.(manifest) ?? true),
+    facts: { ...format.facts?.(manifest, notes), ...draft.factsInFile },
     provenance: await provenanceOf(draft, parts),
     files: files.map((file) => ({
       path: file.path,
@@ -71,12 +69,21 @@ export async function candidateOf(draft: CandidateDraft, parts: CandidateParts):
     },
     entries: async (path, signal) => {
       const file = fileAt(path)
-      return file && parts.contents.list(archiveOf(file), signal)
+      return file && parts.contents.list(archiveOf(file, repository, parts), signal)
     },
     readEntry: async (path, entry, most, signal) => {
       const file = fileAt(path)
-      return file && parts.contents.read(archiveOf(file), entry, limited(most), signal)
+      return file && parts.contents.read(archiveOf(file, repository, parts), entry, limited(most), signal)
     },
+  }
+}
+
+export function archiveOf(file: RecordedFile, repository: RepositoryRecord, { blobs }: CandidateParts): ArchiveFile {
+  return {
+    digest: file.digest,
+    name: file.path.split('/').at(-1) ?? '',
+    client: `validators of ${repository.key}`,
+    open: () => blobs.open(file, repository.scope),
   }
 }
 

@@ -7,6 +7,7 @@ import type { Rows } from '../../../protocol/metadata/rows.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
+import type { CandidateParts } from './candidate.js'
 import type { ValidatorPanel } from './panel.js'
 import type { VersionLocks } from './version-locks.js'
 
@@ -14,10 +15,11 @@ export interface AdmissionContext {
   repository: RepositoryRecord
   format: Format
   /** The repository without its rules. */
-  recorded: Pick<SingleRepository, 'recorded' | 'package' | 'held'>
+  recorded: Pick<SingleRepository, 'recorded' | 'package' | 'held' | 'file'>
   metadata: Metadata
   rows: Pick<Rows, 'get'>
   blobs: Pick<ContentStore, 'has' | 'write' | 'unverified'>
+  reading: CandidateParts
   /** The ledger behind the admission. */
   ledger: Pick<Ledger, 'commit'>
   panel: ValidatorPanel

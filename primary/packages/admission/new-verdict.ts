@@ -4,15 +4,20 @@
  * the validators of that moment. Only a version whose files are recorded already, such as an image, is approved.
  */
 import { RegistryError } from '../../../protocol/errors.js'
+import type { VersionFacts } from '../../../protocol/format/facts.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Step } from '../../../protocol/records/changes.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionReview } from '../../../protocol/records/packages.js'
 import { AWAITS_APPROVAL, reasonsOf } from '../../../protocol/rules/review.js'
 import { manifestOf } from './arrivals.js'
 import type { AdmissionContext } from './context.js'
 import { approvalSteps, decide, fingerprintOf, type ReviewDecision, type ReviewedVersion } from './decisions.js'
 import type { PanelVerdict } from './panel.js'
+import { factsForPanel } from './upstream-facts.js'
 import { includesFile, noteOf } from './versions.js'
+
+const NO_OBJECTION: PanelVerdict = { refusals: [], holds: [] }
 
 /** Whether the validator is one of the reasons why the version is withheld. The reason of a person names no validator. */
 export function objectsTo({ review }: ReviewedVersion, validator: string): boolean {
@@ -30,10 +35,14 @@ export async function judgeAgain(
     reason: `${validator} no longer objects`,
     fingerprint: fingerprintOf(seen),
   }
+  const file = unrecordedFileOf(seen)
+  // Garbage collection removes the bytes of a refused file. The next download fetches and judges them again.
+  const isLost = file !== undefined && !(await context.blobs.has(file.digest))
+  const facts = file && !isLost ? await factsForPanel(context, file) : undefined
   let isWithheld = true
   await decide(context, seen, decision, async (version) => {
     if (!objectsTo(version, validator)) return []
-    const review = await reviewNow(context, version)
+    const review = reviewAfter(context, version, isLost ? NO_OBJECTION : await verdictNow(context, version, facts))
     isWithheld = review !== undefined
     if (!review) return withdrawalSteps(context, version, decision)
     const isSame = review.state === version.review.state && reasonsOf(review) === reasonsOf(version.review)
@@ -45,9 +54,11 @@ export async function judgeAgain(
 }
 
 /** undefined: nothing withholds the version any more. */
-async function reviewNow(context: AdmissionContext, version: ReviewedVersion): Promise<VersionReview | undefined> {
-  const { review } = version
-  const { refusals, holds } = await verdictNow(context, version)
+function reviewAfter(
+  context: AdmissionContext,
+  { review }: ReviewedVersion,
+  { refusals, holds }: PanelVerdict,
+): VersionReview | undefined {
   const since = (state: VersionReview['state']) => (state === review.state ? review.since : context.now())
   if (refusals.length > 0) return { ...review, state: 'rejected', reasons: refusals, since: since('rejected') }
   const awaited = context.repository.rules?.holdsNew ? [AWAITS_APPROVAL] : []
@@ -56,12 +67,19 @@ async function reviewNow(context: AdmissionContext, version: ReviewedVersion): P
   return reasons.length === 0 ? undefined : { ...review, state: 'held', reasons, since: since('held') }
 }
 
-async function verdictNow(context: AdmissionContext, version: ReviewedVersion): Promise<PanelVerdict> {
-  const { repository, format, panel, recorded, blobs } = context
+/** The file that waits in the review, where files are recorded only when they are admitted. */
+function unrecordedFileOf({ files, review }: ReviewedVersion): RecordedFile | undefined {
+  return review.arrived.find((one) => !includesFile(files, one))
+}
+
+async function verdictNow(
+  context: AdmissionContext,
+  version: ReviewedVersion,
+  factsInFile: VersionFacts | undefined,
+): Promise<PanelVerdict> {
+  const { repository, format, panel, recorded } = context
   const { arrived, tags = [] } = version.review
-  const file = arrived.find((one) => !includesFile(version.files, one))
-  // Garbage collection removes the bytes of a refused file. The next download fetches and judges them again.
-  if (file && !(await blobs.has(file.digest))) return { refusals: [], holds: [] }
+  const file = unrecordedFileOf(version)
   const manifest: Manifest = file
     ? await manifestOf(context, { package: version.package, version: version.version, file })
     : version
@@ -69,7 +87,7 @@ async function verdictNow(context: AdmissionContext, version: ReviewedVersion): 
     .held()
     .package(version.package)
     .catch(() => undefined)
-  return panel.ask({ repository, format, manifest, notes, arrived, tags, publisher: '' })
+  return panel.ask({ repository, format, manifest, notes, arrived, tags, publisher: '', factsInFile })
 }
 
 async function withdrawalSteps(
@@ -77,8 +95,7 @@ async function withdrawalSteps(
   version: ReviewedVersion,
   decision: ReviewDecision,
 ): Promise<Step[]> {
-  if (version.review.arrived.every((file) => includesFile(version.files, file)))
-    return approvalSteps(context, version, decision)
+  if (!unrecordedFileOf(version)) return approvalSteps(context, version, decision)
   const { by, reason } = decision
   return [
     markStep(context, version, { state: 'released', reasons: [{ reason }], since: context.now(), by, arrived: [] }),

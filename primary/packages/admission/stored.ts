@@ -1,23 +1,23 @@
 /** The versions that a repository has already, with the files that are stored of them. No upstream is asked. */
 import type { RecordedFile } from '../../../protocol/records/files.js'
 import type { Manifest, VersionKey, VersionRecord } from '../../../protocol/records/packages.js'
-import { type CandidateParts, candidateOf } from './candidate.js'
+import { type CandidateDraft, candidateOf } from './candidate.js'
 import type { AdmissionContext } from './context.js'
+import { factsInFile } from './upstream-facts.js'
 import type { AdmissionCandidate } from './validator.js'
 import { includesFile, isAdmitted, storedFiles } from './versions.js'
 
 const PAGE = 1000
 
-export async function* storedCandidates(
-  context: AdmissionContext,
-  parts: CandidateParts,
-): AsyncGenerator<AdmissionCandidate> {
-  const { repository, format, recorded } = context
+export async function* storedCandidates(context: AdmissionContext): AsyncGenerator<AdmissionCandidate> {
+  const { repository, format, recorded, reading } = context
   const here = recorded.held()
   for await (const manifest of storedManifests(context)) {
     const arrived = storedFiles(manifest.files)
     const notes = await here.package(manifest.package).catch(() => undefined)
-    yield await candidateOf({ repository, format, manifest, notes, arrived, tags: [], publisher: '' }, parts)
+    const draft: CandidateDraft = { repository, format, manifest, notes, arrived, tags: [], publisher: '' }
+    for (const file of arrived) draft.factsInFile ??= await factsInFile(context, file, 'here').catch(() => ({}))
+    yield await candidateOf(draft, reading)
   }
 }
 
