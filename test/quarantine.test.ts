@@ -182,6 +182,40 @@ describe('a repository that quarantines every new version', () => {
     assert.equal(items.find(({ action }) => action === 'released')?.reason, null)
   })
 
+  it('a reviewer sees the files of a quarantined version, and the lines that differ from the usable one before it', async () => {
+    const visitor = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const follow = async (page: string, label: string) => {
+      const link = new RegExp(`href="([^"]+)">${label}<`).exec(page)?.[1] ?? assert.fail(page)
+      const { status, text } = await visitor.get(link.replaceAll('&#38;', '&'))
+      assert.equal(status, 200, text)
+      return text
+    }
+    const compare = (await visitor.get('/browse/own/compare/left?from=1.0.0&to=3.0.0')).text
+    await follow(compare, 'See its files and changes as a reviewer')
+    const review = await follow((await visitor.get('/browse/own/quarantine')).text, 'left@3.0.0')
+    assert.match(review, /Changes since 1\.0\.0/, 'the rejected 1.1.0 is passed over')
+    assert.match(await follow(review, 'package/package.json'), /class="removed">.*1\.0\.0.*class="added">.*3\.0\.0/s)
+    assert.match(await follow(await follow(review, 'left/-/left-3.0.0.tgz'), 'package/'), />package\.json</)
+
+    const query = 'package=left&version=3.0.0'
+    const statuses = async (...scopes: string[]) => {
+      const { value } = (await fleet.api('POST', '/api/v1/auth/tokens', { name: scopes.join(' '), scopes })) as {
+        value: string
+      }
+      const get = (path: string) =>
+        fetch(`${fleet.primaryUrl}/api/v1/repositories/own/quarantine/${path}`, {
+          headers: { authorization: `Bearer ${value}` },
+        })
+      const [changes, contents] = [
+        await get(`changes?${query}`),
+        await get(`contents?${query}&path=left/-/left-3.0.0.tgz`),
+      ]
+      return [changes.status, (await changes.text()).includes('package.json'), contents.status]
+    }
+    assert.deepEqual(await statuses('read:own'), [403, false, 403])
+    assert.deepEqual(await statuses('read:own', 'audit:own'), [200, true, 200])
+  })
+
   it('holding and leases exclude each other', async () => {
     assert.match(
       (await program('lease', 'create', 'own', 'a*', '--node', 'node-1')).err,

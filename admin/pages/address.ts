@@ -30,6 +30,9 @@ export const address = {
     `/browse/${encodeURIComponent(key)}/contents/${encoded(path)}${query({ entry, line: line?.toString() })}`,
   compare: (key: string, name: string, to?: string, from?: string) =>
     `/browse/${encodeURIComponent(key)}/compare/${encoded(name)}${query({ from, to })}`,
+  /** A quarantined or rejected version, for reviewers. */
+  review: (key: string, version: { package: string; version: string }, more: Record<string, string | undefined> = {}) =>
+    `/browse/${encodeURIComponent(key)}/quarantine${query({ package: version.package, version: version.version, ...more })}`,
   /** The lines that differ between two texts. */
   changes: (key: string, recent: FilePlace, old: FilePlace) =>
     `/browse/${encodeURIComponent(key)}/changes/${encoded(recent.path)}${query({ entry: recent.entry, old: old.path, old_entry: old.entry })}`,

@@ -11,7 +11,7 @@ import type { ArchiveEntry, ArchiveListing } from '../format/archives.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import { clientOf } from '../reading/reader.js'
-import type { RecordedFile } from '../records/files.js'
+import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { requireFile } from './artifacts.js'
 import { pairsOf, SAME_FILE, SAME_PATH } from './compare/pairs.js'
@@ -91,16 +91,32 @@ interface Reader {
 }
 
 async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, to: ShownVersion): Promise<Changes> {
+  const sideOf = async (one: ShownVersion): Promise<ComparedVersion> => ({
+    label: one.label,
+    files: await filesOf(reader.view, one),
+  })
+  const [before, after] = await Promise.all([sideOf(from), sideOf(to)])
+  return compareFiles(before, after, (...files) => listBoth(reads, reader, ...files))
+}
+
+export interface ComparedVersion {
+  label: string
+  files: readonly PackageFile[]
+}
+
+/** `list`: the entries of two files with their sums; undefined: the files are compared as wholes. */
+export async function compareFiles(
+  from: ComparedVersion,
+  to: ComparedVersion,
+  list: (old: RecordedFile, recent: RecordedFile) => Promise<[ArchiveListing, ArchiveListing] | undefined>,
+): Promise<Changes> {
   const changes: Changes = { items: [], unchanged: 0, is_complete: true }
-  const sides = await Promise.all(
-    [from, to].map(async (one) => ({
-      version: one.label,
-      files: (await filesOf(reader.view, one)).map((file) => ({ name: file.path, file })),
-    })),
-  )
-  const [before = { version: '', files: [] }, then = before] = sides
+  const named = ({ label, files }: ComparedVersion) => ({
+    version: label,
+    files: files.map((file) => ({ name: file.path, file })),
+  })
   let opened = 0
-  for (const [one, other] of pairsOf(before, then, SAME_FILE)) {
+  for (const [one, other] of pairsOf(named(from), named(to), SAME_FILE)) {
     const [old, recent] = [one?.file, other?.file]
     const isRecorded = old !== undefined && recent !== undefined && 'digest' in old && 'digest' in recent
     if (isRecorded && old.digest === recent.digest) {
@@ -108,7 +124,8 @@ async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, t
       continue
     }
     const hasRoom = opened < MAX_ARCHIVES && changes.items.length < MAX_CHANGES
-    const listings = isRecorded && hasRoom ? await listBoth(reads, reader, old, recent) : undefined
+    const isOpened = isRecorded && hasRoom && Math.max(old.size, recent.size) <= MAX_BYTES
+    const listings = isOpened ? await list(old, recent) : undefined
     if (listings) {
       opened++
       await addEntries(changes, listings, [old?.path ?? '', recent?.path ?? ''], [from.label, to.label])
@@ -122,13 +139,13 @@ async function compare(reads: ReadOptions, reader: Reader, from: ShownVersion, t
   return changes
 }
 
-/** undefined: they are no archives, are too large, or the principal may not download them. */
+/** undefined: they are no archives, or the principal may not download them. */
 async function listBoth(
   { gate, open, contents }: ReadOptions,
   { repository, principal, signal, client }: Reader,
   ...files: [RecordedFile, RecordedFile]
 ): Promise<[ArchiveListing, ArchiveListing] | undefined> {
-  if (!contents || files.some(({ size }) => size > MAX_BYTES)) return undefined
+  if (!contents) return undefined
   if (files.some(({ path }) => !gate.decide(principal, 'read', repository, path).allowed)) return undefined
   const opened = open(repository, principal)
   const listings: ArchiveListing[] = []

@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
-import type { ArchiveEntry, ArchiveFile, ArchiveListing } from '../format/archives.js'
+import type { ArchiveEntry, ArchiveFile, ArchiveListing, ArchiveReader } from '../format/archives.js'
 import { pace } from '../reading/pace.js'
 import { clientOf } from '../reading/reader.js'
 import type { FileRecord } from '../records/packages.js'
@@ -23,6 +23,12 @@ const MAX_TEXT = 1024 * 1024
 
 type Contents = z.input<typeof contentsShape>
 
+export const contentsQuery = z.strictObject({
+  entry: z.string().max(4096).default('').meta({ description: 'A file in the archive, or a folder with a slash' }),
+  after,
+  limit,
+})
+
 export function contentsEndpoint({ open, contents }: ReadOptions): ApiEndpoint {
   return endpoint({
     name: 'contents.get',
@@ -30,31 +36,35 @@ export function contentsEndpoint({ open, contents }: ReadOptions): ApiEndpoint {
     path: '/api/v1/repositories/{key}/contents/{path*}',
     summary: 'What an archive contains, or the text of a file, without downloading it',
     access: { repository: 'read' },
-    query: z.strictObject({
-      entry: z.string().max(4096).default('').meta({ description: 'A file in the archive, or a folder with a slash' }),
-      after,
-      limit,
-    }),
+    query: contentsQuery,
     reply: contentsShape,
     handle: async ({ repository, principal, params: { path }, query, request }) => {
-      const { signal } = request
       const opened = open(repository, principal)
       const record = await requireFile(opened, path)
       const file = archiveOf(opened, record, clientOf(request, principal).client)
-      const about = { path, entry: query.entry }
-      if (query.entry === '' || query.entry.endsWith('/')) {
-        const listing = await contents?.list(file, signal)
-        if (pace.isDue) await pace.rest()
-        if (listing) return { ...about, ...folderOf(listing, query) }
-        if (query.entry === '')
-          return { ...about, ...fileOf(record.size, await beginningOf(await file.open(), signal)) }
-      }
-      const found = await contents?.read(file, query.entry, MAX_TEXT, signal)
-      if (pace.isDue) await pace.rest()
-      if (!found) throw noEntry(path, query.entry)
-      return { ...about, ...fileOf(found.size, found.bytes) }
+      return contentsOf(contents, { ...file, path, size: record.size }, query, request.signal)
     },
   })
+}
+
+/** Throws `missing` if the archive has no such entry. */
+export async function contentsOf(
+  contents: ArchiveReader | undefined,
+  file: ArchiveFile & { path: string; size: number },
+  query: z.output<typeof contentsQuery>,
+  signal: AbortSignal,
+): Promise<Contents> {
+  const about = { path: file.path, entry: query.entry }
+  if (query.entry === '' || query.entry.endsWith('/')) {
+    const listing = await contents?.list(file, signal)
+    if (pace.isDue) await pace.rest()
+    if (listing) return { ...about, ...folderOf(listing, query) }
+    if (query.entry === '') return { ...about, ...fileOf(file.size, await beginningOf(await file.open(), signal)) }
+  }
+  const found = await contents?.read(file, query.entry, MAX_TEXT, signal)
+  if (pace.isDue) await pace.rest()
+  if (!found) throw noEntry(file.path, query.entry)
+  return { ...about, ...fileOf(found.size, found.bytes) }
 }
 
 export function archiveOf(repository: Repository, file: FileRecord, client: string): ArchiveFile {

@@ -74,6 +74,8 @@ const ASKS: Record<string, Asks> = {
   'signatures.list': { repository: 'audit' },
   'quarantine.list': { repository: 'audit' },
   'quarantine.file': { repository: 'audit' },
+  'quarantine.contents': { repository: 'audit' },
+  'quarantine.changes': { repository: 'audit' },
   'quarantine.approve': { repository: 'admin' },
   'quarantine.reject': { repository: 'admin' },
   'held.list': { repository: 'audit' },

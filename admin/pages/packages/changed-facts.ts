@@ -6,6 +6,7 @@ import { row, table } from '../../table.js'
 import { bytes } from '../../units.js'
 
 type Version = z.output<typeof versionShape>
+type Dependent = { facts: { dependencies: readonly { name: string; range: string; kind: string }[] } }
 
 const FACTS: readonly (readonly [label: string, read: (version: Version) => string | null])[] = [
   ['Description', ({ facts }) => facts.description],
@@ -31,7 +32,7 @@ export function changedFacts(old: Version, recent: Version): Html {
   return html`<section><h2>About</h2>${table(['Fact', 'Before', 'After'], rows, 'Nothing about the package changed.')}</section>`
 }
 
-export function changedDependencies(old: Version, recent: Version): Content {
+export function changedDependencies(old: Dependent, recent: Dependent): Content {
   const [before, after] = [rangesOf(old), rangesOf(recent)]
   const names = [...new Set([...before.keys(), ...after.keys()])].sort()
   const rows = names.flatMap((name) => {
@@ -62,7 +63,7 @@ function changeTag(before: unknown, after: unknown): Html {
   return after === undefined ? html`<span class="tag bad">removed</span>` : html`<span class="tag wait">changed</span>`
 }
 
-function rangesOf({ facts }: Version): Map<string, string> {
+function rangesOf({ facts }: Dependent): Map<string, string> {
   const ranges = new Map<string, string>()
   for (const { name, range, kind } of facts.dependencies) {
     const known = ranges.get(name)

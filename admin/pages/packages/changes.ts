@@ -8,6 +8,7 @@ import { apiBelow } from '../../rest.js'
 import { count } from '../../units.js'
 import { address, type FilePlace } from '../address.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { type ContentLinks, ownLinks } from './contents.js'
 import { withinPackageOf } from './head.js'
 import { shortened } from './version.js'
 
@@ -35,16 +36,16 @@ export const changesPages: readonly AdminPage[] = [
       const view = {
         title: shortened((recent.entry || recent.path).split('/').at(-1) ?? ''),
         trail: [{ text: key, path: address.repository(key) }],
-        content: html`<p class="actions">${link(old)} ${link(recent)}</p>${await changesIn(context, [old, recent], texts)}`,
+        content: html`<p class="actions">${link(old)} ${link(recent)}</p>${await changesIn(context, [ownLinks(key, old.path), ownLinks(key, recent.path)], texts)}`,
       }
       return withinPackageOf(context, recent.path, view, { tab: 'compare' })
     },
   },
 ]
 
-async function changesIn(
-  { query, path, params, client }: PageContext,
-  places: readonly [FilePlace, FilePlace],
+export async function changesIn(
+  { query, path, client }: PageContext,
+  links: readonly [old: ContentLinks, recent: ContentLinks],
   [old, recent]: [Contents, Contents],
 ): Promise<Html> {
   if (old.text === null || recent.text === null)
@@ -63,20 +64,15 @@ async function changesIn(
   }
   const isCut = !old.is_complete || !recent.is_complete
   return html`${isCut && html`<p class="notice">Only the beginning of the texts is compared, because they are too long.</p>`}
-${lines.length === 0 ? html`<p class="empty">The texts are the same.</p>` : html`<pre class="lines changes" tabindex="0" aria-label="Changed lines">${lines.slice(first, end).map((line) => lineOf(params.repository ?? '', places, line))}</pre>`}
+${lines.length === 0 ? html`<p class="empty">The texts are the same.</p>` : html`<pre class="lines changes" tabindex="0" aria-label="Changed lines">${lines.slice(first, end).map((line) => lineOf(line, line.mark === '-' ? [links[0], old] : [links[1], recent]))}</pre>`}
 ${(first > 0 || end < lines.length) && html`<nav class="pager" aria-label="Parts of the changes">${first > 0 && html`<a href="${at(0)}">From the beginning</a>`} ${end < lines.length && html`<a href="${at(end)}">${count(lines.length - end, 'more line')}</a>`}</nav>`}`
 }
 
 const KINDS = { '+': 'added', '-': 'removed', ' ': 'same' } as const
 
-function lineOf(
-  key: string,
-  [old, recent]: readonly [FilePlace, FilePlace],
-  { mark, number, text }: ChangedLine,
-): Html {
+function lineOf({ mark, number, text }: ChangedLine, [links, { entry }]: [ContentLinks, Contents]): Html {
   if (mark === '…') return html`<code class="gap">…\n</code>`
-  const { path, entry } = mark === '-' ? old : recent
-  const link = `${address.contents(key, path, entry, number)}#L${number}`
+  const link = `${links.inside({ entry, line: String(number) })}#L${number}`
   return html`<code class="${KINDS[mark]}"><a href="${link}">${number}</a>${mark} ${text.slice(0, LINE)}${text.length > LINE && '…'}\n</code>`
 }
 

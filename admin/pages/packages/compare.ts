@@ -3,6 +3,7 @@ import type { z } from 'zod'
 import { comparisonShape } from '../../../protocol/api/shapes/comparison.js'
 import { versionList, versionShape } from '../../../protocol/api/shapes/packages.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { isReviewRefusal } from '../../../protocol/rules/review.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { numbers, pager, row, table } from '../../table.js'
@@ -17,6 +18,7 @@ import { nameOf } from './version.js'
 type Version = z.output<typeof versionShape>
 type Row = z.output<typeof versionList>['items'][number]
 type Comparison = z.output<typeof comparisonShape>
+export type ChangedFile = Comparison['items'][number]
 
 const PER_PAGE = '100'
 
@@ -41,7 +43,7 @@ export const comparePages: readonly AdminPage[] = [
       const content =
         from === undefined || to === undefined
           ? html`<p class="empty">There is no earlier version to compare it with.</p>`
-          : html`${older.length > 1 && html`<p class="notice">More than two versions were ticked, so the first and the last are compared.</p>`}${chooser(versions, from, to)}${await differences(context, from, to).catch(refusedVersion)}`
+          : html`${older.length > 1 && html`<p class="notice">More than two versions were ticked, so the first and the last are compared.</p>`}${chooser(versions, from, to)}${await differences(context, from, to).catch((error: unknown) => refusedVersion(context, error))}`
       return withinPackage(
         context,
         { name, version: to, tab: 'compare' },
@@ -51,9 +53,11 @@ export const comparePages: readonly AdminPage[] = [
   },
 ]
 
-function refusedVersion(error: unknown): Html {
+function refusedVersion({ params, configures }: PageContext, error: unknown): Html {
   if (!(error instanceof RegistryError) || error.kind !== 'forbidden') throw error
-  return html`<p class="problem" role="alert">These versions cannot be compared: ${error.message}.</p>`
+  const key = params.repository ?? ''
+  const review = isReviewRefusal(error) && configures(key) && error.about && address.review(key, error.about)
+  return html`<p class="problem" role="alert">These versions cannot be compared: ${error.message}.</p>${review && html`<p><a class="way" href="${review}">See its files and changes as a reviewer</a></p>`}`
 }
 
 /** The versions are sorted from new to old. */
@@ -94,7 +98,7 @@ async function changedFiles({ rest, params, query, path }: PageContext, from: st
   const wanted = { package: name, from, to, after: after ?? undefined, limit: PER_PAGE }
   try {
     const found = await rest.get(api`/repositories/${key}/compare`, comparisonShape, wanted)
-    return html`${filesOf(key, found)}${pager(path, { from, to }, found, after)}`
+    return html`${changedFileTable(found, (change) => linkOf(key, change))}${pager(path, { from, to }, found, after)}`
   } catch (error) {
     if (!(error instanceof RegistryError) || error.kind !== 'unavailable') throw error
     return html`<p class="empty">${error.message}.</p>`
@@ -109,11 +113,18 @@ async function changedConfiguration({ rest }: PageContext, old: Version, recent:
 
 const CHANGES = { added: 'good', removed: 'bad', changed: 'wait', unknown: '' } as const
 
-function filesOf(key: string, { items, unchanged, is_complete }: Comparison): Content {
+export function changedFileTable(
+  { items, unchanged, is_complete }: Pick<Comparison, 'items' | 'unchanged' | 'is_complete'>,
+  linkTo: (change: ChangedFile) => string | null,
+): Content {
+  const named = (one: ChangedFile) => {
+    const link = linkTo(one)
+    return link ? html`<a href="${link}">${one.name}</a>` : one.name
+  }
   const archives = new Set(items.flatMap(({ to }) => (to && to.entry !== '' ? [to.path] : [])))
   const rows = items.map((one) =>
     row(
-      html`${linkTo(key, one)}${archives.size > 1 && one.to?.entry && html` <small>in ${one.to.path}</small>`}`,
+      html`${named(one)}${archives.size > 1 && one.to?.entry && html` <small>in ${one.to.path}</small>`}`,
       html`<span class="tag ${CHANGES[one.change]}">${one.change === 'unknown' ? 'too large to compare' : one.change}</span>`,
       one.from?.size == null ? '—' : bytes(one.from.size),
       one.to?.size == null ? '—' : bytes(one.to.size),
@@ -124,11 +135,9 @@ ${table(['File', 'Change', numbers('Size before'), numbers('Size after')], rows,
 <p class="note">${count(unchanged, 'file')} did not change.</p>`
 }
 
-function linkTo(key: string, { name, change, from, to }: Comparison['items'][number]): Content {
+function linkOf(key: string, { change, from, to }: ChangedFile): string | null {
   const only = to ?? from
-  const link =
-    change === 'changed' && from && to
-      ? address.changes(key, to, from)
-      : only && address.contents(key, only.path, only.entry)
-  return link ? html`<a href="${link}">${name}</a>` : name
+  return change === 'changed' && from && to
+    ? address.changes(key, to, from)
+    : only && address.contents(key, only.path, only.entry)
 }

@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
 import { type Content, type Html, html } from '../../html.js'
-import { apiBelow } from '../../rest.js'
+import { apiBelow, queryOf } from '../../rest.js'
 import { moment, numbers, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { address } from '../address.js'
@@ -35,43 +35,54 @@ export const contentsPages: readonly AdminPage[] = [
         { text: path, path: address.files(key, path) },
         ...inside,
       ]
-      const view = { title: titleOf(path, entry), trail, content: contentOf(context, key, found) }
+      const view = { title: titleOf(path, entry), trail, content: contentOf(context, found, ownLinks(key, path)) }
       return withinPackageOf(context, path, view, { above: inside })
     },
   },
 ]
 
-function contentOf(context: PageContext, key: string, found: Contents): Html {
-  const download =
-    found.entry === '' &&
-    html`<p class="actions"><a class="way" href="${address.download(key, found.path)}" download>Download</a></p>`
-  if (found.kind === 'folder') return html`${download}${folderOf(key, found)}`
-  if (found.text === null)
-    return html`${download}<p class="empty">This is no text${found.size !== null && `, but ${bytes(found.size)} of other data`}.</p>`
-  return html`${download}${textOf(context, key, found, found.text)}`
+/** The addresses of one file, and of what is inside it. */
+export interface ContentLinks {
+  download: string
+  inside(query: { entry: string; after?: string; line?: string }): string
 }
 
-function folderOf(key: string, { path, entry, items, next, is_complete }: Contents): Content {
+export function ownLinks(key: string, path: string): ContentLinks {
+  return {
+    download: address.download(key, path),
+    inside: (query) => `${address.contents(key, path)}?${queryOf(query)}`.replace(/\?$/, ''),
+  }
+}
+
+export function contentOf(context: PageContext, found: Contents, links: ContentLinks): Html {
+  const download =
+    found.entry === '' && html`<p class="actions"><a class="way" href="${links.download}" download>Download</a></p>`
+  if (found.kind === 'folder') return html`${download}${folderOf(links, found)}`
+  if (found.text === null)
+    return html`${download}<p class="empty">This is no text${found.size !== null && `, but ${bytes(found.size)} of other data`}.</p>`
+  return html`${download}${textOf(context, links, found, found.text)}`
+}
+
+function folderOf(links: ContentLinks, { entry, items, next, is_complete }: Contents): Content {
   const rows = items.map((item) =>
     row(
-      item.kind === 'link' ? item.name : html`<a href="${address.contents(key, path, item.path)}">${item.name}</a>`,
+      item.kind === 'link' ? item.name : html`<a href="${links.inside({ entry: item.path })}">${item.name}</a>`,
       item.kind === 'link' ? 'link' : item.size === null ? '' : bytes(item.size),
       item.modified_at === null ? '' : moment(item.modified_at),
     ),
   )
-  const more = next !== null && `${address.contents(key, path)}?${new URLSearchParams({ entry, after: next })}`
+  const more = next !== null && links.inside({ entry, after: next })
   return html`${!is_complete && html`<p class="notice">The archive is too large to be read to its end. This is a part of it.</p>`}
 ${table(['Name', numbers('Size'), 'Modified'], rows, 'The archive is empty.')}
 ${more && html`<nav class="pager" aria-label="Parts of the list"><a href="${more}">Next</a></nav>`}`
 }
 
-function textOf({ query }: PageContext, key: string, found: Contents, text: string): Html {
+function textOf({ query }: PageContext, links: ContentLinks, found: Contents, text: string): Html {
   const lines = text.split(/\r?\n/)
   if (lines.at(-1) === '') lines.pop()
   const first = Math.min(Math.max(1, Number.parseInt(query.get('line') ?? '1', 10) || 1), Math.max(1, lines.length))
   const end = endOf(lines, first)
-  const at = (line: number) =>
-    `${address.contents(key, found.path)}?${new URLSearchParams({ entry: found.entry, line: String(line) })}`
+  const at = (line: number) => links.inside({ entry: found.entry, line: String(line) })
   const pager = (label: string) =>
     (first > 1 || end <= lines.length) &&
     html`<nav class="pager" aria-label="${label}">${first > 1 && html`<a href="${at(Math.max(1, first - MOST.lines))}">Lines before</a>`} ${end <= lines.length && html`<a href="${at(end)}">From line ${end}</a>`}</nav>`

@@ -1,6 +1,5 @@
 /** The quarantined versions, with their reasons and files, and the forms that approve or reject them. */
-import type { z } from 'zod'
-import { decidedShape, type quarantinedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
+import { decidedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
@@ -9,9 +8,8 @@ import { ago, pager, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
+import { type QuarantinedVersion, reasonsOf, reviewView } from './review.js'
 import { inWords } from './sections.js'
-
-type QuarantinedVersion = z.output<typeof quarantinedShape>
 
 const NAMED = 3
 
@@ -23,6 +21,8 @@ const quarantine: AdminPage = {
     const { rest, params, query, forms, path, nowMs, configures } = context
     const key = params.repository ?? ''
     if (query.has('path')) return { download: await download(key, context) }
+    if (query.has('package'))
+      return reviewView(context, (version) => configures(key) && decisionForms(context, version))
     const [state, after] = [query.get('state') === 'rejected' ? 'rejected' : undefined, query.get('after')]
     const found = await rest.get(api`/repositories/${key}/quarantine`, quarantineList, {
       state,
@@ -32,11 +32,8 @@ const quarantine: AdminPage = {
       configures(key) && found.items.length > 0 ? forms.selection('decide', 'Approve', { state }) : undefined
     const rows = found.items.map((one) =>
       row(
-        html`${chosen?.box(boxOf(one), one.label)} ${shortened(one.label)}`,
-        one.reasons.map(
-          ({ validator, reason }) =>
-            html`<div>${validator !== null && html`<strong>${validator}:</strong> `}${reason}</div>`,
-        ),
+        html`${chosen?.box(boxOf(one), one.label)} <a href="${address.review(key, one)}">${shortened(one.label)}</a>`,
+        reasonsOf(one),
         fileList(path, one),
         one.by,
         ago(one.since, nowMs),
@@ -62,6 +59,17 @@ export const quarantinePages: readonly AdminPage[] = [quarantine]
 const REJECTION = html`<details class="change"><summary>Reject the chosen versions</summary><div class="fields">
 <div class="field"><label for="rejection">Reason, which everybody is told who asks for them</label><textarea id="rejection" name="reason" rows="2" maxlength="800" form="chosen-decide"></textarea></div>
 </div><p><button name="verdict" value="reject" form="chosen-decide">Reject chosen</button></p></details>`
+
+function decisionForms({ forms }: PageContext, version: QuarantinedVersion): Content {
+  const options = { of: boxOf(version), query: { package: version.package, version: version.version } }
+  const rejection = () =>
+    forms.form(
+      'decide',
+      { ...options, button: 'Reject', hidden: { verdict: 'reject' }, closed: 'Reject this version' },
+      (fields) => fields.area('reason', 'Reason, which everybody is told who asks for it', { rows: 2 }),
+    )
+  return html`<div class="actions">${forms.form('decide', { ...options, button: 'Approve', isMain: true })}</div>${version.state === 'held' && rejection()}`
+}
 
 async function decide({ rest, params: { repository: key = '' }, form, chosen }: FormSubmission): Promise<FormResult> {
   const rejects = form.get('verdict') === 'reject'

@@ -151,7 +151,7 @@ async function current(
 }
 
 /** The files of a version, and those of its layers or other parts. */
-async function filesWithParts(
+export async function filesWithParts(
   { metadata, repository }: AdmissionContext,
   version: ReviewedVersion,
 ): Promise<RecordedFile[]> {

@@ -7,6 +7,7 @@ import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { Admission } from './admission.js'
+import { inspectionEndpoints } from './inspection.endpoints.js'
 import { quarantineEndpoints } from './quarantine.endpoints.js'
 import { quarantinedBlobs } from './review-blobs.js'
 import { reviewQueueEndpoint } from './review-queue.js'
@@ -30,6 +31,6 @@ export const admissionFeature = feature({
       onError: (error) => log.warn(errorFields(error), 'a repository was not prepared for its validators'),
     }),
   }),
-  endpoints: [quarantineEndpoints, reviewQueueEndpoint],
+  endpoints: [quarantineEndpoints, inspectionEndpoints, reviewQueueEndpoint],
   state: { blobs: quarantinedBlobs },
 })

@@ -44,18 +44,18 @@ const MOST_DECIDED = 1000
 const AT_ONCE = 32
 
 const text = z.string().refine((given) => !given.includes('\0'), 'must not hold NUL')
-const named = {
+export const namedVersion = {
   package: text.min(1).max(1024),
   version: text.max(512).default('').meta({ description: 'Or a tag. Files without versions have none' }),
 }
-const label = named.package.meta({ description: 'A `label` of the list' })
+const label = namedVersion.package.meta({ description: 'A `label` of the list' })
 const fingerprint = z
   .string()
   .max(64)
   .optional()
   .meta({ description: 'From the list: decides only about the listed files and their entry in the index' })
 const versions = z
-  .array(z.union([label, z.strictObject({ ...named, fingerprint })]))
+  .array(z.union([label, z.strictObject({ ...namedVersion, fingerprint })]))
   .min(1)
   .max(MOST_DECIDED)
 const reason = z.string().trim().min(1).max(800)
@@ -110,7 +110,7 @@ function fileEndpoint({ gate, blobs, admission }: QuarantineParts): ApiEndpoint 
     summary:
       'The bytes of a file of a quarantined or rejected version, for reviewers and scanners. Needs the rights to audit and to read',
     access: { repository: 'audit' },
-    query: z.strictObject({ ...named, path: text.min(1).max(4096) }),
+    query: z.strictObject({ ...namedVersion, path: text.min(1).max(4096) }),
     reply: 'raw',
     handle: async ({ repository, principal, query }) => {
       requireAccess(gate, principal, 'read', repository, query.path)

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
+import { comparisonShape } from './comparison.js'
 
 export const quarantinedShape = z
   .object({
@@ -29,6 +30,22 @@ export const reviewQueueShape = pageOf(z.object({ repository: z.string(), ...qua
   total: z.number().meta({ description: 'Number of versions on all pages' }),
   repositories: z.array(z.object({ key: z.string(), total: z.number() })),
 })
+
+const reviewedSide = z.object({
+  version: z.string(),
+  licence: z.string().nullable(),
+  dependencies: z.array(z.object({ name: z.string(), range: z.string(), kind: z.string() })),
+})
+
+export const quarantineChanges = comparisonShape
+  .pick({ items: true, next: true, unchanged: true, is_complete: true })
+  .extend({
+    version: quarantinedShape,
+    to: reviewedSide,
+    from: reviewedSide
+      .nullable()
+      .meta({ description: 'The version before it, or its own earlier state. null: none is stored and usable' }),
+  })
 
 export const decidedShape = z
   .object({

@@ -1,0 +1,141 @@
+/**
+ * REST endpoints that let reviewers look into a quarantined or rejected version: what its archives contain, and what differs from the
+ * version before it. They need the right to audit the repository, and to read each file that is opened.
+ */
+import { z } from 'zod'
+import type { Gate } from '../../../protocol/access/gate.js'
+import { requireAccess } from '../../../protocol/access/refusal.js'
+import { compareFiles } from '../../../protocol/api/compare.js'
+import { contentsOf, contentsQuery } from '../../../protocol/api/contents.js'
+import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
+import { after, limit, pageFrom } from '../../../protocol/api/page.js'
+import type { ReadOptions } from '../../../protocol/api/read-options.js'
+import { API } from '../../../protocol/api/reads.js'
+import { contentsShape } from '../../../protocol/api/shapes/contents.js'
+import { quarantineChanges } from '../../../protocol/api/shapes/quarantine.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { Principal } from '../../../protocol/ports.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
+import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
+import type { Admission } from './admission.js'
+import { archiveOf } from './candidate.js'
+import type { AdmissionContext } from './context.js'
+import { filesWithParts, findUnderReview, notQuarantined, type ReviewedVersion } from './decisions.js'
+import { previousVersion } from './previous-version.js'
+import { namedVersion } from './quarantine.endpoints.js'
+import { quarantinedJson } from './quarantined-json.js'
+import { factsInFile } from './upstream-facts.js'
+import { includesFile, noteOf, shownAs, storedFiles } from './versions.js'
+
+export interface InspectionParts extends Pick<ReadOptions, 'open'> {
+  gate: Gate
+  admission: Pick<Admission, 'contextOf'>
+}
+
+type QuarantineChanges = z.input<typeof quarantineChanges>
+
+const PATH = `${API}/repositories/{key}/quarantine` as const
+
+export function inspectionEndpoints({ gate, admission, open }: InspectionParts): ApiEndpoint[] {
+  const previousOf = (context: AdmissionContext, principal: Principal, version: ReviewedVersion) =>
+    previousVersion(context, open(context.repository, principal).held(), version)
+  return [
+    endpoint({
+      name: 'quarantine.contents',
+      method: 'GET',
+      path: `${PATH}/contents`,
+      summary:
+        'What an archive of a quarantined or rejected version contains, or the text of a file. Needs the rights to audit and to read',
+      access: { repository: 'audit' },
+      query: contentsQuery.extend({
+        ...namedVersion,
+        path: z.string().min(1).max(4096),
+        side: z
+          .enum(['from', 'to'])
+          .default('to')
+          .meta({ description: '`from`: a file of the version that it is compared with' }),
+      }),
+      reply: contentsShape,
+      handle: async ({ repository, principal, query, request }) => {
+        requireAccess(gate, principal, 'read', repository, query.path)
+        const context = admission.contextOf(repository)
+        const version = await requireOne(context, query)
+        const files =
+          query.side === 'to'
+            ? [...(await filesWithParts(context, version)), ...version.review.arrived]
+            : storedFiles((await previousOf(context, principal, version))?.files ?? [])
+        const file = files.findLast(({ path }) => path === query.path)
+        if (!file) throw new RegistryError('missing', `${labelOf(query)} has no file ${query.path}`)
+        if (!(await context.blobs.has(file.digest)))
+          throw new RegistryError('missing', `The bytes of ${file.path} are no longer stored`)
+        const archive = { ...archiveOf(file, repository, context.reading), path: file.path, size: file.size }
+        return contentsOf(context.reading.contents, archive, query, request.signal)
+      },
+    }),
+    endpoint({
+      name: 'quarantine.changes',
+      method: 'GET',
+      path: `${PATH}/changes`,
+      summary:
+        'Lists what differs between a quarantined or rejected version and the usable one before it, also in archives',
+      access: { repository: 'audit' },
+      query: z.strictObject({ ...namedVersion, after, limit }),
+      reply: quarantineChanges,
+      handle: async ({ repository, principal, query, request }) => {
+        const context = admission.contextOf(repository)
+        const { format, reading, blobs } = context
+        const version = await requireOne(context, query)
+        const recent = { ...version, files: noteOf(format, version, version.review).files }
+        const old = await previousOf(context, principal, version)
+        const mayOpen = async ({ path, digest }: RecordedFile) =>
+          gate.decide(principal, 'read', repository, path).allowed && blobs.has(digest)
+        const listOf = async (file: RecordedFile) =>
+          (await mayOpen(file))
+            ? reading.contents
+                .list(archiveOf(file, repository, reading), request.signal, { withSums: true })
+                .catch(unlessBroken)
+            : undefined
+        const compared = (one: Manifest) => ({ label: shownAs(format, one).version, files: one.files })
+        const changes = old
+          ? await compareFiles(compared(old), compared(recent), async (...files) => {
+              const [first, second] = [await listOf(files[0]), await listOf(files[1])]
+              return first && second && [first, second]
+            })
+          : { items: [], unchanged: 0, is_complete: true }
+        const json = quarantinedJson(format, version)
+        const parts = (await filesWithParts(context, version)).filter((file) => !includesFile(recent.files, file))
+        json.files.push(...parts.map(({ path, size, digest }) => ({ path, size, sha256: digest, is_new: true })))
+        return {
+          ...changes,
+          ...pageFrom(
+            changes.items.sort((a, b) => (a.name < b.name ? -1 : 1)),
+            ({ name }) => name,
+            query,
+          ),
+          version: json,
+          from: old ? await sideOf(context, old) : null,
+          to: await sideOf(context, recent),
+        }
+      },
+    }),
+  ]
+}
+
+async function requireOne(context: AdmissionContext, asked: VersionKey): Promise<ReviewedVersion> {
+  const version = (await findUnderReview(context, asked)).at(-1)
+  if (!version) throw notQuarantined(context, asked)
+  return version
+}
+
+/** A broken archive is compared as a whole. */
+function unlessBroken(error: unknown): undefined {
+  if (!(error instanceof RegistryError && error.kind === 'invalid')) throw error
+}
+
+async function sideOf(context: AdmissionContext, manifest: Manifest): Promise<QuarantineChanges['to']> {
+  const file = storedFiles(manifest.files).at(-1)
+  const inFile = file && (await context.blobs.has(file.digest)) ? await factsInFile(context, file, 'here') : undefined
+  const { licence = null, dependencies = [] } = { ...context.format.facts?.(manifest, undefined), ...inFile }
+  return { version: shownAs(context.format, manifest).version, licence, dependencies: [...dependencies] }
+}
