@@ -13,7 +13,7 @@ import { gemInFile, isName, versionKey } from './name.js'
 export const upstream: UpstreamProtocol = {
   factsIn: async ({ path, entry }) => {
     if (!path.endsWith('.gem')) return undefined
-    const bytes = await entry(/^metadata\.gz\/metadata$/)
+    const bytes = await entry(/^metadata$/)
     const spec = bytes && (await readSpecYaml(bytes, undefined, { client: 'upstreams' }))
     return factsOf({ licence: textOr(spec?.licenses.join(' OR ')) })
   },

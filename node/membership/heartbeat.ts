@@ -55,7 +55,7 @@ export interface NodeStatus {
   site?: string | undefined
   /** The nearest peers first. Older primaries ignore these two. */
   links: { node: string; rttMs?: number | undefined }[]
-  traffic: { fromPrimary: number; fromPeers: number; toPeers: number }
+  traffic: { fromPrimary: number; fromPeers: number; toPeers: number; toClients?: number }
   region?: string | undefined
   hub?: boolean | undefined
   contradiction?: Contradiction | undefined

@@ -90,6 +90,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
         fromPrimary: parts.primary.received,
         fromPeers: parts.blobs.received,
         toPeers: parts.blobs.served,
+        toClients: parts.served.totals.reduce((sum, { bytes }) => sum + bytes, 0),
       },
       region: settings.region,
       hub: settings.hub || undefined,

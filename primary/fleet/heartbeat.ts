@@ -42,6 +42,8 @@ export const heartbeatSchema = z.object({
       fromPrimary: z.number().nonnegative(),
       fromPeers: z.number().nonnegative(),
       toPeers: z.number().nonnegative(),
+      /** Older nodes do not tell. */
+      toClients: z.number().nonnegative().optional(),
     })
     .optional(),
   /** Random id of this start of the node (clone-detector.ts). Older nodes send none. */

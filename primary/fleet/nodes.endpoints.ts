@@ -171,6 +171,12 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
     lag: node.lag ?? null,
     cache_used_bytes: heartbeat?.cache.used ?? null,
     cache_limit_bytes: heartbeat?.cache.limit ?? null,
+    traffic: heartbeat?.traffic && {
+      to_clients_bytes: heartbeat.traffic.toClients ?? null,
+      to_peers_bytes: heartbeat.traffic.toPeers,
+      from_primary_bytes: heartbeat.traffic.fromPrimary,
+      from_peers_bytes: heartbeat.traffic.fromPeers,
+    },
     peers: heartbeat?.peers ?? null,
     site: heartbeat?.site ?? null,
     region: heartbeat?.region ?? null,

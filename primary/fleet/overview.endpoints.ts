@@ -54,7 +54,9 @@ export function overviewEndpoint(parts: OverviewParts): ApiEndpoint {
         nodes:
           members
             ?.filter(({ state }) => state !== 'revoked' && state !== 'key')
-            .map((node) => overviewNode.parse(nodeJson(node))) ?? null,
+            .map((node) =>
+              overviewNode.parse({ ...nodeJson(node), id: gate.mayAudit(principal) ? node.id : undefined }),
+            ) ?? null,
         repositories: await Promise.all(repositories),
         more_repositories: Math.max(0, seen.length - SHOWN),
       }

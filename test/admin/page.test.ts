@@ -47,6 +47,10 @@ describe("the operators' page", () => {
     assert.ok(text.includes('<a href="http://192.0.2.1:8081" rel="noopener noreferrer">'))
   })
 
+  it("links a node's name to its page", async () => {
+    assert.match(await figures({ nodes: [{ ...node('lib'), id: 'n1' }] }), /<a href="\/admin\/nodes\/n1">lib</)
+  })
+
   it('shows the state, lag and cache of each node', async () => {
     const text = await figures({ nodes: [node('lib'), { ...node('two'), status: 'online', lag: 0 }] })
     for (const part of ['offline', '7 changes', '1.0 KiB of 2.0 KiB', '2 min ago', 'lib', '1 of 2 online'])

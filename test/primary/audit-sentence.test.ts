@@ -14,6 +14,10 @@ const rows: [action: string, subject: string, outcome: string, sentence: string]
   ['artifacts.delete', '/api/v1/repositories/files/artifacts/a/b%20c', 'ok', 'ann removed the file a/b c from files'],
   ['users.set_password', '/api/v1/users/bob/password', 'forbidden', 'ann tried to set the password of bob'],
   ['webhooks.test', '/api/v1/webhooks/chat/test', 'ok', 'ann tested webhook chat'],
+  ['imports.stop', '/api/v1/imports/old/stop', 'ok', 'ann stopped the import old'],
+  ['trust_root.set', '/api/v1/trust-root', 'ok', 'ann pinned a trust root'],
+  ['snapshots.create', '/api/v1/repositories/web/snapshots', 'ok', 'ann took the snapshot … of web'],
+  ['console.confirm', '/admin/tokens', 'ok', 'ann confirmed their identity in the console'],
   ['jobs.retry', '/api/v1/jobs/7/retry', 'ok', 'ann retried job 7'],
 ]
 

@@ -156,6 +156,8 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
         ['Last heard', heardOf(known, nowMs)],
         ['Place', placeOf(known)],
         ['Cache', cache(known)],
+        ['Served', servedBy(known)],
+        ['Fetched', fetchedBy(known)],
         ['Repositories', repositoriesOf(known)],
         ['Peers', known.peers ?? '—'],
         ['Version', known.version ?? '—'],
@@ -192,6 +194,17 @@ function lagOf({ lag }: Node): Content {
 
 function cache({ cache_used_bytes: used, cache_limit_bytes: limit }: Node): string {
   return used === null || limit === null ? '—' : `${bytes(used)} of ${bytes(limit)}`
+}
+
+function servedBy({ traffic }: Node): string {
+  if (!traffic) return '—'
+  const clients = traffic.to_clients_bytes === null ? '' : `${bytes(traffic.to_clients_bytes)} to clients and `
+  return `${clients}${bytes(traffic.to_peers_bytes)} to other nodes since it started`
+}
+
+function fetchedBy({ traffic }: Node): string {
+  if (!traffic) return '—'
+  return `${bytes(traffic.from_primary_bytes)} from the primary and ${bytes(traffic.from_peers_bytes)} from other nodes`
 }
 
 function repositoriesOf({ repositories }: Node): string {

@@ -47,14 +47,14 @@ ${bars(slots, { label, series: SOURCES, text: bytes })}</section>`
 
 function answered({ traffic }: ActivityView): Content {
   if (!traffic) return undefined
-  const files = SOURCES.map(({ source }) => total(traffic.filter((one) => one.source === source)).files)
+  const sizes = SOURCES.map(({ source }) => total(traffic.filter((one) => one.source === source)).bytes)
   // Bytes from a node's cache or its peers crossed neither the link to the primary nor the internet.
   const saved = total(
     traffic.filter(({ part, source }) => part === 'node' && (source === 'cache' || source === 'peer')),
   )
-  const label = SOURCES.map(({ name }, i) => `${name}: ${files[i]}`).join(', ')
-  return html`<section class="card"><h2>Saved by nodes</h2><p class="value">${bytes(saved.bytes)}</p><p class="note">not fetched from the primary or an upstream again</p>
-${shares(files, { label: `Files by source. ${label}`, series: SOURCES, text: (value) => count(value, 'file') })}</section>`
+  const label = SOURCES.map(({ name }, i) => `${name}: ${bytes(sizes[i] ?? 0)}`).join(', ')
+  return html`<section class="card"><h2>Saved by nodes</h2><p class="value">${bytes(saved.bytes)}</p><p class="note">not fetched from the primary or an upstream again. The shares say where all downloaded bytes came from.</p>
+${shares(sizes, { label: `Bytes by source. ${label}`, series: SOURCES, text: bytes })}</section>`
 }
 
 function storage(repositories: readonly UsedRepository[]): Content {

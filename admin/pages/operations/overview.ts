@@ -105,9 +105,9 @@ function nodeTable(nodes: Overview['nodes'], nowMs: number): Html {
 }
 
 function nodeRow(node: NonNullable<Overview['nodes']>[number], nowMs: number) {
-  const { name, status, url, lag, cache_used_bytes: used, cache_limit_bytes: limit } = node
+  const { id, name, status, url, lag, cache_used_bytes: used, cache_limit_bytes: limit } = node
   return row(
-    link(url, name || 'unnamed'),
+    html`${id !== undefined ? html`<a href="${adminPath`/nodes/${id}`}">${name || 'unnamed'}</a>` : name || 'unnamed'} <small>${url !== null && link(url)}</small>`,
     html`<span class="state ${status}">${status === 'pending' ? 'not joined yet' : status}</span>`,
     lag === null ? '—' : lag === 0 ? 'up to date' : count(lag, 'change'),
     used === null || limit === null ? '—' : meter(used, limit),
@@ -120,7 +120,7 @@ function meter(used: number, limit: number): Html {
 }
 
 /** Nodes report their own URLs, so only http and https URLs become links. */
-function link(url: string | null, text: string): Html {
-  if (url === null || !/^https?:\/\//i.test(url) || !URL.canParse(url)) return html`${text}`
-  return html`<a href="${url}" rel="noopener noreferrer">${text}</a>`
+function link(url: string): Content {
+  if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) return undefined
+  return html`<a href="${url}" rel="noopener noreferrer">${new URL(url).host}</a>`
 }

@@ -3,7 +3,6 @@ import type { z } from 'zod'
 import { comparisonShape } from '../../../protocol/api/shapes/comparison.js'
 import { versionList, versionShape } from '../../../protocol/api/shapes/packages.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { isReviewRefusal } from '../../../protocol/rules/review.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { numbers, pager, row, table } from '../../table.js'
@@ -56,7 +55,8 @@ export const comparePages: readonly AdminPage[] = [
 function refusedVersion({ params, configures }: PageContext, error: unknown): Html {
   if (!(error instanceof RegistryError) || error.kind !== 'forbidden') throw error
   const key = params.repository ?? ''
-  const review = isReviewRefusal(error) && configures(key) && error.about && address.review(key, error.about)
+  const review =
+    ['held', 'rejected'].includes(error.code) && configures(key) && error.about && address.review(key, error.about)
   return html`<p class="problem" role="alert">These versions cannot be compared: ${error.message}.</p>${review && html`<p><a class="way" href="${review}">See its files and changes as a reviewer</a></p>`}`
 }
 

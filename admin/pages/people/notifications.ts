@@ -2,13 +2,14 @@
 import type { z } from 'zod'
 import { subscriptionList, subscriptionShape, testMessageShape } from '../../../protocol/api/shapes/subscriptions.js'
 import { repositoryShape } from '../../../protocol/api/shapes.js'
+import type { Principal } from '../../../protocol/ports.js'
 import type { FieldBuilder, FieldChoice } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { pager, row, table } from '../../table.js'
 import { address } from '../address.js'
-import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
+import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { NEW_NOTIFICATION } from './notification-link.js'
 
 type ListedSubscription = z.output<typeof subscriptionShape>
@@ -61,9 +62,14 @@ const list: AdminPage = {
   },
 }
 
+/** An administrator can mend both causes: a missing address, and a missing mail server. */
+function remedies({ name, user }: Principal): Content {
+  return html`${user?.email === '' && html` <a href="${adminPath`/users/${name}`}">Add your e-mail address</a>.`} <a href="/docs/operating/messages#setting-up-mail-and-channels">How to set up mail</a>.`
+}
+
 const creation: AdminPage = {
   path: NEW_NOTIFICATION,
-  show: async ({ rest, query, forms, configures }) => {
+  show: async ({ rest, query, forms, configures, administers, visitor }) => {
     const { event_types, mail_problem } = await rest.get(api`/subscriptions`, subscriptionList, { limit: '1' })
     const [repository, name] = [filledValue(query, 'repository'), filledValue(query, 'package')]
     const known = repository && (await rest.get(api`/repositories/${repository}`, repositoryShape))
@@ -87,7 +93,7 @@ const creation: AdminPage = {
       fields.select('daily_at', 'How often', [['', paceOf(null)], ...paces]),
       mail_problem === null
         ? html`<p class="note">You are told by e-mail.</p>`
-        : html`<p class="notice">You cannot be told by e-mail. ${mail_problem}.</p>`,
+        : html`<p class="notice">You cannot be told by e-mail. ${mail_problem}.${administers && remedies(visitor.principal)}</p>`,
       (!repository || configures(repository)) &&
         fields.more('Tell Slack, Teams, Mattermost or a group instead', targetFields(fields), mail_problem !== null),
     ])

@@ -23,6 +23,9 @@ const PHRASES: Readonly<Record<string, string>> = {
   'builds.delete': 'remove the record of the build $2',
   'builds.record': 'record a build',
   'builds.record_info': 'record a build',
+  'console.confirm': 'confirm their identity in the console',
+  'console.end_session': 'end a session of the console',
+  'console.second_factor': 'log in with a second factor',
   'edge_nodes.create': 'create a token for a new node',
   'edge_nodes.revoke': 'remove the node $2',
   'edge_nodes.sync': 'synchronize the node $2',
@@ -109,6 +112,11 @@ const IRREGULAR: Readonly<Record<string, string>> = {
   retry: 'retried',
   send: 'sent',
   set: 'set',
+  stop: 'stopped',
+  take: 'took',
+  pin: 'pinned',
+  plan: 'planned',
+  choose: 'chose',
 }
 
 export function auditSentence(row: AuditRow): string {
@@ -119,7 +127,7 @@ export function auditSentence(row: AuditRow): string {
   }
   const phrase = `${detail.dry_run === true ? 'check whether to ' : ''}${phraseOf(row).trimEnd()}`
   if (outcome !== 'ok') return `${who} ${outcome === 'begun' ? 'began' : 'tried'} to ${phrase}`
-  return `${who} ${phrase.replace(/^\w+/, (verb) => IRREGULAR[verb] ?? `${verb.replace(/e$/, '')}ed`)}`
+  return `${who} ${phrase.replace(/^\w+/, (verb) => IRREGULAR[verb] ?? `${verb.replace(/e$/, '').replace(/(?<![aeou])y$/, 'i')}ed`)}`
 }
 
 /** For example 'remove user bob'. */

@@ -29,6 +29,15 @@ export const nodeShape = z
     created_at: time,
     last_heartbeat: time.nullable(),
     lag: z.number().nullable().meta({ description: 'Number of changes not yet applied at the last heartbeat' }),
+    traffic: z
+      .object({
+        to_clients_bytes: z.number().nullable(),
+        to_peers_bytes: z.number(),
+        from_primary_bytes: z.number(),
+        from_peers_bytes: z.number(),
+      })
+      .optional()
+      .meta({ description: 'Bytes of files since the node last started' }),
     cache_used_bytes: z.number().nullable(),
     cache_limit_bytes: z.number().nullable(),
     peers: z.number().nullable(),

@@ -3,16 +3,18 @@ import { z } from 'zod'
 import { repositoryShape, time } from '../shapes.js'
 import { nodeShape } from './nodes.js'
 
-export const overviewNode = nodeShape.pick({
-  name: true,
-  status: true,
-  url: true,
-  version: true,
-  lag: true,
-  last_heartbeat: true,
-  cache_used_bytes: true,
-  cache_limit_bytes: true,
-})
+export const overviewNode = nodeShape
+  .pick({
+    name: true,
+    status: true,
+    url: true,
+    version: true,
+    lag: true,
+    last_heartbeat: true,
+    cache_used_bytes: true,
+    cache_limit_bytes: true,
+  })
+  .extend({ id: nodeShape.shape.id.optional().meta({ description: 'Only for those who may see the node itself' }) })
 
 export const overviewRepository = repositoryShape
   .pick({

@@ -37,7 +37,7 @@ async function judged(
   const answers: string[] = []
   for (const path of paths) {
     const reply = await fleet.client('node')(`/repository/far/${path}`)
-    answers.push(reply.ok ? 'served' : (/gate: ([\w.-]+)/.exec(await reply.text())?.[1] ?? String(reply.status)))
+    answers.push(reply.ok ? 'served' : (/gate: ([\w.-]*\w)/.exec(await reply.text())?.[1] ?? String(reply.status)))
   }
   return answers
 }
