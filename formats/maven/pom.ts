@@ -2,7 +2,7 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
 import type { VersionKey } from '../../protocol/records/packages.js'
-import { child, childText, parseXml, type XmlLimits, type XmlNode } from '../text/xml.js'
+import { child, childrenNamed, childText, parseXml, type XmlLimits, type XmlNode } from '../text/xml.js'
 import { factsOfPom } from './facts.js'
 import { type ArtifactPath, isSnapshot } from './layout.js'
 import { POM_ENTITIES } from './pom-entities.js'
@@ -37,7 +37,7 @@ export function parsePom(bytes: Uint8Array, at: ArtifactPath): Pom {
   checkField('version', inherited('version'), ...(isSnapshot(at.base) ? [at.base, at.version] : [at.base]))
   const pom = { packaging: childText(project, 'packaging') ?? 'jar', about: factsOfPom(project) }
   const [group, artifact, written] = ['groupId', 'artifactId', 'version'].map((field) => childText(parent, field))
-  if (!group || !artifact || !written || child(child(project, 'licenses'), 'license')) return pom
+  if (!group || !artifact || !written || childrenNamed(child(project, 'licenses'), 'license').length > 0) return pom
   // The modules of one build share a placeholder for their version.
   return {
     ...pom,

@@ -77,9 +77,10 @@ it('a jar that is asked for before its POM has the licence of that POM or of its
     free: licensed('MIT'),
     strict: licensed('GPL-2.0-only'),
     good: `<parent>${named('free')}</parent>`,
+    dual: `<parent>${named('free')}</parent><licenses>${'<license><name>EPL-2.0</name></license>'.repeat(2)}</licenses>`,
     bad: `<parent>${named('strict')}</parent>`,
   }
-  const jars = ['good', 'bad', 'bare'].map((name) => pathOf(name, 'jar'))
+  const jars = ['good', 'dual', 'bad', 'bare'].map((name) => pathOf(name, 'jar'))
   const publish = async (send: Send) => {
     for (const [name, more] of Object.entries(poms)) {
       const body = `<project><modelVersion>4.0.0</modelVersion>${named(name)}${more}</project>`
@@ -87,5 +88,5 @@ it('a jar that is asked for before its POM has the licence of that POM or of its
     }
     for (const path of jars) await send(`${OWN}/${path}`, { method: 'PUT', body: 'a jar' })
   }
-  assert.deepEqual(await judged(t, 'maven', publish, jars), ['served', 'GPL-2.0-only', 'none'])
+  assert.deepEqual(await judged(t, 'maven', publish, jars), ['served', 'EPL-2.0', 'GPL-2.0-only', 'none'])
 })
