@@ -6,6 +6,7 @@ export interface FieldOptions {
   value?: string | undefined
   hint?: string
   required?: boolean
+  placeholder?: string
   type?: 'text' | 'password' | 'number' | 'email' | 'date' | 'datetime-local'
 }
 
@@ -30,7 +31,7 @@ export class FieldBuilder {
   }
 
   text(name: string, label: string, options: FieldOptions = {}): Html {
-    const { value = '', type = 'text' } = options
+    const { value = '', type = 'text', placeholder } = options
     // Passwords are never sent back to the browser.
     const shown = type === 'password' ? '' : (this.#typed?.get(name) ?? value)
     // Browsers remove line breaks from a field of one line.
@@ -41,7 +42,8 @@ export class FieldBuilder {
       name,
       label,
       options,
-      (common) => html`<input ${common} type="${type}" value="${shown}" maxlength="4000" autocomplete="${remembered}">`,
+      (common) =>
+        html`<input ${common} type="${type}" value="${shown}" maxlength="4000" autocomplete="${remembered}"${placeholder && html` placeholder="${placeholder}"`}>`,
     )
   }
 

@@ -167,11 +167,13 @@ function shortcuts(links: readonly NavigationLink[] = []): Content {
   )
 }
 
+const NEW_TOKEN: NavigationLink = { text: 'Make a token', path: '/admin/tokens?new' }
+
 function viewer({ visitor, administrator, node, address, navigation }: PageLayout, path: string): Content {
   const { principal, session } = visitor
   if (node && principal.user) return html`<p><strong>${principal.name}</strong></p>`
   if (session)
-    return html`<div class="own"><p><a href="/admin/account" aria-label="Your account, ${principal.name}">${principal.name}</a>${administrator && html`<span class="hidden">, administrator</span>`}</p>${shortcuts(navigation.find(({ isOwn }) => isOwn)?.links)}</div>
+    return html`<div class="own"><p><a href="/admin/account" aria-label="Your account, ${principal.name}">${principal.name}</a>${administrator && html`<span class="hidden">, administrator</span>`}</p>${shortcuts([...(navigation.find(({ isOwn }) => isOwn)?.links ?? []), NEW_TOKEN])}</div>
 <form method="post" action="/admin/logout">${csrfField(visitor)}<button>Log out</button></form>`
   if (path.startsWith('/admin/login') || path === '/admin/password') return undefined
   const next = path === '/' ? '' : `?${new URLSearchParams({ next: address })}`

@@ -197,6 +197,9 @@ describe('a repository that quarantines every new version', () => {
     assert.match(await follow(review, 'package/package.json'), /class="removed">.*1\.0\.0.*class="added">.*3\.0\.0/s)
     assert.match(await follow(await follow(review, 'left/-/left-3.0.0.tgz'), 'package/'), />package\.json</)
 
+    await publish('first', '1.0.0')
+    assert.match((await visitor.get('/browse/own/quarantine?package=first&version=1.0.0')).text, /No earlier version/)
+
     const query = 'package=left&version=3.0.0'
     const statuses = async (...scopes: string[]) => {
       const { value } = (await fleet.api('POST', '/api/v1/auth/tokens', { name: scopes.join(' '), scopes })) as {

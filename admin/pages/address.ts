@@ -25,9 +25,8 @@ export const address = {
   files: (key: string, path = '') => `/browse/${encodeURIComponent(key)}/files${path && '/'}${encoded(path)}`,
   download: (key: string, path: string) => `/browse/${encodeURIComponent(key)}/download/${encoded(path)}`,
   copies: (key: string, path: string) => `/browse/${encodeURIComponent(key)}/copies/${encoded(path)}`,
-  /** `line`: where a text begins. */
-  contents: (key: string, path: string, entry = '', line?: number) =>
-    `/browse/${encodeURIComponent(key)}/contents/${encoded(path)}${query({ entry, line: line?.toString() })}`,
+  contents: (key: string, path: string, entry = '') =>
+    `/browse/${encodeURIComponent(key)}/contents/${encoded(path)}${query({ entry })}`,
   compare: (key: string, name: string, to?: string, from?: string) =>
     `/browse/${encodeURIComponent(key)}/compare/${encoded(name)}${query({ from, to })}`,
   /** A quarantined or rejected version, for reviewers. */

@@ -52,7 +52,11 @@ export function secretField(
   if (!forms.wasRefused(name) || !kept.has(keyOf(visitor, place)))
     return fields.text(place.field, label, { ...options, type: 'password' })
   return [
-    fields.text(place.field, label, { type: 'password', hint: 'Kept from your last attempt. Type only to replace it' }),
+    fields.text(place.field, label, {
+      type: 'password',
+      placeholder: '•••••••••••• (kept)',
+      hint: 'Kept from your last attempt. Type only to replace it',
+    }),
     html`<input type="hidden" name="${RELIES}" value="yes">`,
   ]
 }

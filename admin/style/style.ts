@@ -130,7 +130,7 @@ fieldset.list { display: grid; gap: .35rem; }
 details { background: var(--card); border: 1px solid var(--line); border-radius: var(--radius); margin: 0 0 .6rem; }
 summary { padding: .55rem .9rem; cursor: pointer; border-radius: var(--radius); }
 summary:hover { color: var(--accent); }
-details > :not(summary) { margin: .3rem .9rem .9rem; }
+details > :not(summary), :where(main, section) > details > form.fields { margin: .3rem .9rem .9rem; }
 pre { padding: .75rem .9rem; overflow-x: auto; background: var(--raised); border-radius: .4rem; line-height: 1.55; tab-size: 4; }
 p code, li code { overflow-wrap: anywhere; }
 kbd { padding: .05rem .4rem; border: 1px solid var(--line); border-bottom-width: 2px; border-radius: .3rem; background: var(--card); color: var(--soft); }

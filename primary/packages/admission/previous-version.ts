@@ -1,4 +1,5 @@
 /** Finds what a reviewer compares a quarantined version with. */
+import { RegistryError } from '../../../protocol/errors.js'
 import type { Manifest, VersionRecord } from '../../../protocol/records/packages.js'
 import type { Repository } from '../../../protocol/repository.js'
 import { withholds } from '../../../protocol/rules/review.js'
@@ -24,8 +25,13 @@ export async function previousVersion(
   const order = (a: VersionRecord, b: VersionRecord) =>
     format.grammar?.compare?.(shownAs(format, a).version, shownAs(format, b).version) ?? a.first - b.first
   const earlier: VersionRecord[] = []
-  for await (const one of usable.versions(reviewed.package))
-    if (!withholds(one.review) && order(one, reviewed) < 0) earlier.push(one)
+  try {
+    for await (const one of usable.versions(reviewed.package))
+      if (!withholds(one.review) && order(one, reviewed) < 0) earlier.push(one)
+  } catch (error) {
+    // A package whose versions are all withheld is refused as a whole.
+    if (!(error instanceof RegistryError && error.kind === 'forbidden')) throw error
+  }
   for (const one of earlier.sort((a, b) => order(b, a)).slice(0, MOST_TRIED)) {
     // The listings of some upstreams name no files.
     const paths = reviewed.review.arrived.map(({ path }) => path.replaceAll(reviewed.version, () => one.version))
