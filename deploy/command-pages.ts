@@ -25,6 +25,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'protection/quarantine': ['quarantine'],
   'protection/advisories': ['advisory'],
   'protection/signatures': ['signatures', 'trust-root'],
+  'protection/findings': ['assess'],
   'protection/sbom': ['sbom'],
   'protection/who-uses': ['who-uses', 'lock-file'],
   'protection/plugins': ['plugin'],

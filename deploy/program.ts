@@ -6,6 +6,7 @@ import { manualPath } from '../protocol/manual.js'
 import { pageOfCommand } from './command-pages.js'
 import { loginCommand, logoutCommand, whoamiCommand } from './commands/account.js'
 import { advisoryCommand } from './commands/advisory.js'
+import { assessCommand } from './commands/assess.js'
 import { auditCommand } from './commands/audit.js'
 import { backupCommand } from './commands/backup.js'
 import { benchCommand } from './commands/bench.js'
@@ -85,7 +86,8 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     quarantineCommand(terminal),
     stageCommand(terminal),
     releaseCommand(terminal),
-    whoUsesCommand(terminal),
+    whoUsesCommand(terminal, ended),
+    assessCommand(terminal, ended),
     lockFileCommand(terminal),
     sbomCommand(terminal),
     buildCommand(terminal),

@@ -112,6 +112,7 @@ export const conan: Format = {
   },
   promotion,
   facts,
+  dependencies: async () => (await import('./conan/needs.js')).readDependencies,
   advisories: { ecosystems: ['ConanCenter'] },
   purl: { name: (recipe) => recipe.replace(/^([^/]+)\/([^/]+)\/.*$/, '$2/$1') },
   isVersion: ({ package: name }) => !parseReference(name) && !uploadedTo(name),

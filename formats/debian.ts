@@ -66,6 +66,7 @@ export const debian: Format = {
   indexSets,
   grammar: { name: canonicalName, path: packagePath, compare: compareVersions, mentioned: packageBeside },
   facts,
+  dependencies: async () => (await import('./debian/needs.js')).readDependencies,
   places,
   installed,
   advisories,

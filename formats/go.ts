@@ -43,6 +43,7 @@ export const go: Format = {
   upstream,
   grammar: { path: escapeCase, compare: compareTexts, enclosing: enclosingPaths, mentioned: moduleLookedUp, roleOf },
   facts,
+  dependencies: async () => (await import('./go/needs.js')).readDependencies,
   retractions,
   installed,
   // The hosts of most modules ignore case, so a proxy serves a module under each spelling.

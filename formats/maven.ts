@@ -59,6 +59,7 @@ export const maven: Format = {
   },
   promotion,
   facts,
+  dependencies: async () => (await import('./maven/needs.js')).readDependencies,
   installed,
   advisories: { ecosystems: ['Maven'] },
   purl: { name: (coordinates) => coordinates.replace(':', '/') },

@@ -114,6 +114,7 @@ export const npm: Format = {
   upstream,
   grammar,
   facts,
+  dependencies: async () => (await import('./npm/needs.js')).readDependencies,
   installed,
   advisories: { ecosystems: ['npm'] },
   provenance,

@@ -83,6 +83,7 @@ export const pypi: Format = {
     roleOf: (path) => (/\.(?:metadata|provenance)$/.test(path) ? 'description' : undefined),
   },
   facts,
+  dependencies: async () => (await import('./pypi/needs.js')).readDependencies,
   places,
   purl: { name: normalName },
   installed,

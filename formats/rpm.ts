@@ -58,6 +58,7 @@ export const rpm: Format = {
   signatures: async () => (await import('./rpm/signatures.js')).signatures,
   clients,
   facts,
+  dependencies: async () => (await import('./rpm/needs.js')).readDependencies,
   installed,
   purl,
   advisories,

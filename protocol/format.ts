@@ -10,6 +10,7 @@ import type { BareFileSupport } from './format/bare-file.js'
 import type { ClientEnvironment, ClientTarget } from './format/client-environment.js'
 import type { ClientGuide, GuideTarget } from './format/client-guide.js'
 import type { Composition } from './format/composition.js'
+import type { DependencyReader } from './format/dependencies.js'
 import type { VersionFacts } from './format/facts.js'
 import type { Grammar } from './format/grammar.js'
 import type { ImageSupport } from './format/images.js'
@@ -106,6 +107,8 @@ export interface Format {
    * throws, whatever the entry contains. Default: nothing is known.
    */
   facts?(version: Manifest, notes: Pick<Package, 'meta'> | undefined): VersionFacts
+  /** Loads the code that reads the dependencies of a version from its stored files. Default: its facts tell them. */
+  dependencies?(): Promise<DependencyReader>
   /** The files by which installed packages are found in images and packages. Default: they are not found. */
   readonly installed?: readonly (InstalledFile | InstalledArchive | InstalledProgram)[]
   /** Loads what SBOMs need to know about images. Default: its versions are no images. */
@@ -130,8 +133,6 @@ export interface Format {
     namesOf(packageName: string): string[]
     /** Default: rules judge each record by itself. */
     readonly composition?: Composition
-    /** The other versions of its package that a version consists of, such as the images of an index. Never throws. Default: none. */
-    within?(version: Pick<Manifest, 'meta'>): readonly string[]
   }
 
   /** Settings by their names in the REST API. */

@@ -108,6 +108,13 @@ describe('the main path of each feature', () => {
     await until(async () => /branch/.test(await cairn('who-uses leaf@1.0.0')))
   })
 
+  it('the assessment of a version finds malware among its pinned dependencies', async () => {
+    await registry.create('pinned', 'npm')
+    await publish('pinned', 'host', { dependencies: { tick: '1.0.0' } })
+    await imported(registry.fleet, 'files', osv('MAL-0000-2', affected('npm', 'tick', 'introduced:0')))
+    assert.match(await registry.staged.admin.refused('assess pinned host'), /^8 .*MAL-0000-2 +malware +tick@1\.0\.0/s)
+  })
+
   it('the SBOM of a version names it and its dependency', async () => {
     await registry.create('listed', 'npm')
     await publish('listed', 'fern', { dependencies: { spore: '2.0.0' } })

@@ -5,7 +5,7 @@ import type { z } from 'zod'
 import { REFUSAL_WORDS } from '../../protocol/api/shapes/refusal-words.js'
 import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { readText, record, records } from '../client.js'
-import { usageError } from '../exit-code.js'
+import { OUTCOME_EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
 import { outputsText } from './build.js'
 import { readTextFile } from './input-file.js'
@@ -18,6 +18,7 @@ type Uses = z.output<typeof whoUsesShape>
 interface WhoUsesFlags extends ClientFlags {
   format?: string
   limit: number
+  exitCode?: boolean
   block?: string
   unblock?: boolean
   onlyReport?: boolean
@@ -31,11 +32,17 @@ interface SaveFlags extends ClientFlags {
   as?: string
 }
 
-export function whoUsesCommand(terminal: Terminal): Command {
+export function whoUsesCommand(terminal: Terminal, ended: (code: number) => void): Command {
   return clientCommand('who-uses', 'show where a version is stored, what needs or contains it, and who downloaded it')
     .argument('<what>', 'NAME, NAME@VERSIONS, or the id of an advisory')
     .option('--format <format>', 'only packages of this format')
     .option('--limit <count>', 'longest list', wholeNumber(1, 10_000), 1000)
+    .addOption(
+      new Option('--exit-code', 'end with 8 if a use is found, and with 9 if that is not known').conflicts([
+        'block',
+        'unblock',
+      ]),
+    )
     .addOption(
       new Option('--block <reason>', 'block it in every repository of its format, also in later ones').conflicts(
         'unblock',
@@ -57,6 +64,7 @@ export function whoUsesCommand(terminal: Terminal): Command {
       // A primary of the previous version sends only the former names.
       const builds = records(found.builds).map((build) => ({ inputs: build.took, ...build }))
       const uses = shape.parse({ ...found, builds })
+      if (flags.exitCode) ended(OUTCOME_EXIT[uses.outcome])
       if (flags.block === undefined && !flags.unblock) return print(terminal, flags, uses, () => usesText(uses))
       const format = uses.advisories.length > 0 ? flags.format : onlyFormat(uses)
       const [verb, done] = flags.unblock ? ['unblock', 'Unblocked'] : ['block', 'Blocked']
@@ -99,11 +107,13 @@ function onlyFormat({ formats }: Uses): string | undefined {
 function usesText(uses: Uses): string {
   const label = (one: { package: string; version: string; is_certain?: boolean }) =>
     `${one.package}@${one.version}${one.is_certain === false ? ' (perhaps)' : ''}`
+  const tagged = (one: { package: string; tags: string[] }) =>
+    one.tags.length > 0 ? `${one.package}:${one.tags.join(',')}` : undefined
   const list = <T>(head: string[], items: readonly T[], cells: (item: T) => unknown[]) =>
     items.length > 0 ? table(head, items.map(cells)) : []
   const lists = [
     list(['VERSION', 'REPOSITORY', 'NOW', 'DOWNLOADS', 'SINCE', 'CACHED AT'], uses.held, (one) => [
-      label(one),
+      tagged(one) ?? label(one),
       one.repository,
       one.refusal ? REFUSAL_WORDS[one.refusal.rule] : 'served',
       one.downloads,
@@ -111,8 +121,12 @@ function usesText(uses: Uses): string {
       one.nodes?.join(' ') ?? 'not asked',
     ]),
     list(['IMAGE', 'REPOSITORY', 'CONTAINS', 'FOUND IN'], uses.images, (one) => [
-      one.tags.length > 0 ? `${one.package}:${one.tags.join(',')}` : `${one.package}@${one.version}`,
+      `${tagged(one) ?? `${one.package}@${one.version}`}${one.platform === null ? '' : ` (${one.platform})`}`,
       ...[one.repository, label({ ...one.contains, is_certain: one.is_certain }), one.path],
+    ]),
+    list(['PACKAGE', 'REPOSITORY', 'CONTAINS', 'FOUND IN'], uses.containing_packages, (one) => [
+      ...[`${one.package}@${one.version}`, one.repository],
+      ...[label({ ...one.contains, is_certain: one.is_certain }), one.path],
     ]),
     list(['DEPENDENT', 'REPOSITORY', 'NEEDS'], uses.dependents, (one) => [
       label(one),
@@ -141,7 +155,9 @@ function usesText(uses: Uses): string {
   ].flat()
   const notes = [
     ...uses.advisories.map(({ id, severity, summary }) => `${id} (${severity}): ${summary}`),
-    lists.length === 0 && 'Nothing that you may see has, needs or contains it.',
+    uses.outcome === 'clean' && 'Nothing that you may see has, needs or contains it.',
+    uses.outcome === 'unknown' && lists.length === 0 && 'No use was found, but it is not known whether there is one.',
+    ...uses.gaps.map(({ reason }) => `Gap: ${reason}.`),
     uses.projects.length > 0 && `Projects: ${uses.projects.join(', ')}.`,
     uses.blocked_in.length > 0 && `Blocked in ${uses.blocked_in.join(', ')}.`,
     uses.name_blocked_in.length > 0 && `All its versions are blocked in ${uses.name_blocked_in.join(', ')}.`,
@@ -150,7 +166,7 @@ function usesText(uses: Uses): string {
     uses.unread_images > 0 && `Images whose contents are not known: ${uses.unread_images}.`,
     uses.silent_nodes > 0 && `Nodes that did not answer: ${uses.silent_nodes}.`,
     uses.has_more && 'A list was cut; see --limit.',
-    !uses.is_complete && 'The newest versions are still being read; ask again soon.',
+    !uses.is_complete && uses.gaps.length === 0 && 'The newest versions are still being read; ask again soon.',
   ].filter(Boolean)
   return [...lists, ...(notes.length > 0 ? [notes.join('\n')] : [])].join('\n\n')
 }

@@ -72,6 +72,7 @@ const FIELDS = {
   restoredWith: callable.optional(),
   retainable: callable.optional(),
   places: callable.optional(),
+  dependencies: callable.optional(),
   retractions: callable.optional(),
   promotion: having({ relations: callable, notes: callable, check: callable }).partial().optional(),
   upstream: having({ listing: having({ ask: callable, parse: callable, packageOf: callable }).optional() }).optional(),

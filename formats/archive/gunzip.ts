@@ -173,7 +173,7 @@ export interface TgzLimits {
 }
 
 /** Limits for the sources of a package. Nobody publishes more than 8 GiB of sources, or large sources that compress a hundredfold. */
-const SOURCES: TgzLimits = {
+export const SOURCES: TgzLimits = {
   inflate: { bytes: 8 * 1024 ** 3, ratio: 100, ratioFrom: 16 * 1024 * 1024 },
   tar: { entries: 200_000, name: 4096 },
 }

@@ -15,11 +15,11 @@ import { haveSameFiles, MANIFEST, MANIFEST_LIMIT, parseManifest, type Sums } fro
 import { filePath, labelOf, type Revision, recipeOf, textOf, uploadsOf, versionOf } from './reference.js'
 import { isSameKind, type StagedFile, stagedFiles } from './staged.js'
 
-const CONANFILE = 'conanfile.py'
+export const CONANFILE = 'conanfile.py'
 const CONANINFO = 'conaninfo.txt'
 const CONANINFO_LIMIT = 1024 * 1024
 /** Facts are read from recipes up to this size in bytes. Recipes are written by hand, and much smaller. */
-const CONANFILE_LIMIT = 256 * 1024
+export const CONANFILE_LIMIT = 256 * 1024
 
 type Writer = Pick<RouteCall<unknown>, 'repository' | 'principal' | 'target'>
 

@@ -46,7 +46,7 @@ function licenceOf(name: string | undefined, url: string | undefined): string | 
   return isExact || linked === undefined ? (name ?? url) : linked
 }
 
-function kindOf(scope: string | undefined, optional: string | undefined): VersionDependency['kind'] {
+export function kindOf(scope: string | undefined, optional: string | undefined): VersionDependency['kind'] {
   if (scope === 'test') return 'development'
   if (scope === 'provided') return 'peer'
   return optional === 'true' ? 'optional' : 'runtime'
@@ -61,12 +61,17 @@ function filler(project: XmlNode): (value: string | undefined) => string | undef
     if (value !== undefined) for (const prefix of ['project.', 'pom.']) values.set(prefix + field, value)
   }
   return (value) => {
-    let filled = value
-    // A property may refer to others.
-    for (let i = 0; i < 5 && filled?.includes('${'); i++)
-      filled = filled.replace(/\$\{([\w.-]+)\}/g, (all, name: string) => values.get(name) ?? all).slice(0, 10_000)
+    const filled = value === undefined ? undefined : withValues(value, values)
     return filled?.includes('${') ? undefined : filled
   }
+}
+
+/** Replaces each `${name}` that has a value. A property may refer to others. */
+export function withValues(text: string, values: ReadonlyMap<string, string>): string {
+  let filled = text
+  for (let i = 0; i < 5 && filled.includes('${'); i++)
+    filled = filled.replace(/\$\{([\w.-]+)\}/g, (all, name: string) => values.get(name) ?? all).slice(0, 10_000)
+  return filled
 }
 
 function first(element: XmlNode | undefined, name: string): XmlNode | undefined {

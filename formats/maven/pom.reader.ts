@@ -4,6 +4,7 @@ import { reader } from '../../protocol/reading/reader.js'
 import { child, childText, parseXml, type XmlNode } from '../text/xml.js'
 import type { ArtifactPath } from './layout.js'
 import { MAVEN_XML, POM_LIMIT, parsePom, readProject } from './pom.js'
+import { modelOf } from './pom-model.js'
 
 export const DESCRIPTOR_LIMIT = 8 * 1024 * 1024
 const DESCRIPTOR = "The jar's META-INF/maven/plugin.xml"
@@ -16,6 +17,14 @@ export const readPom = reader({
   mostBytes: POM_LIMIT,
   inPlaceBytes: IN_PLACE_BYTES,
   read: (bytes: Buffer, at: ArtifactPath) => parsePom(bytes, at),
+})
+
+export const readPomModel = reader({
+  module: new URL('./pom.reader.js', import.meta.url),
+  what: 'The stored POM',
+  mostBytes: POM_LIMIT,
+  inPlaceBytes: IN_PLACE_BYTES,
+  read: (bytes: Buffer, _: undefined) => modelOf(readProject(bytes)),
 })
 
 export const readCoordinates = reader({

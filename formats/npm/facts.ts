@@ -44,9 +44,15 @@ function dependenciesIn(entry: Record<string, unknown>): VersionDependency[] {
     if (isObject(ranges))
       for (const [name, range] of Object.entries(ranges))
         if (typeof range === 'string' && (kind === 'optional' || !found.has(name)))
-          found.set(name, { name, range, kind })
+          found.set(name, { ...realPackage(name, range), kind })
   }
   return [...found.values()]
+}
+
+/** With `"mini": "npm:minimist@1.2.5"`, npm installs minimist under the name mini. */
+function realPackage(name: string, range: string): Pick<VersionDependency, 'name' | 'range'> {
+  const [, real, wanted = ''] = /^npm:(@?[^@]+)(?:@(.*))?$/is.exec(range) ?? []
+  return real === undefined ? { name, range } : { name: real, range: wanted }
 }
 
 /** `os` and `cpu` are lists of names, or of excluded names with a `!`. */

@@ -8,11 +8,9 @@ import type { Format } from '../../protocol/format.js'
 import type { Step } from '../../protocol/records/changes.js'
 import type { PackageRecords } from '../../protocol/repository.js'
 import { keepWhole } from '../../protocol/retention.js'
-import { fieldsIn, textsIn } from '../text/facts.js'
 import { withoutAnnotations } from './annotations.js'
 import { composition } from './composition.js'
 import { readEntry } from './entry.js'
-import { INDEXES } from './manifest.js'
 import { blobPath, blobsOf, imageOf, isBlobs, manifestPath } from './name.js'
 import { Relations } from './relations.js'
 import { removalSteps } from './remove-manifest.js'
@@ -22,10 +20,6 @@ export const parts: NonNullable<Format['parts']> = {
   packageOf: (recorded) => imageOf(recorded) ?? recorded,
   namesOf: (name) => [name, blobsOf(name)],
   composition,
-  within: ({ meta }) => {
-    const { mediaType, references } = fieldsIn(withoutAnnotations(meta))
-    return INDEXES.includes(String(mediaType)) ? textsIn(references) : []
-  },
 }
 
 export async function retainable(

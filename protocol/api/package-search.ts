@@ -34,6 +34,7 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
         licence: z.string().max(100).optional().meta({ description: 'Exactly as `counts` names it' }),
         sort: z.enum(['best', 'newest']).default('best'),
         counts: z.enum(['true', 'false']).default('false').meta({ description: 'Also count everything that is found' }),
+        assess: z.enum(['true', 'false']).default('false').meta({ description: 'Adds what advisories say' }),
         after,
         limit,
       }),
@@ -51,8 +52,17 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
           if (!isAll && parsed.checksum === undefined) return countPackages(search)
           return Object.assign(SearchCounts.of(found), { isExact: isAll })
         }
+        const isAsked = parsed.version !== undefined || parsed.checksum !== undefined || parsed.file !== undefined
+        const listed = found.map(({ record, entry }) => ({
+          repository: record,
+          name: entry.name,
+          version: entry.version,
+          isAsked,
+        }))
+        const assessed = query.assess === 'true' ? await reads.listedFindings?.ofPackages(listed, principal) : undefined
+        const staged = new Set(reads.metadata.accessAll('stage').flatMap(({ repositories }) => repositories))
         return {
-          items: found.map(({ record, entry, match, path = null, isOffered = false, refusal }) => ({
+          items: found.map(({ record, entry, match, path = null, isOffered = false, refusal }, i) => ({
             repository: record.key,
             format: record.format,
             package: entry.name,
@@ -65,6 +75,8 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
             path,
             refusal: refusal ? refusalJson(refusal) : null,
             held: !isOffered,
+            ...(assessed?.[i] && { assessed: assessed[i] }),
+            ...(record.type === 'local' && staged.has(record.key) && { is_staged: true }),
           })),
           next,
           is_complete: reads.catalogue.isComplete,

@@ -13,7 +13,7 @@ import { siteUrl } from '../http/request.js'
 import type { Principal } from '../ports.js'
 import { pace } from '../reading/pace.js'
 import type { PackageFile, RecordedFile } from '../records/files.js'
-import type { Package, VersionRecord } from '../records/packages.js'
+import type { Package } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { factsJson } from './facts.js'
@@ -33,7 +33,7 @@ import {
   versionShape,
 } from './shapes/packages.js'
 import { encodePath } from './shapes.js'
-import { versionDetails } from './version-details.js'
+import { publisherOf, versionDetails } from './version-details.js'
 
 const name = z.string().min(1).max(1024)
 
@@ -118,7 +118,12 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
           description:
             'Only versions with tags, beginning with the one that people mean by default; or only those without',
         }),
-        details: z.enum(['true', 'false']).default('false').meta({ description: 'Adds publishers and downloads' }),
+        stored: z.enum(['true', 'false']).default('false').meta({
+          description: 'Only versions of which a file is stored here. Only the primary knows them',
+        }),
+        details: z.enum(['true', 'false']).default('false').meta({
+          description: 'Adds publishers, downloads and what advisories say',
+        }),
         after,
         limit,
       }),
@@ -126,16 +131,21 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
       handle: async ({ repository, principal, query, request }) => {
         const known = await requirePackage(reads, repository, principal, query)
         const { view, entry, unknownTags } = known
-        const sorted = withTags(newestFirst(allVersions(known), view.format?.grammar), query.tagged, known.newest)
+        const stored = query.stored === 'true' && (await reads.listedFindings?.storedVersions(view, entry.name))
+        const all = allVersions(known).filter(({ record }) => stored === false || stored?.has(record.version))
+        const sorted = withTags(newestFirst(all, view.format?.grammar), query.tagged, known.newest)
         const start = startOf(sorted, query.after)
         const page = sorted.slice(start, start + query.limit)
         const isLast = start + page.length >= sorted.length
         const rows = await rowsOf(view, entry, page)
         const target = targetOf(repository, principal, request)
-        const details = query.details === 'true' && (await versionDetails(reads, view, page, target))
+        const details = query.details === 'true' && (await versionDetails(reads, view, page, { target, principal }))
         const items = details ? rows.map((row, i) => ({ ...row, details: details[i] })) : rows
         return {
-          items: [...items, ...(isLast && query.tagged !== 'false' ? unknownTags.map(unknownRow) : [])],
+          items: [
+            ...items,
+            ...(isLast && query.tagged !== 'false' && stored === false ? unknownTags.map(unknownRow) : []),
+          ],
           next: isLast ? null : `${start + page.length}:${page.at(-1)?.record.version}`,
         }
       },
@@ -163,7 +173,7 @@ export function packageEndpoints(reads: ReadOptions): ApiEndpoint[] {
         const files = await filesOf(view, version)
         if (pace.isDue) await pace.rest()
         const facts = view.format?.facts?.(version.record, entry) ?? {}
-        const published = await publishedBy(reads, version.record)
+        const published = await publisherOf(reads, view, version.record)
         const source = await installSource(reads, repository, principal, version.record)
         const parts = await view.partsOf(version, files)
         return {
@@ -305,11 +315,6 @@ function installs(view: CatalogueView, { record, label }: ShownVersion, target: 
 
 function isRecorded(file: PackageFile): file is RecordedFile {
   return !('offered' in file)
-}
-
-async function publishedBy({ authorOf }: ReadOptions, { first }: VersionRecord) {
-  const author = await authorOf?.(first)
-  return { published_by: author?.by ?? null, published_from: author?.node ?? null }
 }
 
 function fileJson(file: PackageFile, key: string, origin: string): z.input<typeof versionFileShape> {

@@ -3,6 +3,7 @@ import type { Gate } from '../access/gate.js'
 import type { KnownAdvisories } from '../advisories/known.js'
 import type { Blobs } from '../blobs/store.js'
 import type { CatalogueParts } from '../catalogue/candidates.js'
+import type { ListedFindings } from '../catalogue/findings.js'
 import type { PackageUses } from '../catalogue/uses.js'
 import type { ArchiveReader } from '../format/archives.js'
 import type { Format } from '../format.js'
@@ -35,6 +36,8 @@ export interface ReadOptions extends ExplainContext {
   knownAdvisories?: KnownAdvisories
   /** Only at the primary. */
   packageUses?: PackageUses
+  /** Only at the primary. */
+  listedFindings?: ListedFindings
   /** Finds out who made the change with a log number. */
   authorOf?: Prover['authorOf']
   /** Only at the primary. */

@@ -1,38 +1,88 @@
 /** What a list of versions tells only on request, because it takes a look into the log for each of them. */
+import { holderOf } from '../catalogue/holder.js'
 import type { ShownVersion } from '../catalogue/reader.js'
-import type { CatalogueView } from '../catalogue/view.js'
+import { type CatalogueView, ignoreRefusal } from '../catalogue/view.js'
 import type { GuideTarget } from '../format/client-guide.js'
+import type { Principal } from '../ports.js'
+import type { FileRecord, VersionRecord } from '../records/packages.js'
 import type { ReadOptions } from './read-options.js'
+import type { BriefAssessment } from './shapes/assessment.js'
 
 interface VersionDetails {
   published_by: string | null
   downloads: number | null
   install: string | null
+  assessment?: BriefAssessment
 }
 
+/** Cached files of one package that are looked at, where an upstream lists versions without their files. */
+const MOST_CACHED = 2000
+
 export async function versionDetails(
-  { authorOf, packageUses }: Pick<ReadOptions, 'authorOf' | 'packageUses'>,
+  reads: ReadOptions,
   view: CatalogueView,
   versions: readonly ShownVersion[],
-  target: GuideTarget,
+  { target, principal }: { target: GuideTarget; principal: Principal },
 ): Promise<VersionDetails[]> {
-  const pathsOf = ({ record }: ShownVersion) =>
-    record.files.map(({ path }) => path).filter((path) => view.maySeeMetadata(path))
-  const { record: own, members = [] } = view.repository
-  const scopes = [own.scope, ...members.map(({ record }) => record.scope)]
-  const counts = await packageUses?.ofFiles(scopes, versions.flatMap(pathsOf))
+  const cached = await cachedFiles(reads, view, versions)
+  const seen = (files: readonly { path: string }[]) =>
+    files.map(({ path }) => path).filter((path) => view.maySeeMetadata(path))
+  const countedOf = ({ record }: ShownVersion) =>
+    seen([...record.files, ...cached.filter(({ version }) => version === record.version)])
+  const [counts, assessments] = await Promise.all([
+    reads.packageUses?.ofFiles(countingScopes(reads, view, principal), versions.flatMap(countedOf)),
+    reads.listedFindings?.ofVersions(view, versions, principal),
+  ])
   const details: VersionDetails[] = []
-  for (const version of versions) {
+  for (const [i, version] of versions.entries()) {
     const { record, label, refusal } = version
-    const files = pathsOf(version)
+    const files = seen(record.files)
     const [guide] =
       view.format?.clients?.({ ...target, package: { name: record.package, version: label, files } }) ?? []
     details.push({
-      published_by: (await authorOf?.(record.first))?.by ?? null,
+      published_by: (await publisherOf(reads, view, record)).published_by,
       // One installation may fetch several files of a version, so the most wanted file counts.
-      downloads: counts ? Math.max(0, ...files.map((path) => counts.get(path) ?? 0)) : null,
+      downloads: counts ? Math.max(0, ...countedOf(version).map((path) => counts.get(path) ?? 0)) : null,
       install: (!refusal && guide?.install?.code) || null,
+      ...(assessments?.[i] && { assessment: assessments[i] }),
     })
   }
   return details
+}
+
+/** A version that an upstream lists has no entry in the log. */
+export async function publisherOf(
+  { authorOf }: Pick<ReadOptions, 'authorOf'>,
+  view: CatalogueView,
+  record: VersionRecord,
+): Promise<Record<'published_by' | 'published_from', string | null>> {
+  const { type } = await holderOf(view.repository, record)
+  if (type === 'remote') return { published_by: 'upstream', published_from: null }
+  const author = await authorOf?.(record.first)
+  return { published_by: author?.by ?? null, published_from: author?.node ?? null }
+}
+
+/** A download is counted in the repository that the client has asked, which may be a virtual one around this one. */
+function countingScopes({ metadata, gate, members }: ReadOptions, view: CatalogueView, principal: Principal): string[] {
+  const { record: own, members: within = [] } = view.repository
+  const around = metadata
+    .repositories()
+    .filter((record) => record.type === 'virtual' && gate.maySeeMetadataBelow(principal, record, '') === true)
+    .filter((record) => members(record).some((member) => member.record.scope === own.scope))
+  return [own, ...within.map(({ record }) => record), ...around].map(({ scope }) => scope)
+}
+
+async function cachedFiles(
+  { packageUses }: ReadOptions,
+  { format, repository }: CatalogueView,
+  versions: readonly ShownVersion[],
+): Promise<FileRecord[]> {
+  const name = versions.find(({ record }) => record.files.length === 0)?.record.package
+  const prefix = name === undefined ? undefined : format?.grammar?.path?.(name)
+  if (!packageUses || prefix === undefined) return []
+  const files = await repository
+    .held()
+    .files({ prefix: prefix.endsWith('/') ? prefix : `${prefix}/`, limit: MOST_CACHED })
+    .catch(ignoreRefusal)
+  return files?.filter((file) => file.package === name) ?? []
 }

@@ -55,14 +55,14 @@ export function describePackage(
   const properties = new Set(
     versions.flatMap(({ record }) => Object.entries(readProperties(record.meta)).map((one) => one.join('='))),
   )
-  const { name, modified } = entry
+  const { name } = entry
   const needs = (facts.dependencies ?? []).filter(({ kind }) => kind !== 'development').slice(0, MAX_NEEDS)
   return {
     texts: writeEntry({
       name,
       version: newest.label,
       versions: versions.length,
-      modified,
+      modified: lastPublish(entry.modified, versions),
       published: newest.record.publishedAt,
       licence: shownLicence(facts.licence ?? '').slice(0, MAX_WORD),
       keywords: (facts.keywords ?? []).slice(0, MAX_WORDS),
@@ -76,6 +76,14 @@ export function describePackage(
         ? undefined
         : [name, newest.label, ...needs.flatMap((one) => [one.name, one.range])].map(plain).join('\t'),
   }
+}
+
+/** The listing of an upstream changes for other reasons, too, or does not tell when. Its versions tell when they were published. */
+function lastPublish(modified: string, versions: ReadPackage['versions']): string {
+  const isListed = versions.every(({ record }) => record.files.every((file) => 'offered' in file))
+  if (!isListed && Date.parse(modified) > 0) return modified
+  const newestMs = versions.reduce((ms, { record }) => Math.max(ms, Date.parse(record.publishedAt) || 0), 0)
+  return newestMs > 0 ? new Date(newestMs).toISOString() : ''
 }
 
 /** A package of which only the name is known. */
@@ -126,7 +134,7 @@ export function readEntry(line: string): CatalogueEntry {
     name,
     version,
     versions: Number(versions),
-    modified: readTime(modified),
+    modified: readTime(modified) || readTime(published),
     published: readTime(published),
     description: texts.description.slice(0, SHOWN_DESCRIPTION),
     ...(written && { written }),
@@ -166,8 +174,9 @@ function writeTime(time: string): string {
   return Number.isNaN(ms) ? '' : ms.toString(36)
 }
 
+/** Formats write the beginning of 1970 for a time that they do not know. */
 function readTime(text: string | undefined): string {
-  return text ? new Date(Number.parseInt(text, 36)).toISOString() : ''
+  return text && text !== '0' ? new Date(Number.parseInt(text, 36)).toISOString() : ''
 }
 
 /** Replaces tabs, line breaks and other control characters by spaces. */

@@ -107,6 +107,7 @@ const ASKS: Record<string, Asks> = {
   'releases.promote': 'authenticated',
   'releases.roll_back': 'authenticated',
   'who_uses.get': 'authenticated',
+  'who_uses.containers': 'anyone',
   'builds.record': 'authenticated',
   'builds.record_info': 'authenticated',
   'lock_files.list': 'authenticated',

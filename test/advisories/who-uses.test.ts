@@ -380,7 +380,8 @@ describe('who uses a version', () => {
     const old = osv('TEST-old', affected('npm', 'worm-food', 'introduced:0 fixed:1.1.0'), rated('LOW'))
     for (const document of [old, hole('TEST-12', 'Debian:12'), hole('TEST-13', 'Debian:13')])
       await imported(fleet, 'files', document)
-    assert.deepEqual([(await imagesWith('TEST-12')).length, await imagesWith('TEST-13')], [3, []])
+    const tags = ['bad', 'both', 'deleted', 'replaced']
+    assert.deepEqual([await imagesWith('TEST-12'), await imagesWith('TEST-13')], [tags, []])
     assert.match(await command('who-uses', 'TEST-old', '--block', 'too old'), /^Blocked TEST-old in cache, /)
     await becomes(/^403.*TEST-old: too old/, 'all', 'worm-food', '1.0.0')
     assert.equal(await downloadNpm(node, 'all', 'worm-food', '1.1.0'), '200')

@@ -13,7 +13,8 @@ import { parseChartYaml } from '../../formats/helm/metadata.js'
 import { parseProvenance } from '../../formats/helm/provenance.js'
 import { formats } from '../../formats/index.js'
 import { parseArtifact } from '../../formats/maven/layout.js'
-import { parsePom } from '../../formats/maven/pom.js'
+import { parsePom, readProject } from '../../formats/maven/pom.js'
+import { modelOf } from '../../formats/maven/pom-model.js'
 import { parseNuspec } from '../../formats/nuget/nuspec.js'
 import { normalRange } from '../../formats/nuget/range.js'
 import { parseFilter } from '../../formats/nuget/v2/filter.js'
@@ -157,6 +158,7 @@ export const DOCUMENTS: FuzzTarget[] = [
     controlOf({ package: 'leaf', more: ' more\n .\nDepends: a (>= 1) | b\nSource: s (1)\n' }),
   ),
   ofBytes('.changes files', parseChanges, ...CHANGES),
+  ofBytes('stored POMs', (input) => modelOf(readProject(input)), POM),
   ofBytes('POMs', (input) => parsePom(input, parseArtifact('g/a/1.0/a-1.0.pom')), POM),
   ofText('Maven paths', parseArtifact, 'g/h/a/1.0-SNAPSHOT/a-1.0-20260101.120000-1-sources.tar.gz'),
   ofBytes(

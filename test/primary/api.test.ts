@@ -800,6 +800,7 @@ async function build({ pool }: TestDatabase) {
     file: async (repository, file) => ({ status: 200, headers: {}, body: await repository.open(file) }),
     formatRoute: (request) => registry.handle(request),
     handleFor: (principal, request) => registry.handleFor(principal, request),
+    assess: async () => assert.fail(),
     restoreDays: 30,
     backups: { list: async () => [], isOn: false, isLate: false, newestAt: null },
     takeSnapshot: async () => assert.fail(),

@@ -15,6 +15,7 @@ import { api, queryOf } from '../../rest.js'
 import { ago, listing, moment, numbers, pager, properties, row, table } from '../../table.js'
 import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
+import { containersOfAdvisory } from '../packages/containers.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { brief, inWords } from '../repositories/sections.js'
 import {
@@ -67,7 +68,7 @@ const one: AdminPage = {
       ...(mayExcept && { create: { text: 'New exception', form: exceptionForm(context) } }),
       content: html`${withdrawn_at !== null && html`<p class="notice">It was withdrawn on ${moment(withdrawn_at)}, and affects nothing.</p>`}
 ${summary !== '' && html`<p class="lead">${summary}</p>`}${properties(...factsOf(advisory, context))}
-${hasAccounts && (await storedVersions(context, params.id ?? id))}${affectedPackages(advisory, context)}`,
+${hasAccounts && [await storedVersions(context, params.id ?? id), await containersOfAdvisory(context, params.id ?? id)]}${affectedPackages(advisory, context)}`,
     }
   },
   handlers: {

@@ -39,7 +39,11 @@ export async function dependenciesTab({ rest, query, path }: PageContext, { vers
       one.repository,
     ),
   )
+  const none =
+    version.published_by === 'upstream'
+      ? 'The index of the upstream names no dependencies.'
+      : 'It needs no other packages.'
   const wanted = { tab: 'dependencies', version: query.get('version') ?? undefined }
-  return html`<section><h2>Needs</h2>${table(['Package', 'Versions', 'Kind', 'Repository'], needs, 'It needs no other packages.')}</section>
+  return html`<section><h2>Needs</h2>${table(['Package', 'Versions', 'Kind', 'Repository'], needs, none)}</section>
 <section><h2>Needed by</h2>${table(['Package', 'Versions', 'Repository'], users, 'No package that you may see needs it.')}${pager(path, wanted, dependents, after)}</section>`
 }

@@ -1,4 +1,4 @@
-/** The state of a version in one row: advisories, age, licence, provenance and rules. Its advisories are listed below the row. */
+/** The state of a version in one row: advisories, age, licence, provenance and rules. Its advisories and gaps are listed below the row. */
 import type { z } from 'zod'
 import { versionAdvisoryList } from '../../../protocol/api/shapes/advisories.js'
 import { type Content, type Html, html } from '../../html.js'
@@ -8,6 +8,7 @@ import { address } from '../address.js'
 import { advisoryLink, findingInWords, severityTag, UNDECIDED_HINT } from '../advisories/words.js'
 import type { PageContext } from '../page.js'
 import { brief } from '../repositories/sections.js'
+import { assessmentBadge, findingsInside, gapsOf, malwareInside, malwareWarning, readAssessment } from './assessment.js'
 import type { OpenPackage } from './head.js'
 import { ignoreRefusal } from './refusal.js'
 import { type VerdictJson, verdictTag } from './signatures.js'
@@ -25,21 +26,27 @@ export async function glance(
   verdict: VerdictJson | undefined,
 ): Promise<Html> {
   const { repository, package: name, id, facts, published_at } = version
-  const known = await readAdvisories(context, name, id)
+  const [known, assessment] = await Promise.all([readAdvisories(context, name, id), readAssessment(context, name, id)])
   const state = stateOf(version)
-  const ruled = state ? html`<span class="tag ${state.tone}">${state.word}</span>` : 'may be used'
-  return html`<div class="glance">${properties(
-    ['Advisories', inBrief(known)],
+  const allowed =
+    malwareInside(assessment).length > 0
+      ? html`<span class="tag bad">not refused, despite malware</span>`
+      : 'may be used'
+  const ruled = state ? html`<span class="tag ${state.tone}">${state.word}</span>` : allowed
+  return html`${malwareWarning(context, assessment)}<div class="glance">${properties(
+    ['Advisories', assessment ? assessmentBadge(assessment) : ofItself(context, known)],
     ['Published', ago(published_at, context.nowMs)],
     ['Licence', clipped(facts.licence ?? part?.facts.licence ?? 'not stated', 100)],
     ['Provenance', verdict ? verdictTag(verdict) : provenanceOf(version)],
     ['Rules', html`<a href="${address.why(repository, name, version.version)}">${ruled}</a>`],
-  )}</div>${advisoryTable(known)}`
+  )}</div>${advisoryTable(known)}${findingsInside(assessment)}${assessment && gapsOf(assessment)}`
 }
 
 /** For the pages that say why a version is refused. */
 export async function advisoriesOf(context: PageContext, name: string, version: string | undefined): Promise<Content> {
-  return version !== undefined && advisoryTable(await readAdvisories(context, name, version))
+  const assessment = await readAssessment(context, name, version)
+  const own = version !== undefined && advisoryTable(await readAdvisories(context, name, version))
+  return [malwareWarning(context, assessment), own, findingsInside(assessment)]
 }
 
 function readAdvisories(
@@ -51,7 +58,8 @@ function readAdvisories(
   return rest.get(path, versionAdvisoryList, { package: name, version }).catch(ignoreRefusal)
 }
 
-function inBrief(known: VersionAdvisories | undefined): Content {
+/** A node knows the advisories about a version itself, but not what is inside it. */
+function ofItself({ hasAccounts }: PageContext, known: VersionAdvisories | undefined): Content {
   const certain = known?.items.filter(({ state }) => state !== 'undecided') ?? []
   const severities = [...new Set(certain.map(({ severity }) => severity))]
   const tags = severities.map(
@@ -60,7 +68,8 @@ function inBrief(known: VersionAdvisories | undefined): Content {
   const undecided = (known?.items.length ?? 0) - certain.length
   if (undecided > 0) tags.push(html`<span class="tag wait">${undecided} undecided</span>`)
   if (tags.length > 0) return tags
-  return known?.is_checked ? html`<span class="tag good">none known</span>` : 'not checked'
+  const word = known?.is_checked ? 'none known about the version itself' : 'not checked'
+  return html`${word}${!hasAccounts && html` <small>Only the primary examines what is inside.</small>`}`
 }
 
 function provenanceOf({ provenance }: PackageVersion): Content {

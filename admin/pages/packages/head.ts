@@ -11,15 +11,25 @@ import { tellMeWhen } from '../people/notification-link.js'
 import { ignoreRefusal } from './refusal.js'
 import { clipped, isImage, marked, nameOf, type PackageVersion, type VersionPage, type VersionRow } from './version.js'
 
-export type PackageTab = 'overview' | 'versions' | 'history' | 'dependencies' | 'files' | 'compare' | 'access'
+export type PackageTab =
+  | 'overview'
+  | 'versions'
+  | 'history'
+  | 'contents'
+  | 'dependencies'
+  | 'files'
+  | 'compare'
+  | 'access'
 
 export interface OpenPackage {
   /** The version that was asked for, or else the one that people mean by default. */
   version: PackageVersion
-  /** The version in the address of the page, if it can be shown. Without one, the tabs stay at the newest version. */
+  /** The version in the address of the page, if it can be shown. Without one, the tabs stay at the default version. */
   asked: string | undefined
   /** The requested version that cannot be shown, and the reason. */
   failed: { version: string; error: RegistryError } | undefined
+  /** The upstream's newest version, if the page shows an older one because that is in use here. */
+  newerUnused: string | undefined
   /** For an image of several platforms: the image for one of them, which has the layers and the labels. */
   part: PackageVersion | undefined
   newest: VersionPage
@@ -29,19 +39,32 @@ export interface OpenPackage {
 
 const IN_MENU = '12'
 
-/** Returns the refusal for a package that is missing or forbidden. A repository that cannot be seen has no page about its packages. */
+/**
+ * Returns the refusal for a package that is missing or forbidden. A repository that cannot be seen has no page about its packages.
+ * `prefersStored`: a public package opens at its newest version that was downloaded here.
+ */
 export async function openPackage(
-  { rest, params, query }: PageContext,
+  { rest, params, query, hasAccounts }: PageContext,
   name: string,
   asked?: string,
+  { prefersStored = false } = {},
 ): Promise<OpenPackage | RegistryError> {
   const key = params.repository ?? ''
   const read = (version?: string) =>
     rest.get(api`/repositories/${key}/version`, versionShape, { package: name, version }).catch(refusalOf)
   const wanted = await read(asked)
   const failed = wanted instanceof RegistryError && asked ? { version: asked, error: wanted } : undefined
-  const version = failed ? await read() : wanted
-  if (version instanceof RegistryError) return failed?.error ?? version
+  const usual = failed ? await read() : wanted
+  if (usual instanceof RegistryError) return failed?.error ?? usual
+  const isUnused = usual.published_by === 'upstream' && !usual.files.some(({ held }) => held)
+  const stored = { package: name, stored: 'true', limit: IN_MENU }
+  const inUse =
+    prefersStored && hasAccounts && asked === undefined && isUnused
+      ? await rest.find(api`/repositories/${key}/package/versions`, versionList, stored)
+      : undefined
+  const chosen = inUse?.items.find(({ refusal }) => refusal === null)
+  const other = chosen && chosen.id !== usual.id ? await read(chosen.id) : usual
+  const version = other instanceof RegistryError ? usual : other
   const platforms = version.parts.filter(({ platforms: own }) => own.length > 0)
   const platform = platforms.find(({ platforms: [own] }) => own === query.get('platform')) ?? platforms[0]
   const part = platform && (await read(platform.id))
@@ -51,6 +74,7 @@ export async function openPackage(
     version,
     asked: failed ? undefined : asked,
     failed,
+    newerUnused: version === usual ? undefined : usual.version,
     part: part instanceof RegistryError ? undefined : part,
     newest: newest ?? { items: [], next: null },
   }
@@ -70,7 +94,7 @@ export function packageView(context: PageContext, open: OpenPackage, tab: Packag
   const head = html`<nav class="trail" aria-label="Breadcrumbs"><ol><li><a href="/browse">Repositories</a></li><li><a href="${address.repository(repository)}">${repository}</a></li></ol></nav>
 <div class="package-head">${context.signOf(version.format)}<div><div class="package-name"><h1>${title}</h1>${version.version !== '' && versionMenu(context, open, tab)}${tellMeWhen(context, { repository, package: version.package })}</div>
 ${description ? html`<p class="lead">${clipped(description)}</p>` : undefined}</div></div>
-${packageTabs(open, tab)}`
+${packageTabs(context, open, tab)}`
   return { title, head, content }
 }
 
@@ -112,7 +136,7 @@ function versionMenu({ nowMs }: PageContext, open: OpenPackage, tab: PackageTab)
   const { repository, package: name } = version
   const refused = failed && newest.items.find((one) => [one.version, one.id].includes(failed.version))
   const shown = open.isOfNoVersion ? undefined : failed ? refused : version
-  const kept = tab === 'dependencies' || tab === 'files' ? tab : undefined
+  const kept = tab === 'contents' || tab === 'dependencies' || tab === 'files' ? tab : undefined
   const items = newest.items.map(
     (one) =>
       html`<li><a href="${pageOf(version, one, kept)}"${one.id === shown?.id && html` aria-current="true"`}><span>${marked(one, nameOf(one))}</span> <small>${ago(one.published_at, nowMs)}</small></a></li>`,
@@ -126,7 +150,7 @@ export function pageOf({ repository, package: name }: PackageVersion, row: Versi
   return row.refusal ? address.why(repository, name, row.version) : address.package(repository, name, row.version, tab)
 }
 
-function packageTabs({ version, asked }: OpenPackage, current: PackageTab): Html {
+function packageTabs({ hasAccounts }: PageContext, { version, asked }: OpenPackage, current: PackageTab): Html {
   const { repository, package: name } = version
   const own = (tab?: string) => address.package(repository, name, asked, tab)
   const hasVersions = version.version !== ''
@@ -134,6 +158,7 @@ function packageTabs({ version, asked }: OpenPackage, current: PackageTab): Html
     overview: { text: 'Overview', path: own() },
     versions: { text: isImage(version) ? 'Tags' : 'Versions', path: own('versions') },
     history: { text: 'History', path: own('history') },
+    contents: hasVersions && hasAccounts && { text: 'Contents', path: own('contents') },
     dependencies: hasVersions && !isImage(version) && { text: 'Dependencies', path: own('dependencies') },
     files: { text: 'Files', path: own('files') },
     compare: hasVersions && { text: 'Compare', path: address.compare(repository, name, asked) },

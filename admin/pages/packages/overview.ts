@@ -23,6 +23,7 @@ import { readmeOf } from './readme.js'
 import { versionSboms } from './sbom.js'
 import { linked, readVerdict, verdictSection } from './signatures.js'
 import { clipped, isImage, type PackageVersion, stateOf } from './version.js'
+import { versionsInUse } from './versions.js'
 
 const DAYS = 90
 const MOST_PEOPLE = 5
@@ -38,7 +39,7 @@ export async function overviewTab(context: PageContext, open: OpenPackage): Prom
   const verdict = await readVerdict(context, version)
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
   return html`${warning(version)}${await glance(context, open, verdict)}<div class="package">
-<div>${installs(version)}${story}</div>
+<div>${installs(version)}${await versionsInUse(context, open)}${story}</div>
 <div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${verdict && verdictSection(verdict)}${verdict?.state !== 'verified' && provenance(version)}${await releasesOfVersion(context, version)}${await buildsOfVersion(context, version)}${await versionSboms(context, version)}${await pluginFacts(context, version)}</div>
 </div>`
 }

@@ -9,6 +9,7 @@ import { filesTab } from './files.js'
 import { advisoriesOf } from './glance.js'
 import { type OpenPackage, openPackage, packageView } from './head.js'
 import { historyOf } from './history.js'
+import { inventoryTab } from './inventory.js'
 import { overviewTab } from './overview.js'
 import { removalHandlers, removedSection } from './removal.js'
 import { versionsTab } from './versions.js'
@@ -19,6 +20,7 @@ const TABS = {
   history: async (context, { version, newest }) =>
     (await historyOf(context, version.package, newest.items)) ??
     html`<p class="empty">Nobody has published or blocked it here.</p>`,
+  contents: inventoryTab,
   dependencies: dependenciesTab,
   files: filesTab,
 } satisfies Record<string, (context: PageContext, open: OpenPackage) => Promise<Html> | Html>
@@ -30,7 +32,7 @@ export const packagePages: readonly AdminPage[] = [
     show: async (context) => {
       const { params, query } = context
       const [name, asked] = [params.name ?? '', query.get('version') || undefined]
-      const open = await openPackage(context, name, asked)
+      const open = await openPackage(context, name, asked, { prefersStored: true })
       if (open instanceof RegistryError) return absent(context, open, asked)
       const wanted = query.get('tab') ?? ''
       const tab = isTab(wanted) ? wanted : 'overview'

@@ -1,5 +1,6 @@
 /** The search over all packages that the visitor may see. Repositories and pages of the console are found by their names. */
 import type { z } from 'zod'
+import { advisoryShape } from '../../../protocol/api/shapes/advisories.js'
 import {
   foundPackageList,
   type foundPackageShape,
@@ -12,11 +13,14 @@ import { api, queryOf, type RestQuery } from '../../rest.js'
 import { ago, pager } from '../../table.js'
 import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
+import { advisoryPath } from '../advisories/words.js'
 import type { AdminPage, PageContext } from '../page.js'
+import { assessmentBadge } from './assessment.js'
 import { marked } from './marked.js'
-import { unlessRefused } from './version.js'
+import { clipped, unlessRefused } from './version.js'
 
 type FoundPackage = z.output<typeof foundPackageShape>
+type PackageGroup = [FoundPackage, ...FoundPackage[]]
 type Counts = z.output<typeof searchCountsShape>
 
 const PER_PAGE = 25
@@ -35,6 +39,7 @@ const EXAMPLES: readonly [query: string, finds: string][] = [
   ['depends:react', 'packages that depend on another'],
   ['keyword:cli', 'packages with a keyword'],
   ['file:setup.exe', 'the package that a file belongs to'],
+  ['CVE-2021-44228', 'an advisory, by its id or its CVE'],
   ['property:stage=qa', 'packages with a property'],
 ]
 
@@ -75,6 +80,7 @@ async function results(wanted: RestQuery, context: PageContext): Promise<Html> {
   const found = await rest.get(api`/search/packages`, foundPackageList, {
     ...wanted,
     counts: 'true',
+    assess: 'true',
     after: after ?? undefined,
     limit: String(PER_PAGE),
   })
@@ -83,12 +89,14 @@ async function results(wanted: RestQuery, context: PageContext): Promise<Html> {
   )
   const others = after === null && q !== undefined && (await places(q, context))
   if (!found.counts || found.items.length === 0) return html`${kept}${others}${nothing(wanted, context)}${syntax()}`
-  const { total, is_exact } = found.counts
+  const groups = withStages(found.items)
+  const { is_exact } = found.counts
+  const total = found.counts.total - (found.items.length - groups.length)
   const order = (text: string, sort?: string) =>
     html`<a href="/search?${queryOf({ ...wanted, sort })}"${sort === wanted.sort && html` aria-current="true"`}>${text}</a>`
   return html`${kept}<div class="searched"><div>${others}
 <div class="heading"><p role="status">${!is_exact && 'At least '}${count(total, 'package')}</p>${total > 1 && html`<nav class="orders" aria-label="Order">${order('Best first')}${order('Newest first', 'newest')}</nav>`}</div>
-<ol class="found">${found.items.map((one) => item(one, q ?? '', context))}</ol>${pager(path, wanted, found, after)}</div>
+<ol class="found">${groups.map((group) => item(group, q ?? '', context))}</ol>${pager(path, wanted, found, after)}</div>
 ${facets(found.counts, wanted, context)}</div>`
 }
 
@@ -115,27 +123,66 @@ function facets(counts: Counts, wanted: RestQuery, { formatOf }: PageContext): H
   return html`<nav class="facets" aria-label="Filters">${lists}</nav>`
 }
 
-function item(one: FoundPackage, q: string, { nowMs, formatOf }: PageContext): Html {
-  const { repository, format, version, description, licence, published_at, matched, path, held, refusal } = one
+/** A package that was promoted is in the repository of each stage, and is listed once. */
+function withStages(items: readonly FoundPackage[]): PackageGroup[] {
+  const groups = new Map<string, PackageGroup>()
+  for (const [i, one] of items.entries()) {
+    const key = one.is_staged ? `${one.format} ${one.package}` : String(i)
+    const group = groups.get(key)
+    if (group) group.push(one)
+    else groups.set(key, [one])
+  }
+  return [...groups.values()]
+}
+
+function item([one, ...promoted]: PackageGroup, q: string, { nowMs, formatOf }: PageContext): Html {
+  const { repository, format, version, description, licence, published_at, matched, path, held, refusal, assessed } =
+    one
   const facts = [
     formatOf(format),
     html`in ${repository}`,
+    ...promoted.map((other) => inStage(other, one)),
     !held && 'not cached yet',
     licence,
     published_at !== null && ago(published_at, nowMs),
     ['keyword', 'dependency', 'property'].includes(matched) && `matches by ${matched}`,
   ].filter(Boolean)
-  const link = (refusal ? address.why : address.package)(repository, one.package, version)
-  return html`<li><a href="${link}">${marked(one.title, q, { isName: true })}</a> ${version !== '' && unlessRefused(refusal, version)}
+  const inUse = assessed && assessed.version !== version ? assessed.version : undefined
+  const link = refusal
+    ? address.why(repository, one.package, version)
+    : address.package(repository, one.package, inUse ?? version)
+  const badge =
+    assessed &&
+    html` ${inUse !== undefined && html`<small>${inUse} is in use:</small> `}${assessmentBadge(assessed.assessment)}`
+  return html`<li><a href="${link}">${marked(one.title, q, { isName: true })}</a> ${version !== '' && unlessRefused(refusal, version)}${badge}
 ${description !== null && html`<p>${marked(description, q, { isName: false })}</p>`}${path !== null && html`<p><code>${path}</code></p>`}<p class="about">${facts.map((fact) => html`<span>${fact ?? undefined}</span> `)}</p></li>
 `
 }
 
-/** Repositories and pages with a matching name. */
+function inStage({ repository, package: name, version, assessed }: FoundPackage, first: FoundPackage): Html {
+  const other =
+    version !== first.version && html` (${version}${assessed && html` ${assessmentBadge(assessed.assessment)}`})`
+  return html`<a href="${address.package(repository, name, version)}">${repository}</a>${other}`
+}
+
+/** An advisory with this id or CVE, and repositories and pages with a matching name. */
 async function places(q: string, { rest, navigation }: PageContext): Promise<Content> {
   const words = q.toLowerCase()
   const known = await rest.get(api`/repositories`, repositoryList, { name: q, limit: String(MOST_PLACES) })
+  const advisory =
+    /^[a-z]{2,20}-[\w:.-]{1,100}$/i.test(q) && /\d|^ghsa-/i.test(q)
+      ? await rest.find(api`/advisories/${q}`, advisoryShape)
+      : undefined
   const matching = [
+    ...(advisory
+      ? [
+          {
+            kind: 'Advisory',
+            text: `${advisory.id} ${clipped(advisory.summary, 100)}`,
+            path: advisoryPath(advisory.id),
+          },
+        ]
+      : []),
     ...known.items.map(({ key }) => ({ kind: 'Repository', text: key, path: `/browse/${encodeURIComponent(key)}` })),
     ...navigation
       .filter(({ text }) => text.toLowerCase().includes(words))

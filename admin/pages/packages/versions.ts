@@ -7,6 +7,7 @@ import { ago, type Column, moment, numbers, pager, row, table } from '../../tabl
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import type { PageContext } from '../page.js'
+import { assessmentBadge } from './assessment.js'
 import { type OpenPackage, pageOf } from './head.js'
 import { removalQuestion, removedSection } from './removal.js'
 import { clipped, isImage, marked, nameOf, type PackageVersion, stateOf, type VersionPage } from './version.js'
@@ -19,6 +20,7 @@ interface VersionColumn {
 
 const PER_PAGE = '25'
 const IN_OVERVIEW = '5'
+const IN_USE = '10'
 const PICKS = 'picks'
 
 export async function versionsTab(context: PageContext, { version: shown, asked }: OpenPackage): Promise<Html> {
@@ -58,6 +60,22 @@ export async function newestTags(context: PageContext, shown: PackageVersion): P
   return html`<section><h2>Tags</h2>${versionTable(shown, page, columns)}${page.next !== null && html`<p><a href="${all}">All tags</a></p>`}</section>`
 }
 
+/** The versions of a public package that were downloaded here, if there are others than the one that is shown. */
+export async function versionsInUse(
+  context: PageContext,
+  { version: shown, newerUnused }: OpenPackage,
+): Promise<Content> {
+  if (!context.hasAccounts || shown.published_by !== 'upstream' || isImage(shown)) return undefined
+  const page = await listOf(context, shown, { limit: IN_USE, stored: 'true' }, false)
+  const newest = address.package(shown.repository, shown.package, newerUnused)
+  const newer =
+    newerUnused !== undefined &&
+    html`<p class="note">Nobody has downloaded the newest version, <a href="${newest}">${newerUnused}</a>.</p>`
+  if (page.items.every(({ id }) => id === shown.id)) return newer
+  const more = page.next !== null && html`<p class="note">These are the newest ${IN_USE}.</p>`
+  return html`<section><h2>Versions in use here</h2>${newer}${versionTable(shown, page, columnsOf(context, shown, page))}${more}</section>`
+}
+
 function listOf(
   { rest }: PageContext,
   shown: PackageVersion,
@@ -92,6 +110,11 @@ function explanation(version: ListedVersion): Content {
 /** Nodes do not know downloads, and most packages have no platforms. */
 function columnsOf({ nowMs }: PageContext, shown: PackageVersion, { items }: VersionPage): VersionColumn[] {
   const columns: VersionColumn[] = []
+  if (items.some(({ details }) => details?.assessment))
+    columns.push({
+      column: 'Advisories',
+      cell: ({ details }) => (details?.assessment ? assessmentBadge(details.assessment) : '—'),
+    })
   if (items.some(({ platforms }) => platforms.length > 0))
     columns.push({ column: 'Platforms', cell: ({ platforms }) => clipped(platforms.join(', '), 120) || '—' })
   columns.push({

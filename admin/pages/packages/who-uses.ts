@@ -12,10 +12,11 @@ import { type AdminPage, adminPath, type FormResult, type FormSubmission, type P
 import { digestsInWords, imagesAfterUnblock } from '../repositories/blocks.js'
 import { ONLY_REPORT } from '../repositories/rule-list.js'
 import { inWords } from '../repositories/sections.js'
+import { gapsOf } from './assessment.js'
 import { buildLink, outputLinks } from './builds.js'
+import { containerSections, imagesByTag, versionLink } from './containers.js'
 
 type Uses = z.output<typeof whoUsesShape>
-type Version = Pick<Uses['held'][number], 'repository' | 'package' | 'version' | 'is_certain'>
 
 const PATH = '/admin/who-uses'
 /** Seven lists of this length stay below the size that a page may have. */
@@ -89,15 +90,7 @@ async function savedLockFiles({ rest, query, path, nowMs }: PageContext): Promis
 }
 
 function answer(q: string, uses: Uses, context: PageContext): Content {
-  const {
-    advisories,
-    images,
-    dependents,
-    indirect_dependents: indirect,
-    builds,
-    lock_files: lockFiles,
-    projects,
-  } = uses
+  const { advisories, dependents, indirect_dependents: indirect, builds, lock_files: lockFiles, projects } = uses
   const section = (title: string, content: Content) => html`<section><h2>${title}</h2>${content}</section>`
   return [
     advisories.map((one) => html`<p><strong>${one.id}</strong> (${one.severity}): ${one.summary}</p>`),
@@ -107,7 +100,7 @@ function answer(q: string, uses: Uses, context: PageContext): Content {
     projects.length > 0 &&
       html`<p>Projects: ${projects.map((key, i) => html`${i > 0 && ', '}<a href="${adminPath`/projects/${key}`}">${key}</a>`)}</p>`,
     section('In the repositories', storedTable(uses, context)),
-    images.length > 0 && section('Images that contain it', imageTable(uses)),
+    containerSections(uses),
     dependents.length > 0 && section('Packages that need it', dependentTable(uses)),
     indirect.length > 0 && section('Packages that need it through others', indirectTable(uses)),
     builds.length > 0 && section('Builds that used it', buildTable(uses, context)),
@@ -128,7 +121,8 @@ function summary(uses: Uses): string {
   } = uses
   const lists = [
     [held, 'stored version', 'stored versions'],
-    [images, 'image', 'images'],
+    [imagesByTag(images), 'image', 'images'],
+    [uses.containing_packages, 'package that contains it', 'packages that contain it'],
     [dependents, 'version that needs it', 'versions that need it'],
     [indirect, 'that needs it through others', 'that need it through others'],
     [builds, 'build', 'builds'],
@@ -137,17 +131,20 @@ function summary(uses: Uses): string {
   const found = lists.flatMap(([{ length }, one, many]) =>
     length === 0 ? [] : `${hasMore && length === SHOWN ? 'at least ' : ''}${count(length, one, many)}`,
   )
-  return found.length === 0 ? 'Nothing that you may see has, needs or contains it.' : `Found ${inWords(found)}.`
+  if (uses.outcome === 'clean') return 'Nothing that you may see has, needs or contains it.'
+  if (found.length === 0) return 'No use was found, but it is not known whether there is one.'
+  return `${uses.outcome === 'found' ? 'Found' : 'Perhaps'} ${inWords(found)}.`
 }
 
-function caveats({ is_complete, has_more, unread_images, silent_nodes }: Uses): Content {
+function caveats({ gaps, examined, has_more, unread_images, unread_packages, silent_nodes }: Uses): Content {
   const sentences = [
-    !is_complete && 'The newest versions are still being read; ask again soon.',
     has_more && 'Long lists are cut; the command cairn who-uses shows more.',
     unread_images > 0 && `The contents of ${count(unread_images, 'image')} are not known.`,
+    unread_packages > 0 && `The contents of ${count(unread_packages, 'package')} are not known.`,
     silent_nodes > 0 && `${count(silent_nodes, 'node')} did not answer.`,
   ].filter(Boolean)
-  return sentences.length > 0 && html`<p class="notice">${sentences.join(' ')}</p>`
+  const notice = sentences.length > 0 && html`<p class="notice">${sentences.join(' ')}</p>`
+  return [notice, gapsOf({ gaps, examined, gap_count: gaps.length })]
 }
 
 /** A package of the same name in another ecosystem is another package, so each format has its own button. */
@@ -189,14 +186,10 @@ function blocking(q: string, uses: Uses, context: PageContext): Content {
   return [undo, form]
 }
 
-function versionLink({ repository, package: name, version, is_certain }: Version, text = version): Content {
-  return html`<a href="${address.package(repository, name, version)}">${name}</a> ${text}${!is_certain && html` <small>perhaps</small>`}`
-}
-
 function storedTable({ held }: Uses, { nowMs }: PageContext): Content {
   const rows = held.map((one) =>
     row(
-      versionLink(one),
+      versionLink(one, one.tags.join(', ') || one.version),
       one.repository,
       one.refusal
         ? html`<a href="${address.why(one.repository, one.package, one.version)}">refused</a>`
@@ -209,18 +202,6 @@ function storedTable({ held }: Uses, { nowMs }: PageContext): Content {
   )
   const columns = ['Version', 'Repository', 'Now', numbers('Downloads'), 'Since', 'Last', 'Cached at']
   return table(columns, rows, 'No repository that you may see has downloaded or published it.')
-}
-
-function imageTable({ images }: Uses): Content {
-  const rows = images.map((one) =>
-    row(
-      versionLink(one, one.tags.join(', ') || one.version.slice(0, 19)),
-      one.repository,
-      `${one.contains.package} ${one.contains.version}`,
-      html`<code>${one.path}</code>`,
-    ),
-  )
-  return table(['Image', 'Repository', 'Contains', 'Found in'], rows, '')
 }
 
 function dependentTable({ dependents }: Uses): Content {

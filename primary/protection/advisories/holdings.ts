@@ -56,7 +56,8 @@ export class Holdings {
     const { scope } = this.#record
     const touched = new Map<string, { key: VersionKey; change: Change }>()
     for (const { change } of changes) {
-      const key = change.scope === scope ? versionIn(change) : undefined
+      const changed = change.scope === scope ? versionIn(change) : undefined
+      const key = changed && this.#keyOf(changed)
       if (key) touched.set(keyText(key), { key, change })
     }
     const page: HoldingsPage = { held: [], gone: [] }
@@ -73,6 +74,11 @@ export class Holdings {
     const { metadata } = this.#parts
     const { scope } = this.#record
     if (change.kind === 'hold') return this.#ofFile(await metadata.file(scope, change.file.path))
+    const { revisions, path } = this.#format.grammar ?? {}
+    const revised = this.#record.type === 'remote' ? revisions?.({ package: name, version }) : undefined
+    const prefix = revised === undefined ? undefined : path?.(revised)
+    if (prefix !== undefined)
+      return this.#ofFile((await metadata.files(scope, { prefix, limit: PAGE })).find((file) => file.version !== ''))
     const found = await metadata.version(scope, name, version)
     return found && this.#subject(found, found.files[0]?.path ?? '')
   }
@@ -92,10 +98,17 @@ export class Holdings {
 
   /** The packages of distributions name their source packages themselves. */
   async #ofFile(file: FileRecord | undefined): Promise<StoredSubject | undefined> {
-    if (!file || !this.#isVersion(file)) return undefined
+    const key = file && this.#keyOf(file)
+    if (!file || !key || !this.#isVersion(key)) return undefined
     const repository = this.#format.advisories?.distribution && this.#parts.recorded(this.#record).held()
     const { meta = '' } = (await repository?.identify?.(file).catch(ignoreRefusal)) ?? {}
-    return this.#subject({ package: file.package, version: file.version, meta }, file.path)
+    return this.#subject({ package: key.package, version: key.version, meta }, file.path)
+  }
+
+  /** Where versions have revisions, a cached file belongs to a revision, and only the upstream's listing has the version. */
+  #keyOf(key: VersionKey): VersionKey {
+    const isCached = this.#record.type === 'remote' && key.version !== ''
+    return (isCached && this.#format.grammar?.release?.(key.package)) || key
   }
 
   async #subject(

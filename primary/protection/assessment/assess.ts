@@ -2,42 +2,44 @@
  * The one assessment of a version, which promotion, pages and commands share. It applies advisories and their exceptions to the version's
  * components. Whatever could not be examined or decided is a gap, so that such a version is never clean.
  */
-import { Advisor } from '../../../protocol/advisories/advisor.js'
-import { bySeverity, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
-import type { AdvisoryCoverage } from '../../../protocol/advisories/coverage.js'
-import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
+import { Advisor, type AdvisorParts } from '../../../protocol/advisories/advisor.js'
+import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
 import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import type { AssessedVersion, Assessment, VersionFinding } from './assessment.js'
-import { type Component, type ComponentParts, componentsOf, type VersionComponents } from './components.js'
+import type { AssessedVersion, Assessment, AssessOptions, VersionFinding } from './assessment.js'
+import { type AdvisedComponent, type ComponentParts, componentsOf, type VersionComponents } from './components.js'
 
-export interface AssessParts extends ComponentParts {
-  metadata: Metadata
-  lists: AdvisoryLists
-  nowMs: () => number
+export type AssessParts = ComponentParts & AdvisorParts
+
+/** What advisories say about one package, wherever it occurs. */
+interface PackageJudgement {
+  advisories: (Pick<VersionFinding, 'advisory' | 'fixes' | 'exception'> & { isCertain: boolean })[]
+  coverage: ReturnType<Advisor['coverage']>
 }
 
-type AdvisorOf = (repository: RepositoryRecord, format: Format) => Advisor
+type PackageJudge = (repository: RepositoryRecord, component: AdvisedComponent) => PackageJudgement
+
+const NAMED_IN_GAP = 3
 
 export async function assess(
   parts: AssessParts,
   versions: readonly AssessedVersion[],
   least: Severity = 'unknown',
+  options: AssessOptions = {},
 ): Promise<Assessment[]> {
-  const found = await componentsOf(parts, versions)
-  const advisorOf = advisors(parts)
+  const found = await componentsOf(parts, versions, options)
+  const judge = judgeOf(parts, least)
   const all: Assessment[] = []
   for (const [i, version] of versions.entries())
-    all.push(await assessOne(advisorOf, version, found[i] ?? { components: [], gaps: [] }, least))
+    all.push(await assessOne(judge, version, found[i] ?? { components: [], gaps: [] }, least))
   return all
 }
 
 async function assessOne(
-  advisorOf: AdvisorOf,
+  judge: PackageJudge,
   version: AssessedVersion,
   { components, gaps: unread }: VersionComponents,
   least: Severity,
@@ -46,63 +48,107 @@ async function assessOne(
   const findings: VersionFinding[] = []
   const excepted: VersionFinding[] = []
   const undecided: Gap[] = []
-  const coverages = new Map<string, AdvisoryCoverage>()
-  for (const component of components.filter(({ format }) => format.advisories)) {
+  const uncovered: Gap[] = []
+  const compared = new Set<string>()
+  for (const component of components.filter(({ ecosystem }) => ecosystem.advisories)) {
     if (pace.isDue) await pace.rest()
-    const { format, relation, subject, path, platform, isOptional } = component
-    const advisor = advisorOf(version.exceptionsOf ?? version.repository, format)
-    const ecosystem = `${format.name} ${subject.releases}`
-    if (!coverages.has(ecosystem)) coverages.set(ecosystem, advisor.coverage(subject, least))
-    for (const { advisory, isCertain } of advisor.findingsOn(component.package, subject)) {
-      const isUnrated = advisory.severity === 'unknown' && least !== 'unknown'
-      if (!isUnrated && !isAtLeast(advisory.severity, least)) continue
-      const label = labelIn(component, own)
-      const line = `${label}: ${advisory.id} (${advisory.severity})`
-      const exception = advisor.exceptionFor(advisory, component.package)
-      const affected = { format: format.name, package: component.package, version: component.version }
-      const fixes = advisor.fixes(advisory, subject)
-      const finding = { advisory, relation, affected, label, path, platform, fixes, exception }
-      if (exception) excepted.push(finding)
-      else if (!isCertain) undecided.push({ kind: 'uncertain', reason: `${line} cannot be evaluated for this version` })
-      else if (isOptional) undecided.push({ kind: 'uncertain', reason: `${line} is an optional dependency` })
-      else if (isUnrated) undecided.push({ kind: 'unrated', reason: `${label}: ${advisory.id} is not rated` })
+    const { advisories, coverage } = judge(version.exceptionsOf ?? version.repository, component)
+    if (coverage.gap) uncovered.push(coverage.gap)
+    else compared.add(coverage.examined)
+    for (const { isCertain, ...said } of advisories) {
+      const { format, package: name, relation, path, platform } = component
+      const affected = { format, package: name, version: component.version }
+      const finding = { ...said, component, relation, affected, label: labelIn(component, own), path, platform }
+      const doubt = doubtAbout(finding, component, isCertain, least)
+      if (said.exception) excepted.push(finding)
+      else if (doubt) undecided.push(doubt)
       else findings.push(finding)
     }
   }
-  const formats = [...new Set(components.map(({ format }) => format))]
-  const unsupported = formats
-    .filter(({ advisories }) => !advisories)
-    .map(({ name }) => noSource(`Cairn reads no advisories about the ${name} packages in ${own}`))
-  if (components.length === 0 && unread.length === 0)
-    unsupported.push(noSource(`${own} has nothing that advisories name`))
-  const uncovered = [...coverages.values()].flatMap(({ gap }) => gap ?? [])
-  const compared = new Set([...coverages.values()].flatMap((one) => (one.gap ? [] : one.examined)))
-  const gaps = [...unread, ...uncovered, ...unsupported, ...undecided]
-  const sorted = findings.sort((a, b) => bySeverity(a.advisory, b.advisory))
+  const unsupported = unsupportedIn(components, own, unread.length > 0)
+  const gaps = [...unread, ...uncovered, ...unsupported, ...undecided, ...unidentified(components, own)]
   const distinct = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
-  return { ...outcomeOf(sorted, distinct, [examined(components, own), ...compared].join('. ')), excepted, unsupported }
+  findings.sort((a, b) => bySeverity(a.advisory, b.advisory))
+  const examined = [examinedIn(components, own), ...compared].join('. ')
+  return { ...outcomeOf(findings, distinct, examined), excepted, unsupported, components }
 }
 
-function labelIn(component: Component, own: string): string {
+/** Says why an advisory that may apply is no finding. */
+function doubtAbout(
+  { advisory, label }: VersionFinding,
+  { isUncertain, isOptional }: AdvisedComponent,
+  isCertain: boolean,
+  least: Severity,
+): Gap | undefined {
+  const uncertain = (why: string): Gap => ({
+    kind: 'uncertain',
+    reason: `${label}: ${advisory.id} (${advisory.severity}) ${why}`,
+  })
+  if (!isCertain) return uncertain('cannot be evaluated for this version')
+  if (isUncertain) return uncertain('may apply, since it names a package like this one')
+  if (isOptional) return uncertain('applies if this optional dependency is installed')
+  return isUnrated(advisory, least) ? { kind: 'unrated', reason: `${label}: ${advisory.id} is not rated` } : undefined
+}
+
+function isUnrated({ severity }: Advisory, least: Severity): boolean {
+  return severity === 'unknown' && least !== 'unknown'
+}
+
+function labelIn(component: AdvisedComponent, own: string): string {
   if (component.relation === 'itself') return own
   return `${labelOf(component)}${component.relation === 'pins' ? ', pinned by' : ' in'} ${own}`
 }
 
-function noSource(reason: string): Gap {
-  return { kind: 'no_source', reason }
+function unsupportedIn(components: readonly AdvisedComponent[], own: string, isUnread: boolean): Gap[] {
+  const formats = new Set(components.flatMap(({ ecosystem }) => (ecosystem.advisories ? [] : ecosystem.name)))
+  const reasons = [...formats].map((name) => `Cairn reads no advisories about the ${name} packages in ${own}`)
+  if (components.length === 0 && !isUnread) reasons.push(`${own} has nothing that advisories name`)
+  return reasons.map((reason) => ({ kind: 'no_source', reason }))
 }
 
-function examined(components: readonly Component[], own: string): string {
-  const count = (wanted: Component['relation']) => components.filter(({ relation }) => relation === wanted).length
-  return `Advisories were compared with ${own}, its inventory (${count('contains')}) and its pinned dependencies (${count('pins')})`
+function unidentified(components: readonly AdvisedComponent[], own: string): Gap[] {
+  const paths = [...new Set(components.flatMap((one) => (one.isUncertain ? (one.path ?? one.package) : [])))]
+  if (paths.length === 0) return []
+  const more = paths.length > NAMED_IN_GAP ? ` and ${paths.length - NAMED_IN_GAP} more` : ''
+  const named = `${paths.slice(0, NAMED_IN_GAP).join(', ')}${more}`
+  return [{ kind: 'uncertain', reason: `${own}: These files do not tell for sure which package they are: ${named}` }]
 }
 
-function advisors({ metadata, lists, nowMs }: AssessParts): AdvisorOf {
-  const made = new Map<string, Advisor>()
-  return (repository, format) => {
+function examinedIn(components: readonly AdvisedComponent[], own: string): string {
+  const count = (wanted: AdvisedComponent['relation']) =>
+    components.filter(({ relation }) => relation === wanted).length
+  return `Examined ${own}, the packages inside it (${count('contains')}) and its pinned dependencies (${count('pins')})`
+}
+
+/** The images on one page share most of their packages, so each package is judged once. */
+function judgeOf(parts: AssessParts, least: Severity): PackageJudge {
+  const advisors = new Map<string, Advisor>()
+  const advisorOf = (repository: RepositoryRecord, format: Format): Advisor => {
     const key = `${repository.scope} ${format.name}`
-    const advisor = made.get(key) ?? new Advisor(repository, format, { lists, metadata, nowMs })
-    made.set(key, advisor)
+    const advisor = advisors.get(key) ?? new Advisor(repository, format, parts)
+    advisors.set(key, advisor)
     return advisor
+  }
+  const coverages = new Map<string, PackageJudgement['coverage']>()
+  const judgements = new Map<string, PackageJudgement>()
+  return (repository, { ecosystem, package: name, subject }) => {
+    const place = `${repository.scope} ${ecosystem.name} ${subject.releases}`
+    const key = `${place} ${name} ${subject.knownAs.map(labelOf)}`
+    const known = judgements.get(key)
+    if (known) return known
+    const advisor = advisorOf(repository, ecosystem)
+    const coverage = coverages.get(place) ?? advisor.coverage(subject, least)
+    const advisories = advisor
+      .findingsOn(name, subject)
+      .filter(({ advisory }) => isAtLeast(advisory.severity, least) || isUnrated(advisory, least))
+      .map(({ advisory, isCertain }) => ({
+        advisory,
+        isCertain,
+        fixes: advisor.fixes(advisory, subject),
+        exception: advisor.exceptionFor(advisory, name),
+      }))
+    coverages.set(place, coverage)
+    judgements.set(key, { advisories, coverage })
+    return { advisories, coverage }
   }
 }

@@ -2,6 +2,7 @@
 import type { Advisory, Severity } from '../../../protocol/advisories/advisory.js'
 import type { Gap, Outcome } from '../../../protocol/advisories/outcome.js'
 import type { AdvisoryExceptionRecord } from '../../../protocol/advisories/records.js'
+import type { Principal } from '../../../protocol/ports.js'
 import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 
@@ -18,8 +19,21 @@ export interface AssessedVersion {
 /** `itself`: the version. `contains`: a package in its inventory. `pins`: a dependency that names one version. */
 export type FindingRelation = 'itself' | 'contains' | 'pins'
 
+/** A package that advisories may name. */
+export interface VersionComponent extends VersionKey {
+  format: string
+  relation: FindingRelation
+  /** The file inside the version that names the package. */
+  path?: string | undefined
+  /** The platform of the image that contains it, if the version is an index. */
+  platform?: string | undefined
+  /** The file does not tell the whole name, or the version. */
+  isUncertain?: boolean
+}
+
 export interface VersionFinding {
   advisory: Advisory
+  component: VersionComponent
   relation: FindingRelation
   /** The package that the advisory is about. */
   affected: VersionKey & { format: string }
@@ -39,10 +53,23 @@ export type Assessment = Outcome<VersionFinding> & {
   excepted: readonly VersionFinding[]
   /** Those of the gaps that no source can close, because Cairn reads no advisories about such packages. */
   unsupported: readonly Gap[]
+  /** Everything that was looked at. */
+  components: readonly VersionComponent[]
+}
+
+export interface AssessOptions {
+  /** The principal that will see the answer. What only files that it may not see tell becomes a gap. Default: all files count. */
+  reader?: Principal | undefined
+  /** Reads contents that have not been read yet, and waits at most this long. Default: no blob is read, and one query is sent. */
+  readWithinMs?: number | undefined
 }
 
 /**
- * Returns one assessment for each version, from one query and without reading a blob. Advisories below `least` are left out, and unrated
- * ones are gaps unless `least` is `unknown`, which is the default. It checks no rights.
+ * Returns one assessment for each version. Advisories below `least` are left out, and unrated ones are gaps unless `least` is `unknown`,
+ * which is the default. Callers pass only versions that their reader may see.
  */
-export type Assess = (versions: readonly AssessedVersion[], least?: Severity) => Promise<Assessment[]>
+export type Assess = (
+  versions: readonly AssessedVersion[],
+  least?: Severity,
+  options?: AssessOptions,
+) => Promise<Assessment[]>

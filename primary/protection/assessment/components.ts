@@ -1,156 +1,185 @@
 /**
- * Finds the packages that advisories may name in a version: the version itself, its inventory, and its pinned dependencies. The images of an
- * index count for the index.
+ * Finds the packages that advisories may name in a version: the version itself, its inventory, and its pinned dependencies. Pages take the
+ * inventory from the table of dependencies. A caller that can wait asks the inventory itself, which reads what is missing.
  */
-import type pg from 'pg'
+import type { Gate } from '../../../protocol/access/gate.js'
 import { type AdvisorySubject, subjectOf } from '../../../protocol/advisories/affects.js'
+import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
-import type { VersionDependency } from '../../../protocol/format/facts.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
-import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { pinnedVersion } from '../../../protocol/rules/requirement.js'
-import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
+import type { Inventory } from '../inventory/inventory.js'
+import { namesEndingLike } from '../inventory/naming.js'
+import type { InventoryPackage } from '../inventory/version-inventory.js'
 import type { DependencyRowDetails } from '../who-uses/dependency-table.js'
-import type { AssessedVersion, FindingRelation } from './assessment.js'
+import { holdsFor, type RowAccess } from '../who-uses/visibility.js'
+import type { AssessedVersion, AssessOptions, VersionComponent } from './assessment.js'
+import { type RecordedPart, type RecordedRowsParts, type RecordedVersion, recordedRows } from './recorded-rows.js'
 
-export interface ComponentParts {
-  pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'version'>
-  /** With the ecosystems that have no repositories. */
-  formats: readonly Format[]
+export interface ComponentParts extends RecordedRowsParts {
+  metadata: Pick<Metadata, 'version' | 'scope'>
+  gate: Pick<Gate, 'maySeeMetadata' | 'maySeeMetadataBelow'>
+  inventory: Pick<Inventory, 'of' | 'isOn'>
+  lists: Pick<AdvisoryLists, 'names'>
 }
 
-export interface Component extends VersionKey {
-  format: Format
-  relation: FindingRelation
+export interface AdvisedComponent extends VersionComponent {
+  ecosystem: Format
   subject: AdvisorySubject
-  path?: string | undefined
-  platform?: string | undefined
   /** The dependency is installed only for those who ask for it. */
   isOptional?: boolean
 }
 
 export interface VersionComponents {
-  components: Component[]
+  components: AdvisedComponent[]
   gaps: Gap[]
 }
 
-/** A record that holds a part of an assessed version, or all of it. */
-interface Holder extends SubjectKey {
-  record: Manifest
-  platform?: string | undefined
-}
-
-/** A row of the kind `unread` stands for an image that has not been read, and `details` then says why it cannot be. */
-type Row = Record<'kind' | 'key' | 'wanted' | 'details', string> & { holder: number }
-
-/** Images of one index that are looked at. */
-const MOST_IMAGES = 200
+/** How long a page waits for the newest changes to be read. */
+const PATIENCE_MS = 1000
 
 export async function componentsOf(
   parts: ComponentParts,
   versions: readonly AssessedVersion[],
+  { reader, readWithinMs }: AssessOptions,
 ): Promise<VersionComponents[]> {
-  const found = await Promise.all(versions.map((version) => holdersOf(parts, version)))
-  const rows = await rowsOf(
-    parts.pool,
-    found.flatMap(({ holders }) => holders),
-  )
+  const keys = versions.map(({ repository: { scope }, record }) => ({
+    scope,
+    package: record.package,
+    version: record.version,
+  }))
+  const [recorded, inventories] = await Promise.all([
+    recordedRows(parts, versions, {
+      patienceMs: readWithinMs ?? PATIENCE_MS,
+      withContents: readWithinMs === undefined,
+    }),
+    readWithinMs === undefined ? undefined : parts.inventory.of(keys, { reader, readWithinMs }),
+  ])
+  const access = accessOf(parts, reader)
   const all: VersionComponents[] = []
-  for (const { version, format, holders, gaps } of found) {
-    if (pace.isDue) await pace.rest()
-    const components: Component[] = []
-    if (format && !format.images) components.push(itself(format, version))
-    for (const holder of format ? holders : []) {
-      const own = rows.get(holder) ?? []
-      components.push(...contained(parts.formats, holder, own), ...(format ? pinned(format, holder, own) : []))
-      if (format?.images) gaps.push(...unreadIn(format, holder, own, labelOf(version.shown)))
-    }
-    all.push({ components, gaps })
+  for (const [i, one] of recorded.entries()) {
+    const read = inventories?.[i]
+    const inside = read
+      ? { components: read.packages.flatMap((found) => componentIn(parts, found)), gaps: read.gaps }
+      : await recordedContents(parts, one, access)
+    const needed = pinned(one, access)
+    const label = labelOf(one.version.shown)
+    all.push({
+      components: [...itself(one), ...inside.components, ...needed.components],
+      gaps: [...inside.gaps, ...needed.gaps].map(({ kind, reason }) => ({ kind, reason: `${label}: ${reason}` })),
+    })
   }
   return all
 }
 
-async function holdersOf({ metadata, formats }: ComponentParts, version: AssessedVersion) {
-  const { repository, shown } = version
-  const format = formats.find(({ name }) => name === repository.format)
-  const { scope } = repository.snapshot?.source ?? repository
-  const record: Manifest = { files: [], publishedAt: '', ...version.record }
-  const holders: Holder[] = [{ scope, package: record.package, version: record.version, record }]
-  const named = new Set(format?.parts?.within?.(record))
-  // The loop also visits the images of indexes that it finds on the way.
-  for (const digest of named) {
-    if (holders.length > MOST_IMAGES) break
-    const part = await metadata.version(scope, record.package, digest)
-    if (!part) continue
-    const platform = format?.facts?.(part, undefined).platforms?.[0]
-    holders.push({ scope, package: record.package, version: digest, record: part, platform })
-    for (const inner of format?.parts?.within?.(part) ?? []) named.add(inner)
+function accessOf({ metadata, gate }: ComponentParts, reader: AssessOptions['reader']): RowAccess {
+  return (scope, path) => {
+    const record = metadata.scope(scope)
+    if (!reader || !record) return !reader
+    if (path === undefined) return gate.maySeeMetadataBelow(reader, record, '') === true
+    return gate.maySeeMetadata(reader, record, path)
   }
-  const missing = named.size - (holders.length - 1)
-  const reason = `${missing} of the ${named.size} manifests in ${labelOf(shown)} are not stored here, or were not examined`
-  const gaps: Gap[] = missing > 0 ? [{ kind: 'unread', reason }] : []
-  return { version, format, holders, gaps }
 }
 
-async function rowsOf(pool: ComponentParts['pool'], holders: readonly Holder[]): Promise<Map<Holder, Row[]>> {
-  if (holders.length === 0) return new Map()
-  // One statement, because an image moves from one table to the other when it has been read.
-  const where = 'where scope = s and package = p and version = v'
-  const { rows } = await pool.query<Row>(
-    `select i::int - 1 as holder, found.* from unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(s, p, v, i)
-     cross join lateral (
-       select kind, key, wanted, details from ingredient ${where}
-       union all select 'unread', '', '', coalesce(problem, '') from unread_image ${where}) as found`,
-    columnsOf(holders),
-  )
-  const lists = holders.map((holder): [Holder, Row[]] => [holder, []])
-  for (const row of rows) lists[row.holder]?.[1].push(row)
-  return new Map(lists)
+function itself({ format, version: { shown, record } }: RecordedVersion): AdvisedComponent[] {
+  if (!format || format.images) return []
+  const subject = subjectOf(format, { ...shown, meta: record.meta })
+  return [{ ...shown, format: format.name, ecosystem: format, relation: 'itself', subject }]
 }
 
-function itself(format: Format, { shown, record }: AssessedVersion): Component {
-  return { ...shown, format, relation: 'itself', subject: subjectOf(format, { ...shown, meta: record.meta }) }
+function componentIn({ formats }: ComponentParts, found: InventoryPackage): AdvisedComponent[] {
+  const { package: name, version, place: path, image, isCertain, mayBe = [] } = found
+  const ecosystem = formats.find((one) => one.name === found.format)
+  if (!ecosystem) return []
+  const { knownAs, releases } = subjectOf(ecosystem, found)
+  const subject = {
+    knownAs: [...knownAs, ...mayBe.map((other) => ({ package: other, version }))],
+    releases: found.releases ?? releases,
+  }
+  const where = { path, platform: image?.platform, isUncertain: !isCertain }
+  return [{ package: name, version, format: ecosystem.name, ecosystem, relation: 'contains', subject, ...where }]
 }
 
-function contained(formats: readonly Format[], { platform }: Holder, rows: readonly Row[]): Component[] {
-  return rows.flatMap(({ kind, key, wanted, details }) => {
-    const format = kind === 'contains' ? formats.find(({ name }) => key.startsWith(`${name} `)) : undefined
-    const { releases, isUnadvised, place } = format ? (JSON.parse(details) as DependencyRowDetails) : {}
-    if (!format || isUnadvised) return []
-    const known = { package: key.slice(format.name.length + 1), version: wanted }
-    return { ...known, format, relation: 'contains', subject: { knownAs: [known], releases }, path: place, platform }
-  })
+async function recordedContents(
+  parts: ComponentParts,
+  recorded: RecordedVersion,
+  access: RowAccess,
+): Promise<VersionComponents> {
+  const found: VersionComponents = { components: [], gaps: [...recorded.gaps] }
+  for (const part of recorded.parts) {
+    found.gaps.push(...unreadIn(parts, recorded, part))
+    // A package has a row for each name by which advisories know it.
+    const here = new Map<string, AdvisedComponent>()
+    for (const { key, wanted, details: text } of part.rows.filter(({ kind }) => kind === 'contains')) {
+      if (pace.isDue) await pace.rest()
+      const format = key.slice(0, key.indexOf(' '))
+      const ecosystem = parts.formats.find(({ name }) => name === format)
+      if (!ecosystem) continue
+      const details = JSON.parse(text) as DependencyRowDetails
+      const { releases, binary, place: path, isUnadvised, isUncertain = false } = details
+      if (!holdsFor(details, access)) {
+        found.gaps.push({ kind: 'uncertain', reason: `The file ${path} does not tell which package it is` })
+        continue
+      }
+      const known = { package: key.slice(format.length + 1), version: wanted }
+      const own = binary ?? known
+      const place = `${format} ${labelOf(own)} ${path}`
+      const where = { path, platform: part.platform, isUncertain }
+      const subject = { knownAs: [], releases }
+      const component = here.get(place) ?? { ...own, format, ecosystem, relation: 'contains', subject, ...where }
+      const others = isUncertain ? await namesEndingLike(parts, { format, package: known.package }) : []
+      if (!isUnadvised) component.subject.knownAs.push(known, ...others.map((name) => ({ ...known, package: name })))
+      here.set(place, component)
+    }
+    for (const component of here.values()) found.components.push(component)
+  }
+  return found
 }
 
-/** The table also knows the dependencies of cached versions, which their records may lack. */
-function pinned(format: Format, { record }: Holder, rows: readonly Row[]): Component[] {
-  const dependencyOf = ({ key, wanted, details }: Row) => ({
-    name: key.slice(format.name.length + 1),
-    range: wanted,
-    kind: (JSON.parse(details) as DependencyRowDetails).place,
-  })
-  const dependencies: readonly (Omit<VersionDependency, 'kind'> & { kind: string | undefined })[] = rows.some(
-    ({ kind }) => kind === 'is',
-  )
-    ? rows.filter(({ kind }) => kind === 'needs').map(dependencyOf)
+function unreadIn({ inventory }: ComponentParts, { format, version }: RecordedVersion, part: RecordedPart): Gap[] {
+  const unread = part.rows.find(({ kind }) => kind === 'unread')
+  if (unread?.details) {
+    const where = part.platform === undefined ? '' : ` (${part.platform})`
+    return (JSON.parse(unread.details) as Gap[]).map(({ kind, reason }) => ({ kind, reason: reason + where }))
+  }
+  if (!unread && (format?.isPlain || part.rows.some(({ kind }) => kind === 'is'))) return []
+  const { snapshot, type } = version.repository
+  let reason = inventory.isOn
+    ? 'The contents have not been read yet'
+    : 'The contents are not read, because CAIRN_READ_IMAGES is off'
+  if (!unread && type === 'remote') reason = 'Nobody has downloaded it here, so its contents have not been examined'
+  if (!unread && snapshot) reason = 'The source of the snapshot does not store it, so its contents are not known'
+  return [{ kind: 'unread', reason }]
+}
+
+/** The table also knows the dependencies that an entry does not tell, such as those of cached versions. */
+function pinned({ format, parts: [{ record, rows }] }: RecordedVersion, access: RowAccess): VersionComponents {
+  if (!format || format.images) return { components: [], gaps: [] }
+  const declared = rows
+    .filter(({ kind }) => kind === 'needs' || kind === 'ends')
+    .map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
+    .filter(({ details }) => holdsFor(details, access))
+  const isRecorded = rows.some(({ kind }) => kind === 'is')
+  const dependencies = isRecorded
+    ? declared.flatMap(({ kind, key, wanted: range, details }) =>
+        kind === 'needs' ? { name: key.slice(format.name.length + 1), range, kind: details.place } : [],
+      )
     : (format.facts?.(record, undefined).dependencies ?? [])
-  return dependencies.flatMap(({ name, range, kind }) => {
+  const components = dependencies.flatMap(({ name, range, kind }): AdvisedComponent[] => {
     const version = kind === 'development' || kind === 'peer' ? undefined : pinnedVersion(range, format.grammar)
     if (version === undefined) return []
     const known = { package: name, version }
     const isOptional = kind === 'optional' && !format.grammar?.installsOptional
-    return { ...known, format, relation: 'pins', subject: subjectOf(format, known), isOptional }
+    const subject = subjectOf(format, known)
+    return [{ ...known, format: format.name, ecosystem: format, relation: 'pins', subject, isOptional }]
   })
-}
-
-function unreadIn(format: Format, { record }: Holder, rows: readonly Row[], label: string): Gap[] {
-  if (!format.facts?.(record, undefined).layers?.length) return []
-  const unread = rows.find(({ kind }) => kind === 'unread')
-  if (unread?.details) return [{ kind: 'unread', reason: `The layers of ${label} cannot be read: ${unread.details}` }]
-  if (!unread && rows.length > 0) return []
-  return [{ kind: 'unread', reason: `The layers of ${label} have not been read yet, or CAIRN_READ_IMAGES is off` }]
+  const reasons = declared.flatMap(({ kind, details }) => (kind === 'ends' ? (details.reason ?? '') : []))
+  if (!isRecorded && format.dependencies) reasons.push('its files have not been read for them')
+  const gaps = reasons.map(
+    (why): Gap => ({ kind: 'chain_ends', reason: `Not all dependencies are known, because ${why}` }),
+  )
+  return { components, gaps }
 }

@@ -1,21 +1,42 @@
 /** The assessment of versions: what advisories say about a version, its inventory and its pinned dependencies. */
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
+import type { Gate } from '../../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import type { ListedFindings } from '../../../protocol/catalogue/findings.js'
 import type { Format } from '../../../protocol/format.js'
 import { feature, type ProcessParts } from '../../feature.js'
+import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'
-import { assess } from './assess.js'
+import type { Inventory } from '../inventory/inventory.js'
+import type { WhoUses } from '../who-uses/open.js'
+import { type AssessParts, assess as assessWith } from './assess.js'
+import { assessmentEndpoints } from './assessment.endpoints.js'
 import type { Assess } from './assessment.js'
+import { listedFindings } from './listed.js'
 
-interface AssessmentFeatureParts extends ProcessParts {
+interface AssessmentFeatureParts extends ProcessParts, Pick<OpenRepositories, 'registry'> {
   storage: PrimaryStorage
+  gate: Gate
   formats: readonly Format[]
   knownAdvisories: KnownAdvisories
+  inventory: Inventory
+  whoUses: Pick<WhoUses, 'dependencies'>
 }
 
-export const assessmentFeature = feature({
-  open: ({ storage, formats, knownAdvisories: { lists }, nowMs }: AssessmentFeatureParts): { assess: Assess } => {
-    const parts = { pool: storage.pool, metadata: storage.state, formats: ecosystemsOf(formats), lists, nowMs }
-    return { assess: (versions, least) => assess(parts, versions, least) }
-  },
-})
+function open(given: AssessmentFeatureParts): { assess: Assess; listedFindings: ListedFindings } {
+  const { storage, gate, registry, inventory, whoUses, nowMs } = given
+  const parts: AssessParts = {
+    pool: storage.pool,
+    metadata: storage.state,
+    gate,
+    inventory,
+    formats: ecosystemsOf(given.formats),
+    lists: given.knownAdvisories.lists,
+    nowMs,
+    catchUp: () => Promise.all([whoUses.dependencies.catchUp(), inventory.catchUp()]),
+  }
+  const assess: Assess = (versions, least, options) => assessWith(parts, versions, least, options)
+  return { assess, listedFindings: listedFindings({ ...parts, assess, recorded: registry.recorded.bind(registry) }) }
+}
+
+export const assessmentFeature = feature({ open, endpoints: [assessmentEndpoints] })

@@ -101,7 +101,10 @@ async function filesWith({ pool, metadata }: NamingParts, digests: string[]): Pr
   return copies
 }
 
-async function namesEndingLike({ lists }: NamingParts, { format, package: name }: PackageInImage): Promise<string[]> {
+export async function namesEndingLike(
+  { lists }: Pick<NamingParts, 'lists'>,
+  { format, package: name }: Pick<PackageInImage, 'format' | 'package'>,
+): Promise<string[]> {
   const names = await lists.names(format)
   let index = byLastPart.get(names)
   if (!index) {

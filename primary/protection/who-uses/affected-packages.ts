@@ -5,6 +5,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
 import { parseRange } from '../../../protocol/rules/range.js'
+import { looksLikeAdvisoryId } from './advisory-id.js'
 
 /** A package, and which of its versions the question is about. */
 export interface AffectedPackage {
@@ -31,9 +32,10 @@ export interface UseQuestion {
   packages: AffectedPackage[]
   /** Empty: the question is about a package. */
   advisories: Advisory[]
+  /** For a question about an advisory: the id as it was asked, and the formats that are searched. */
+  asked?: { id: string; formats: readonly Format[] }
 }
 
-const ADVISORY_ID = /^(?:CVE|GHSA|MAL|PYSEC|RUSTSEC|GO|OSV|DSA|DLA|USN|RHSA)-\w{4,5}-[\w-]+$/
 const BARE_DIGEST = /^@?(?:sha(?:256|384|512):[0-9a-f]{6,}|[0-9a-f]{64})$/i
 
 /**
@@ -48,8 +50,9 @@ export function parseQuestion(
   isListUnreadable: boolean,
 ): UseQuestion {
   const advisories = withId(text)
-  if (advisories.length > 0) return { packages: packagesAffectedBy(advisories, formats), advisories }
-  if (ADVISORY_ID.test(text))
+  if (advisories.length > 0)
+    return { packages: packagesAffectedBy(advisories, formats), advisories, asked: { id: text, formats } }
+  if (looksLikeAdvisoryId(text))
     throw isListUnreadable
       ? new RegistryError('unavailable', `A list of advisories cannot be read, and no other one has ${text}`)
       : new RegistryError('missing', `No source of advisories here has ${text}`)

@@ -153,7 +153,9 @@ export async function unblock(parts: BlockParts, question: UseQuestion, by: stri
       image,
       all.filter((rule) => !lifted.includes(rule)),
     )
-    const digests = [...blockedDigests(image, lifted)]
+    // Rules have no order of their own, so the index is put before its platforms.
+    const unblocked = blockedDigests(image, lifted)
+    const digests = [...new Set([...digestsOf(image).filter((digest) => unblocked.has(digest)), ...unblocked])]
     return {
       unblocked: digests.filter((digest) => !kept.has(digest)),
       kept: [...digestsOf(image), ...digests].filter((digest) => kept.has(digest)),

@@ -1,11 +1,10 @@
 /**
- * Follows the log, and records for each stored version the package that it is and the dependencies that it declares.
- * Each repository is scanned completely once; the tables can be rebuilt at any time.
+ * Follows the log, and records for each stored version the package that it is, the dependencies that it declares, and the images that it
+ * consists of. Each repository is scanned completely once; the table can be rebuilt at any time.
  */
 
 import type pg from 'pg'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
-import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -15,8 +14,17 @@ import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
-import type { StoredSubject, SubjectKey } from '../advisories/subject-table.js'
-import { addDependencies, type DependencyRow, forgetScopes, forgetVersions, namesOf } from './dependency-table.js'
+import { keyText, type SubjectKey } from '../advisories/subject-table.js'
+import { AWAITS_RETRY, declaredRows } from './declared.js'
+import {
+  addDependencies,
+  type DependencyRow,
+  type DependentVersion,
+  forgetScopes,
+  forgetVersions,
+  namesOf,
+  versionsAwaiting,
+} from './dependency-table.js'
 
 export interface DependencyIndexParts extends HoldingsParts {
   pool: pg.Pool
@@ -25,6 +33,7 @@ export interface DependencyIndexParts extends HoldingsParts {
   formats: readonly Format[]
   /** Called with the keys of the packages that were added to the table. */
   onAdded: (keys: string[]) => void
+  nowMs: () => number
   ending: AbortSignal
 }
 
@@ -37,25 +46,29 @@ interface IndexedSource {
   holdings: Holdings
 }
 
+/** A stored version, with the names that its rows have. */
+type IndexedVersion = SubjectKey & { subject: DependentVersion }
+
 interface ReadVersion {
-  stored: StoredSubject
+  stored: IndexedVersion
   rows: DependencyRow[]
 }
 
 /** Versions that are read at the same time, so that requests still get connections to the database. */
 const AT_ONCE = 4
-const MOST_NEEDS = 1000
 const GATHER_MS = 5000
+const RETRY_MS = 600_000
 
 export class DependencyIndex {
   readonly follower: Follower
   readonly #parts: DependencyIndexParts
+  #retryAtMs = 0
 
   constructor(parts: DependencyIndexParts) {
     this.#parts = parts
     this.follower = parts.logReader.project<ReadScopes>({
       name: 'dependencies',
-      version: 1,
+      version: 2,
       gatherMs: GATHER_MS,
       reset: async (transaction) => {
         await transaction.query(`delete from ingredient where kind <> 'contains'`)
@@ -92,13 +105,18 @@ export class DependencyIndex {
         removed.push(...page.gone)
       }
       number = end.number
-      if (versions.length + removed.length > 0) await this.#replace(progress, number, versions, removed)
+      if (versions.length + removed.length === 0) continue
+      const waiting = await this.#readAwaiting(sources, versions, removed)
+      await this.#replace(progress, number, [...versions, ...waiting], removed)
     }
     for (const source of sources.filter(({ record }) => !read.has(record.scope))) {
       const { scope } = source.record
       await forgetScopes(pool, [scope])
-      for await (const stored of source.holdings.all())
-        await this.#replace(progress, progress.number, await this.#readAll(source, stored), [])
+      for await (const stored of source.holdings.all()) {
+        const versions = await this.#readAll(source, stored)
+        const waiting = await this.#readAwaiting(sources, versions, [])
+        await this.#replace(progress, progress.number, [...versions, ...waiting], [])
+      }
       await progress.save(number, { notes: { ...progress.notes, [scope]: '' } })
     }
     await progress.save(number)
@@ -129,7 +147,36 @@ export class DependencyIndex {
     this.#parts.onAdded(rows.map(({ key }) => key))
   }
 
-  async #readAll({ record, format }: IndexedSource, stored: readonly StoredSubject[]): Promise<ReadVersion[]> {
+  /**
+   * Reads the versions again that waited for one of the arrived packages, as a POM does for its parent. From time to time, it also reads
+   * those whose files could not be reached.
+   */
+  async #readAwaiting(
+    sources: readonly IndexedSource[],
+    arrived: readonly ReadVersion[],
+    removed: readonly SubjectKey[],
+  ): Promise<ReadVersion[]> {
+    const { pool, nowMs } = this.#parts
+    const isRetried = nowMs() >= this.#retryAtMs
+    if (isRetried) this.#retryAtMs = nowMs() + RETRY_MS
+    const reading = sources.filter(({ format }) => format.dependencies)
+    const names = reading.flatMap(({ record, format }) => {
+      const own = arrived.flatMap(({ stored }) => (stored.scope === record.scope ? stored.package : []))
+      return [...new Set(isRetried ? [...own, AWAITS_RETRY] : own)].map((name) => ({ format: format.name, name }))
+    })
+    const placeOf = (key: SubjectKey) => `${key.scope}\0${keyText(key)}`
+    const done = new Set([...arrived.map(({ stored }) => stored), ...removed].map(placeOf))
+    const waiting = (await versionsAwaiting(pool, names)).filter((one) => !done.has(placeOf(one)))
+    const read: ReadVersion[] = []
+    for (const source of reading) {
+      const own = waiting.filter(({ scope }) => scope === source.record.scope)
+      const stored = own.map(({ details, ...key }) => ({ ...key, subject: details }))
+      for (const one of await this.#readAll(source, stored)) read.push(one)
+    }
+    return read
+  }
+
+  async #readAll({ record, format }: IndexedSource, stored: readonly IndexedVersion[]): Promise<ReadVersion[]> {
     const read: ReadVersion[] = []
     for (let at = 0; at < stored.length; at += AT_ONCE) {
       this.#parts.ending.throwIfAborted()
@@ -138,28 +185,21 @@ export class DependencyIndex {
     return read
   }
 
-  async #read(record: RepositoryRecord, format: Format, stored: StoredSubject): Promise<ReadVersion> {
-    const { subject, findings: _, ...key } = stored
-    const owner = { shown: subject.shown, path: subject.path }
-    const repository = this.#parts.recorded(record).held()
-    const version = await repository.recorded(key.package, key.version).catch(ignoreRefusal)
+  async #read(repository: RepositoryRecord, format: Format, stored: IndexedVersion): Promise<ReadVersion> {
+    const key = { scope: stored.scope, package: stored.package, version: stored.version }
+    const owner = { shown: stored.subject.shown, path: stored.subject.path }
+    const held = this.#parts.recorded(repository).held()
+    const record = await held.recorded(key.package, key.version).catch(ignoreRefusal)
     if (pace.isDue) await pace.rest()
-    const { dependencies = [] } = (version && format.facts?.(version, undefined)) ?? {}
-    const itself = namesOf(format, { ...owner.shown, meta: version?.meta ?? '' }, owner)
-    const needs = dependencies
-      .slice(0, MOST_NEEDS)
-      .filter(({ kind }) => record.type === 'local' || kind !== 'development')
+    const itself = namesOf(format, { ...owner.shown, meta: record?.meta ?? '' }, owner)
+    const within = (record && format.images && format.parts?.composition?.linksOf(record).contains) || []
+    const index = { ...key, kind: 'includes' as const, key: packageKey(format.name, key.package), details: owner }
     return {
       stored,
       rows: [
         ...itself.map((one) => ({ ...key, kind: 'is' as const, ...one })),
-        ...needs.map(({ name, range, kind }) => ({
-          ...key,
-          kind: 'needs' as const,
-          key: packageKey(format.name, canonicalName(format, name)),
-          wanted: range,
-          details: { ...owner, place: kind },
-        })),
+        ...within.map((digest) => ({ ...index, wanted: digest })),
+        ...(await declaredRows(this.#parts, { repository, held, format, key, owner, record })),
       ],
     }
   }

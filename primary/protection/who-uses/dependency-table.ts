@@ -13,8 +13,12 @@ import {
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
-/** `is`: the version is that package itself. `needs`: it declares a dependency on it. `contains`: its inventory lists it. */
-export type DependencyRelation = 'is' | 'needs' | 'contains'
+/**
+ * `is`: the version is that package itself. `needs`: it declares a dependency on it. `contains`: its inventory lists it. `includes`: it is an
+ * index, and `wanted` is one of its images. `ends`: not all its dependencies are known; `key` then has only the format, and `wanted` the
+ * package whose arrival may change that.
+ */
+export type DependencyRelation = 'is' | 'needs' | 'contains' | 'includes' | 'ends'
 
 /** The version that a row is about. */
 export interface DependentVersion {
@@ -37,6 +41,12 @@ export interface DependencyRowDetails extends DependentVersion {
   isUncertain?: true
   /** The name is that of a stored file with the same bytes. Only those who may see that file may see the row. */
   namedBy?: { scope: string; path: string }
+  /** The row follows from files of these other repositories, such as a parent POM. It holds only for those who see all of them. */
+  onlyIfSeen?: readonly string[]
+  /** The row holds only for those who do not see all of these repositories. */
+  unlessSeen?: readonly string[]
+  /** In a row of the kind `ends`: why the dependencies are not known, as a clause. */
+  reason?: string
 }
 
 export interface DependencyRow extends SubjectKey {
@@ -157,4 +167,44 @@ export async function occurrencesOf(
     [keys, kind],
   )
   return rows
+}
+
+/**
+ * Goes through the requirements for the keys that begin with `prefix`, in the order of the index. A key also yields its first occurrence of
+ * another kind, so that each step counts towards the limit.
+ */
+export async function requirementsAfter(
+  db: Queries,
+  prefix: string,
+  after: Occurrence | undefined,
+  limit: number,
+): Promise<Occurrence[]> {
+  const ifNeeds = (column: string) => `case when found.kind = 'needs' then found.${column} else '' end`
+  const { rows } = await db.query<Occurrence>(
+    `with recursive found(${PLACE}) as (
+       select $1::text collate "C", $2::text, $3::text collate "C", $4::text collate "C"
+       union all
+       select next.* from found cross join lateral (
+         select ${PLACE} from ingredient where (${PLACE}) > (found.key, 'needs', ${ifNeeds('wanted')}, ${ifNeeds('scope')})
+         order by ${PLACE} limit 1) as next
+       where starts_with(next.key, $5))
+     select * from found offset 1 limit $6`,
+    [after?.key ?? prefix, after?.kind ?? '', after?.wanted ?? '', after?.scope ?? '', prefix, limit],
+  )
+  return rows
+}
+
+/** The versions with a row of the kind `ends` that waits for one of these packages. */
+export async function versionsAwaiting(
+  db: Queries,
+  arrived: readonly { format: string; name: string }[],
+): Promise<(SubjectKey & { details: DependencyRowDetails })[]> {
+  const names = arrived.filter(({ name }) => isStorable(name))
+  if (names.length === 0) return []
+  const { rows } = await db.query<SubjectKey & { details: string }>(
+    `select distinct on (scope, package, version) found.* from unnest($1::text[], $2::text[]) as t(k, w) cross join lateral (
+       select scope, package, version, details from ingredient where key = k and kind = 'ends' and wanted = w offset 0) as found`,
+    [names.map(({ format }) => packageKey(format, '')), names.map(({ name }) => name)],
+  )
+  return rows.map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
 }

@@ -1,7 +1,9 @@
 /** Starts the background work for who-uses: indexing the dependencies of versions, and warning about blocked versions. */
 
+import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { formats } from '../../../formats/index.js'
 import type { Gate } from '../../../protocol/access/gate.js'
+import type { Principal } from '../../../protocol/ports.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { OpenFleet } from '../../fleet/open.js'
@@ -15,12 +17,14 @@ import type { Inventory } from '../inventory/inventory.js'
 import type { BlockParts } from './blocks.js'
 import { DependencyIndex } from './dependencies.js'
 import { SavedLockFiles } from './lock-files.js'
+import { type MalwareInUse, malwareInUse } from './malware-in-use.js'
 import type { FindUsingBuilds, UseReportParts } from './report.js'
 import { UserWarnings, type WarningParts } from './warnings.js'
 
 export type WhoUses = UseReportParts &
   BlockParts & {
-    inventory: Inventory
+    /** Lists the malware that was downloaded, or is in the organisation's own versions. */
+    malwareInUse: (principal: Principal) => Promise<MalwareInUse>
     /** Reads new versions and images now, instead of within the next seconds. */
     catchUp: () => Promise<void>
   }
@@ -53,7 +57,16 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const warnings = new UserWarnings({ pool, metadata, gate, registry, lockFiles, lists, formats, ledger, mail })
 
   const recorded = registry.recorded.bind(registry)
-  const dependencies = new DependencyIndex({ pool, logReader, metadata, formats, recorded, onAdded, ending })
+  const dependencies = new DependencyIndex({
+    pool,
+    logReader,
+    metadata,
+    formats,
+    recorded,
+    onAdded,
+    nowMs: Date.now,
+    ending,
+  })
   life.onClose(() => dependencies.follower.close())
   inventory.onAdded(onAdded)
   const catchUp = async () => {
@@ -61,12 +74,13 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     await inventory.readAll()
   }
   life.regularly(() => warnings.notifyUsers(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
-  return {
+  const reporting: UseReportParts = {
     pool,
     metadata,
     gate,
     registry,
-    ruleBook,
+    formats: ecosystemsOf(formats),
+    knownAdvisories: parts.advisories.known,
     dependencies,
     lockFiles,
     downloads,
@@ -74,6 +88,11 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     nodes,
     findUsingBuilds: parts.findUsingBuilds,
     inventory,
+  }
+  return {
+    ...reporting,
+    ruleBook,
     catchUp,
+    malwareInUse: (principal) => malwareInUse({ ...reporting, warnings }, principal),
   }
 }

@@ -7,24 +7,29 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { z } from 'zod'
 import type { Gate } from '../../../protocol/access/gate.js'
+import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import { refusalJson } from '../../../protocol/api/refusal.js'
 import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
-import type { lockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import type { containersShape, lockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
+import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { HoldingsSurvey } from '../../fleet/holdings-survey.js'
 import type { Nodes } from '../../fleet/nodes.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'
+import type { Inventory } from '../inventory/inventory.js'
 import type { UseQuestion } from './affected-packages.js'
 import { blockStateIn, concernedBy } from './blocks.js'
 import type { DependencyIndex } from './dependencies.js'
 import { type CountedScopes, downloadersOf, downloadStatsOf, nodesWith } from './download-stats.js'
+import { type UseGapParts, useGapsOf } from './gaps.js'
+import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
-import { type FoundUse, findUses } from './uses.js'
+import { type FoundUse, type FoundUses, findUses } from './uses.js'
 import type { UseVisibility } from './visibility.js'
 
 /** Finds the builds whose inputs are among the packages, or among the stored versions that were found. The newest comes first. */
@@ -35,12 +40,13 @@ export type FindUsingBuilds = (
   limit: number,
 ) => Promise<z.input<typeof usingBuildShape>[]>
 
-export interface UseReportParts {
+export interface UseReportParts extends UseGapParts {
   pool: pg.Pool
   metadata: Metadata
   gate: Gate
   registry: Pick<Registry, 'members' | 'recorded'>
   dependencies: Pick<DependencyIndex, 'catchUp'>
+  inventory: Inventory
   lockFiles: SavedLockFiles
   downloads: Pick<Downloads, 'flush'>
   holdings: Pick<HoldingsSurvey, 'ask'>
@@ -52,6 +58,9 @@ type UseReport = z.input<typeof whoUsesShape>
 
 /** How long a question waits for the newest changes to be read. */
 const CATCH_UP_TIMEOUT_MS = 2_000
+const BEHIND: Gap = { kind: 'unread', reason: 'The newest versions are still being read; ask again soon' }
+const EXAMINED =
+  'Searched the stored versions that you may see, their contents and dependencies, build records and saved lock files'
 
 export async function reportUses(
   parts: UseReportParts,
@@ -60,11 +69,11 @@ export async function reportUses(
   limit: number,
 ): Promise<UseReport> {
   const { pool, metadata, gate } = parts
-  const caughtUp = parts.dependencies.catchUp().then(
+  const caughtUp = Promise.all([parts.dependencies.catchUp(), parts.inventory.catchUp()]).then(
     () => true,
     () => false,
   )
-  const [isComplete] = await Promise.all([
+  const [isCurrent] = await Promise.all([
     Promise.race([caughtUp, delay(CATCH_UP_TIMEOUT_MS, false, { ref: false })]),
     parts.downloads.flush(),
   ])
@@ -73,15 +82,17 @@ export async function reportUses(
   const scopesOf = countedScopes(parts, (record) => gate.maySeeMetadataBelow(principal, record, '') === true)
   const stats = await downloadStatsOf(pool, found.stored, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
-  const [copies, nodes, downloaders, unread, indirect, builds] = await Promise.all([
+  const [copies, nodes, downloaders, names, containers, indirect, builds, lacking] = await Promise.all([
     nodesWith(parts.holdings, stats),
     parts.nodes.list(),
     isRecorded ? downloadersOf(pool, found.stored, scopesOf, limit + 1) : undefined,
-    unreadImages(pool, visibility),
+    imageNamesOf(parts, found.stored),
+    containersJson(parts, found.containing),
     findIndirect(pool, found.dependents, visibility, limit),
     parts.findUsingBuilds(principal, question.packages, found.stored, limit + 1),
+    useGapsOf(parts, question, meantFormats(question, found), visibility),
   ])
-  const consumers = [...found.images, ...found.dependents, ...indirect.found]
+  const consumers = [...found.containing, ...found.dependents, ...indirect.found]
   const projects = [
     ...consumers.map(({ repository }) => repository.project),
     ...found.lockFiles.map((one) => projectOfLockFile(metadata, one)?.key),
@@ -92,11 +103,21 @@ export async function reportUses(
   ]
   const isNamed = question.advisories.length > 0 || question.packages.length === 1
   const inspected = concernedBy(parts, question).filter((record) => gate.decide(principal, 'audit', record).allowed)
+  const { gaps, unread, areDependenciesKnown } = lacking
+  const uses = [
+    ...found.stored,
+    ...consumers,
+    ...found.lockFiles,
+    ...builds.flatMap(({ inputs }) => inputs.map((one) => ({ isCertain: one.is_certain }))),
+  ]
+  const hasMore = found.hasMore || indirect.hasMore || builds.length > limit
   return {
+    ...outcomeJson(uses, [...(isCurrent ? [] : [BEHIND]), ...gaps], hasMore),
     advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),
     formats: [...new Set(isNamed ? question.packages.map(({ format }) => format.name) : formats)],
     held: await inTurn(found.stored, async (use, i) => ({
       ...versionJson(use),
+      tags: names[i]?.tags ?? [],
       refusal: await refusalOf(parts, use),
       downloads: stats[i]?.downloads ?? 0,
       downloaded_since: stats[i]?.since ?? null,
@@ -105,8 +126,9 @@ export async function reportUses(
     })),
     silent_nodes:
       found.stored.length === 0 ? 0 : copies.silent + nodes.filter(({ state }) => state === 'offline').length,
-    images: await withTags(pool, found.images),
-    unread_images: unread,
+    ...containers,
+    unread_images: unread.images,
+    unread_packages: unread.packages,
     dependents: found.dependents.map((use) => ({
       ...versionJson(use),
       needs: use.affected.name,
@@ -133,9 +155,16 @@ export async function reportUses(
         return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
       }) ?? null,
     ...blockStateIn(inspected, question),
-    has_more: found.hasMore || indirect.hasMore || builds.length > limit || (downloaders?.length ?? 0) > limit,
-    is_complete: isComplete,
+    has_more: hasMore || (downloaders?.length ?? 0) > limit,
+    is_complete: isCurrent && areDependenciesKnown,
   }
+}
+
+/** A name that was found in some formats most likely means those, so the chains of other formats do not matter. */
+function meantFormats({ packages, advisories }: UseQuestion, found: FoundUses): Format[] {
+  const uses = [...found.stored, ...found.containing, ...found.dependents, ...found.lockFiles]
+  const meant = advisories.length > 0 || uses.length === 0 ? packages : uses.map(({ affected }) => affected)
+  return [...new Set(meant.map(({ format }) => format))]
 }
 
 /** Local repositories come first, since they contain the organisation's own packages. */
@@ -186,31 +215,35 @@ async function refusalOf({ registry }: UseReportParts, { repository, package: na
   return refusal ? refusalJson(refusal) : null
 }
 
-async function withTags(pool: pg.Pool, images: readonly FoundUse[]): Promise<UseReport['images']> {
-  const { rows } = await pool.query<{ tags: string[] }>(
-    `select array(select sub from record where kind = 'tag' and scope = s and name = p and until is null
-                  and value::json ->> 'version' = v order by sub limit 20) as tags
-     from unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(s, p, v, i) order by i`,
-    [images.map(({ scope }) => scope), images.map((one) => one.package), images.map(({ version }) => version)],
-  )
-  return images.map((use, i) => ({
+/** The images and the packages that have an affected version inside. */
+export async function containersJson(
+  parts: ImageNameParts,
+  containing: readonly FoundUse[],
+): Promise<z.input<typeof containersShape>> {
+  const json = (use: FoundUse) => ({
     ...versionJson(use),
-    tags: rows[i]?.tags ?? [],
     contains: {
       format: use.affected.format.name,
-      ...(use.details.binary ?? { package: use.affected.name, version: use.wanted }),
+      ...(use.details.binary ?? { package: use.key.slice(use.key.indexOf(' ') + 1), version: use.wanted }),
     },
     path: use.details.place ?? '',
-  }))
+  })
+  const images = containing.filter((use) => isImage(parts, use))
+  const names = await imageNamesOf(parts, images)
+  return {
+    images: images.map((use, i) => ({ ...json(use), tags: [], ...names[i] })),
+    containing_packages: containing.filter((use) => !isImage(parts, use)).map(json),
+  }
 }
 
-async function unreadImages(pool: pg.Pool, { repositories }: UseVisibility): Promise<number> {
-  const scopes = repositories.flatMap(({ record, isWhole }) => (isWhole && record.format === 'oci' ? record.scope : []))
-  const { rows } = await pool.query<{ n: number }>(
-    'select count(*)::int as n from unread_image where scope = any($1)',
-    [scopes],
-  )
-  return rows[0]?.n ?? 0
+/** Uses that are only possible, and lists that were cut, leave the answer open. */
+function outcomeJson(uses: readonly { isCertain: boolean }[], gaps: readonly Gap[], hasMore: boolean) {
+  const certain = uses.filter(({ isCertain }) => isCertain)
+  const reason = hasMore ? 'Not all possible uses were looked at' : 'Only possible uses were found'
+  const doubts: Gap[] = certain.length === 0 && (uses.length > 0 || hasMore) ? [{ kind: 'uncertain', reason }] : []
+  const result = outcomeOf(certain, [...doubts, ...gaps], EXAMINED)
+  const isClean = result.outcome === 'clean'
+  return { outcome: result.outcome, gaps: isClean ? [] : [...result.gaps], examined: isClean ? result.examined : null }
 }
 
 async function inTurn<T, R>(items: readonly T[], work: (item: T, index: number) => Promise<R>): Promise<R[]> {

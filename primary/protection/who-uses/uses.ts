@@ -1,9 +1,11 @@
 /** Finds the versions that are asked about, the versions that need or contain one of them, and the lock files that name one. */
 import type pg from 'pg'
+import { packageKey } from '../../../protocol/advisories/advisory.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { admits, pinnedVersion } from '../../../protocol/rules/requirement.js'
+import { lastPartOf } from '../inventory/naming.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
-import { type DependencyRelation, type DependencyRow, occurrencesOf } from './dependency-table.js'
+import { type DependencyRelation, type DependencyRow, type Occurrence, occurrencesOf } from './dependency-table.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
 import { readVisibleRows, type UseVisibility } from './visibility.js'
 
@@ -17,8 +19,8 @@ export interface FoundUse extends DependencyRow {
 export interface FoundUses {
   /** The affected versions that repositories store. */
   stored: FoundUse[]
-  /** The images in which an affected version is installed. */
-  images: FoundUse[]
+  /** The images and packages that have an affected version inside. */
+  containing: FoundUse[]
   /** The versions that declare a dependency on an affected version. */
   dependents: FoundUse[]
   lockFiles: (SavedLockFile & { affected: AffectedPackage; version: string; isCertain: boolean })[]
@@ -34,42 +36,23 @@ export interface UseSearchParts {
 /** How many versions each requirement is tried with. */
 const MOST_TRIED = 200
 
+/** Returns undefined for a row that is not affected, and otherwise whether it certainly is. */
+type RowJudge = (
+  affected: AffectedPackage,
+  row: Pick<DependencyRow, 'wanted'> & Partial<DependencyRow>,
+) => boolean | undefined
+
 export async function findUses(
   { pool, lockFiles }: UseSearchParts,
-  { packages, advisories }: UseQuestion,
+  question: UseQuestion,
   visibility: UseVisibility,
   limit: number,
 ): Promise<FoundUses> {
-  const byKey = new Map(packages.map((affected) => [affected.key, affected]))
-  const keys = [...byKey.keys()]
-  let hasMore = false
-
-  /** `judge`: returns undefined for a row that is not affected, and otherwise whether it certainly is. */
-  const read = async (
-    kind: DependencyRelation,
-    judge: (
-      affected: AffectedPackage,
-      row: Pick<DependencyRow, 'wanted'> & Partial<DependencyRow>,
-    ) => boolean | undefined,
-  ): Promise<FoundUse[]> => {
-    const matching = (await occurrencesOf(pool, keys, kind)).filter((one) => {
-      const affected = byKey.get(one.key)
-      return affected !== undefined && judge(affected, one) !== undefined
-    })
-    const seen = await readVisibleRows(pool, visibility, matching, limit, (row, repository) => {
-      const affected = byKey.get(row.key)
-      if (!affected || (advisories.length > 0 && row.details.isUnadvised)) return undefined
-      const isCertain = judge(affected, row)
-      return isCertain === undefined ? undefined : { ...row, repository, affected, isCertain }
-    })
-    hasMore ||= seen.hasMore
-    return seen.found
-  }
-
-  const [stored, images, locked] = await Promise.all([
-    read('is', isAffected),
-    read('contains', isAffected),
-    lockFiles.naming(keys),
+  const byKey = new Map(question.packages.map((affected) => [affected.key, affected]))
+  const [stored, inside, locked] = await Promise.all([
+    findRows(pool, question, visibility, limit, 'is', isAffected),
+    findContaining(pool, question, visibility, limit),
+    lockFiles.naming([...byKey.keys()]),
   ])
   const files = locked.flatMap((entry) => {
     const affected = byKey.get(entry.key)
@@ -77,15 +60,70 @@ export async function findUses(
       affected && visibility.seesLockFile(entry) ? isAffected(affected, { wanted: entry.version }) : undefined
     return affected && isCertain !== undefined ? { ...entry, affected, isCertain } : []
   })
-  const seen = [...stored, ...images, ...files.map((file) => ({ ...file, wanted: file.version }))]
-  const dependents = await read('needs', requirementJudge(seen))
+  const seen = [...stored.found, ...inside.containing, ...files.map((file) => ({ ...file, wanted: file.version }))]
+  const dependents = await findRows(pool, question, visibility, limit, 'needs', requirementJudge(seen))
   return {
-    stored,
-    images,
-    dependents,
+    stored: stored.found,
+    containing: inside.containing,
+    dependents: dependents.found,
     lockFiles: files.slice(0, limit),
-    hasMore: hasMore || files.length > limit,
+    hasMore: stored.hasMore || inside.hasMore || dependents.hasMore || files.length > limit,
   }
+}
+
+export async function findContaining(
+  pool: UseSearchParts['pool'],
+  question: UseQuestion,
+  visibility: UseVisibility,
+  limit: number,
+): Promise<Pick<FoundUses, 'containing' | 'hasMore'>> {
+  const [named, unnamed] = await Promise.all([
+    findRows(pool, question, visibility, limit, 'contains', isAffected),
+    findUnnamed(pool, question.packages, visibility, limit),
+  ])
+  const all = [...named.found, ...unnamed.found]
+  return { containing: all.slice(0, limit), hasMore: named.hasMore || unnamed.hasMore || all.length > limit }
+}
+
+async function findRows(
+  pool: UseSearchParts['pool'],
+  { packages, advisories }: UseQuestion,
+  visibility: UseVisibility,
+  limit: number,
+  kind: DependencyRelation,
+  judge: RowJudge,
+): Promise<{ found: FoundUse[]; hasMore: boolean }> {
+  const byKey = new Map(packages.map((affected) => [affected.key, affected]))
+  const matching = (await occurrencesOf(pool, [...byKey.keys()], kind)).filter((one) => {
+    const affected = byKey.get(one.key)
+    return affected !== undefined && judge(affected, one) !== undefined
+  })
+  return readVisibleRows(pool, visibility, matching, limit, (row, repository) => {
+    const affected = byKey.get(row.key)
+    if (!affected || (advisories.length > 0 && row.details.isUnadvised)) return undefined
+    const isCertain = judge(affected, row)
+    return isCertain === undefined ? undefined : { ...row, repository, affected, isCertain }
+  })
+}
+
+/** A jar without a POM tells only the last part of its name, so it may be any package that ends like it. */
+async function findUnnamed(
+  pool: UseSearchParts['pool'],
+  packages: readonly AffectedPackage[],
+  visibility: UseVisibility,
+  limit: number,
+): Promise<{ found: FoundUse[]; hasMore: boolean }> {
+  const byKey = new Map<string, AffectedPackage[]>()
+  for (const one of packages.filter(({ name }) => lastPartOf(name) !== name)) {
+    const key = packageKey(one.format.name, lastPartOf(one.name))
+    byKey.set(key, [...(byKey.get(key) ?? []), one])
+  }
+  const affectedBy = ({ key, wanted }: Occurrence) => byKey.get(key)?.find((one) => one.verdict(wanted) !== 'clear')
+  const matching = (await occurrencesOf(pool, [...byKey.keys()], 'contains')).filter(affectedBy)
+  return readVisibleRows(pool, visibility, matching, limit, (row, repository) => {
+    const affected = row.details.isUncertain && affectedBy(row)
+    return affected ? { ...row, repository, affected, isCertain: false } : undefined
+  })
 }
 
 function isAffected(
@@ -93,7 +131,7 @@ function isAffected(
   { wanted, details }: Pick<DependencyRow, 'wanted'> & Partial<DependencyRow>,
 ) {
   const verdict = affected.verdict(wanted, details?.releases)
-  return verdict === 'clear' ? undefined : verdict === 'affected'
+  return verdict === 'clear' ? undefined : verdict === 'affected' && !details?.isUncertain
 }
 
 /** A requirement is tried with the versions that the question names, and with those that were found. */

@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import { type DependencyRow, type Occurrence, readDependencies } from './dependency-table.js'
+import { type DependencyRow, type DependencyRowDetails, type Occurrence, readDependencies } from './dependency-table.js'
 import type { SavedLockFile } from './lock-files.js'
 
 export interface UseVisibility {
@@ -18,6 +18,25 @@ export interface UseVisibility {
 const MOST_ROWS = 50_000
 const GROWTH = 8
 
+/** Whether the caller may see a file of a repository, or without `path` the whole repository. */
+export type RowAccess = (scope: string, path?: string) => boolean
+
+export function accessIn({ repositories, seesFile }: UseVisibility): RowAccess {
+  const seen = new Map(repositories.map((one) => [one.record.scope, one]))
+  return (scope, path) => {
+    const one = seen.get(scope)
+    return one !== undefined && (one.isWhole || (path !== undefined && seesFile(one.record, path)))
+  }
+}
+
+/** A row may follow from files of other repositories than that of its version. It tells nobody about files that they may not see. */
+export function holdsFor({ namedBy, onlyIfSeen = [], unlessSeen }: DependencyRowDetails, access: RowAccess): boolean {
+  const seesAll = (scopes: readonly string[]) => scopes.every((scope) => access(scope))
+  return (
+    (!namedBy || access(namedBy.scope, namedBy.path)) && seesAll(onlyIfSeen) && !(unlessSeen && seesAll(unlessSeen))
+  )
+}
+
 /** `take` returns undefined for a row that does not match. It may be called more than once for a row. */
 export async function readVisibleRows<T>(
   pool: Pick<pg.Pool, 'query'>,
@@ -29,14 +48,13 @@ export async function readVisibleRows<T>(
   const seen = new Map(visibility.repositories.map((one, rank) => [one.record.scope, { ...one, rank }]))
   const rankOf = ({ scope }: Occurrence) => seen.get(scope)?.rank ?? 0
   const wanted = occurrences.filter(({ scope }) => seen.has(scope)).sort((a, b) => rankOf(a) - rankOf(b))
+  const access = accessIn(visibility)
   const last = limit + 1 + MOST_ROWS
   for (let most = limit + 1; ; most = Math.min(most * GROWTH, last)) {
     const rows = await readDependencies(pool, wanted, most)
     const found = rows.flatMap((row) => {
       const { record, isWhole } = seen.get(row.scope) ?? {}
-      const { namedBy } = row.details
-      const naming = namedBy && seen.get(namedBy.scope)
-      if (namedBy && !(naming && visibility.seesFile(naming.record, namedBy.path))) return []
+      if (!holdsFor(row.details, access)) return []
       return (record && (isWhole || visibility.seesFile(record, row.details.path)) && take(row, record)) || []
     })
     if (found.length > limit || rows.length < most || most === last)

@@ -1,5 +1,5 @@
 /**
- * Sends warnings when an advisory blocks a version that is in use. Images and dependents in local repositories get the event
+ * Sends warnings when an advisory blocks a version that is in use. Images, packages and dependents in local repositories get the event
  * `version.affected`, which reaches webhooks and subscriptions. Users get a mail if their download was recorded, or if a lock file of theirs
  * or of their project names the version. Every version and every user is warned once per advisory; the table `warned_user` has the keys of
  * both. A crash may repeat a warning, but loses none.
@@ -18,7 +18,7 @@ import { labelOf } from '../../../protocol/rules/reason.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 import type { MessageFailure, OutgoingMessage } from '../../integrations/messages/message.js'
-import { packagesAffectedBy } from './affected-packages.js'
+import { type AffectedPackage, packagesAffectedBy } from './affected-packages.js'
 import { downloadersOf } from './download-stats.js'
 import { ownsLockFile, projectOfLockFile } from './lock-file-rights.js'
 import { countedScopes, type UseReportParts } from './report.js'
@@ -45,9 +45,22 @@ export class UserWarnings {
   /** Identifies the advisories and the policy of the last full check. undefined: a full check is due. */
   #checkedWith: string | undefined
   #retryAtMs: number | undefined
+  /** The malware advisories that name a package in the tables, by their ids, and the advisories that they were looked up in. */
+  #malware = { advisories: new Map<string, Advisory>(), checkedWith: '' }
 
   constructor(parts: WarningParts) {
     this.#parts = parts
+  }
+
+  /** `isCurrent`: the newest advisories have been compared with the tables. */
+  get malware(): { questions: { advisory: Advisory; packages: AffectedPackage[] }[]; isCurrent: boolean } {
+    const { metadata, lists } = this.#parts
+    if (metadata.accessAll('advisorySource').length === 0) return { questions: [], isCurrent: true }
+    const { advisories, checkedWith } = this.#malware
+    return {
+      questions: [...advisories.values()].map((advisory) => ({ advisory, packages: this.#packagesOf(advisory) })),
+      isCurrent: lists.behind === 0 && checkedWith === lists.digests().join(),
+    }
   }
 
   markAdded(keys: readonly string[]): void {
@@ -63,7 +76,7 @@ export class UserWarnings {
     const { blockFrom, ownNames } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
     const fingerprint = JSON.stringify([lists.digests(), blockFrom, ownNames])
     const isFullCheck = fingerprint !== this.#checkedWith || nowMs >= (this.#retryAtMs ?? Number.POSITIVE_INFINITY)
-    const added = [...this.#added]
+    const [added, checkedWith] = [[...this.#added], lists.digests().join()]
     this.#added.clear()
     this.#checkedWith = fingerprint
     if (isFullCheck) this.#retryAtMs = undefined
@@ -76,15 +89,29 @@ export class UserWarnings {
         for (const one of lists.about(key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)))
           if (isAtLeast(one.severity, blockFrom)) blocking.set(one.id, one)
       }
-      await this.#warn([...blocking.values()], ownNames)
+      const malware = [...blocking].filter(([, { severity }]) => severity === 'malware')
+      this.#malware = {
+        advisories: new Map([...(isFullCheck ? [] : this.#malware.advisories), ...malware]),
+        checkedWith,
+      }
+      await this.#warn([...blocking.values()])
     } catch (error) {
       this.#retryAtMs = nowMs + RETRY_MS
       throw error
     }
   }
 
-  async #warn(advisories: readonly Advisory[], ownNames: readonly string[]): Promise<void> {
+  /** An advisory about one of the company's own names is about a public package that took the name, not about the company's package. */
+  #packagesOf(advisory: Advisory): AffectedPackage[] {
     const { metadata, formats } = this.#parts
+    const { ownNames } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+    return packagesAffectedBy([advisory], formats).filter(
+      ({ name, format }) => !ownNames.some((glob) => namesPackage(glob, name, format.grammar ?? {})),
+    )
+  }
+
+  async #warn(advisories: readonly Advisory[]): Promise<void> {
+    const { metadata } = this.#parts
     const records = metadata.repositories().filter(({ type }) => type !== 'virtual')
     const visibility = {
       repositories: records.map((record) => ({ record, isWhole: true })),
@@ -93,13 +120,10 @@ export class UserWarnings {
     }
     const mails = new Map<UserRecord, { advisory: Advisory; usage: string }[]>()
     for (const advisory of advisories) {
-      // An advisory about one of the company's own names is about a public package that took the name, not about the company's package.
-      const packages = packagesAffectedBy([advisory], formats).filter(
-        ({ name, format }) => !ownNames.some((glob) => namesPackage(glob, name, format.grammar ?? {})),
-      )
+      const packages = this.#packagesOf(advisory)
       const found = await findUses(this.#parts, { packages, advisories: [advisory] }, visibility, MOST_USES)
       const warned = await this.#alreadyWarned(advisory)
-      await this.#recordFindings(advisory, [...found.images, ...found.dependents], warned)
+      await this.#recordFindings(advisory, [...found.containing, ...found.dependents], warned)
       for (const [user, usage] of this.#parts.mail ? await this.#usersToWarn(found) : [])
         if (!warned.has(userKey(user))) mails.set(user, [...(mails.get(user) ?? []), { advisory, usage }])
     }

@@ -4,28 +4,36 @@ import { z } from 'zod'
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { isRestricted, scopesOf } from '../../../protocol/access/ownership.js'
 import { accessRefused } from '../../../protocol/access/refusal.js'
+import { visibleAdvisories } from '../../../protocol/api/advisories.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
-import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
+import { limit, pageFrom, pageQuery } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
-import { blockedShape, lockFileList, savedLockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import {
+  blockedShape,
+  containerList,
+  lockFileList,
+  savedLockFileShape,
+  whoUsesShape,
+} from '../../../protocol/api/shapes/who-uses.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Principal } from '../../../protocol/ports.js'
 import { clientOf } from '../../../protocol/reading/reader.js'
 import { lockFileQuery, readLockFile } from '../../fleet/lock-file.reader.js'
 import type { Advisories } from '../advisories/advisories.js'
-import { parseQuestion, type UseQuestion } from './affected-packages.js'
+import { packagesAffectedBy, parseQuestion, type UseQuestion } from './affected-packages.js'
 import { block, unblock } from './blocks.js'
+import { unreadContents } from './gaps.js'
 import { ownsLockFile, scopesChangeLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile } from './lock-files.js'
 import type { WhoUses } from './open.js'
-import { lockFileJson, reportUses, visibleTo } from './report.js'
+import { containersJson, lockFileJson, reportUses, visibleTo } from './report.js'
 import { withTaggedImages } from './tagged.js'
-import { findUses } from './uses.js'
+import { findContaining, findUses } from './uses.js'
 
 export interface WhoUsesEndpointParts {
   whoUses: WhoUses
-  advisories: Pick<Advisories, 'withId' | 'known'>
+  advisories: Pick<Advisories, 'withAnyId' | 'known'>
   formats: readonly Format[]
   nowMs: () => number
 }
@@ -55,6 +63,32 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       reply: whoUsesShape,
       handle: async ({ query, principal }) =>
         reportUses(whoUses, principal, await questionOf(parts, query, principal), query.limit),
+    }),
+    endpoint({
+      name: 'who_uses.containers',
+      method: 'GET',
+      path: `${API}/advisories/{id}/containers`,
+      summary:
+        'Lists the images and packages that have a version inside which an advisory affects, as far as you may see',
+      access: 'anyone',
+      query: z.strictObject({ limit }),
+      reply: containerList,
+      handle: async ({ params, query, principal }) => {
+        const advisories = visibleAdvisories(
+          { ...whoUses, knownAdvisories: parts.advisories.known },
+          principal,
+          params.id,
+        )
+        const question = { packages: packagesAffectedBy(advisories, whoUses.formats), advisories }
+        const visibility = visibleTo(whoUses, principal)
+        const { containing, hasMore } = await findContaining(whoUses.pool, question, visibility, query.limit)
+        const { unread } = await unreadContents(whoUses, visibility)
+        return {
+          ...(await containersJson(whoUses, containing)),
+          has_more: hasMore,
+          unread: unread.images + unread.packages,
+        }
+      },
     }),
     endpoint({
       name: 'who_uses.block',
@@ -117,7 +151,7 @@ function questionOf(
 ): Promise<UseQuestion> {
   const chosen = ecosystemsOf(formats).filter(({ name, isPlain }) => !isPlain && (format ?? name) === name)
   if (chosen.length === 0) throw new RegistryError('invalid', `There is no format ${format} with packages`)
-  const question = parseQuestion(q, chosen, (id) => advisories.withId(id), advisories.known.lists.failing.length > 0)
+  const question = parseQuestion(q, chosen, (id) => advisories.withAnyId(id), advisories.known.lists.failing.length > 0)
   return withTaggedImages(whoUses, question, visibleTo(whoUses, principal))
 }
 

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { pageOf } from '../page.js'
 import { propertiesShape, time } from '../shapes.js'
+import { briefAssessmentShape } from './assessment.js'
 import { refusalShape } from './explanation.js'
 
 const text = z.string().nullable()
@@ -150,6 +151,7 @@ export const versionList = pageOf(
         published_by: text,
         downloads: z.number().nullable().meta({ description: 'Null at nodes' }),
         install: text.meta({ description: 'For the most usual client, once that is connected to the repository' }),
+        assessment: briefAssessmentShape.optional().meta({ description: 'Absent at nodes' }),
       })
       .optional()
       .meta({ description: 'Only with `details=true`' }),

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { REASONS } from '../../catalogue/match.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
+import { briefAssessmentShape } from './assessment.js'
 import { refusalShape } from './explanation.js'
 
 export const foundPackageShape = z
@@ -19,6 +20,11 @@ export const foundPackageShape = z
     path: z.string().nullable().meta({ description: 'The file, if a file name or checksum was found' }),
     refusal: refusalShape.nullable().meta({ description: 'Why nobody can get the version at the moment' }),
     held: z.boolean().meta({ description: 'False: an upstream offers it, and nobody has requested it here yet' }),
+    assessed: z.object({ version: z.string(), assessment: briefAssessmentShape }).optional().meta({
+      description:
+        'With `assess=true`, at the primary. For a public package, this is the newest version that is stored here',
+    }),
+    is_staged: z.boolean().optional().meta({ description: 'The repository belongs to a stage' }),
   })
   .meta({ id: 'FoundPackage' })
 

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { FORMER_UNBLOCK_NAMES, withFormerSchemas } from '../former-names.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
+import { outcomeFields } from './assessment.js'
 import { usingBuildShape } from './builds.js'
 import { refusalShape } from './explanation.js'
 
@@ -30,14 +31,35 @@ export const savedLockFileShape = lockFileShape.extend({
 
 export const lockFileList = pageOf(lockFileShape)
 
+const container = version.extend({ contains: uses, path: z.string(), is_certain: certain })
+
+export const containersShape = z.object({
+  images: z.array(
+    container.extend({
+      tags: z.array(z.string()).meta({ description: 'Its own, and those of the indexes around it' }),
+      platform: z.string().nullable().default(null),
+    }),
+  ),
+  containing_packages: z.array(container).default([]).meta({ description: 'Such as wars, and packages with bundles' }),
+})
+
+export const containerList = containersShape.extend({
+  has_more: z.boolean(),
+  unread: z.int().meta({ description: 'Versions whose contents wait to be read, or were not read whole' }),
+})
+
 export const whoUsesShape = z
   .object({
+    outcome: outcomeFields.outcome.default('unknown'),
+    gaps: outcomeFields.gaps.default([]),
+    examined: outcomeFields.examined.default(null),
     advisories: z.array(z.object({ id: z.string(), summary: z.string(), severity: z.string() })),
     formats: z.array(z.string()).meta({ description: 'The formats in which something was found, or that were named' }),
     held: z
       .array(
         version.extend({
           is_certain: certain,
+          tags: z.array(z.string()).default([]).meta({ description: 'For images' }),
           refusal: refusalShape.nullable(),
           downloads: z.number(),
           downloaded_since: z.string().nullable(),
@@ -47,10 +69,9 @@ export const whoUsesShape = z
       )
       .meta({ description: 'The matching versions that repositories store' }),
     silent_nodes: z.int().meta({ description: 'Nodes that are away, or did not answer within two seconds' }),
-    images: z.array(
-      version.extend({ tags: z.array(z.string()), contains: uses, path: z.string(), is_certain: certain }),
-    ),
-    unread_images: z.int().meta({ description: 'Images whose layers are not here, not read yet, or cannot be read' }),
+    ...containersShape.shape,
+    unread_images: z.int().meta({ description: 'Images that wait to be read, or were not read whole' }),
+    unread_packages: z.int().default(0).meta({ description: 'The same for other versions' }),
     dependents: z.array(dependent),
     indirect_dependents: z
       .array(dependent.extend({ through: z.array(uses.omit({ format: true })) }))
@@ -102,7 +123,12 @@ export const whoUsesShape = z
       .optional()
       .meta({ description: 'What a block of this question would reach' }),
     has_more: z.boolean().meta({ description: 'A list is longer than `limit`' }),
-    is_complete: z.boolean().meta({ description: 'False while the newest changes are still being read' }),
+    is_complete: z
+      .boolean()
+      .meta({
+        description:
+          'False while the newest changes are still being read, and if the dependencies of a stored version are not known. `gaps` has everything that the answer may lack',
+      }),
   })
   .meta({ id: 'WhoUses' })
 

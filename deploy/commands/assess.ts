@@ -1,0 +1,63 @@
+/** `cairn assess`: says whether advisories affect a version, what is inside it, or its pinned dependencies. */
+import { type Command, Option } from 'commander'
+import type { z } from 'zod'
+import { SEVERITIES } from '../../protocol/advisories/advisory.js'
+import type { assessmentShape } from '../../protocol/api/shapes/assessment.js'
+import { OUTCOME_EXIT } from '../exit-code.js'
+import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
+import { clientCommand } from './options.js'
+
+type ShownAssessment = z.output<typeof assessmentShape>
+
+interface AssessFlags extends ClientFlags {
+  from?: string
+}
+
+export function assessCommand(terminal: Terminal, ended: (code: number) => void): Command {
+  const from = new Option('--from <severity>', 'leave out less severe advisories; unrated ones are then gaps')
+  return clientCommand('assess', 'check a version, the packages inside it and its pinned dependencies for advisories')
+    .argument('<repository>')
+    .argument('<package>', 'the name of a package or an image')
+    .argument('[version]', 'or a tag or digest; default: the newest')
+    .addOption(from.choices(SEVERITIES.filter((severity) => severity !== 'unknown')))
+    .addHelpText(
+      'after',
+      '\nThe command ends with 0 if the version is clean, 8 if an advisory was found, and 9 if that is not known.',
+    )
+    .action(async (key: string, name: string, version: string | undefined, flags: AssessFlags) => {
+      // Loaded only here, so that other commands start quickly.
+      const { assessmentShape: shape } = await import('../../protocol/api/shapes/assessment.js')
+      const client = await connect(flags, terminal)
+      const asked = { package: name, ...(version && { version }), ...(flags.from && { least: flags.from }) }
+      const query = new URLSearchParams({ ...asked, wait: 'true' })
+      const path = `/api/v1/repositories/${encodeURIComponent(key)}/version/assessment?${query}`
+      const assessment = shape.parse(await client.json('GET', path))
+      print(terminal, flags, assessment, () => assessmentText(assessment))
+      ended(OUTCOME_EXIT[assessment.outcome])
+    })
+}
+
+function assessmentText(assessment: ShownAssessment): string {
+  const { findings, gaps, gap_count } = assessment
+  const rows = findings.map((one) => [
+    one.id,
+    `${one.severity === 'unknown' ? 'not rated' : one.severity}${one.excepted_until === null ? '' : ' (exception)'}`,
+    `${one.package}@${one.version}`,
+    { itself: 'the version itself', pins: 'a pinned dependency', contains: one.path ?? '' }[one.relation],
+    one.fixed_in.join(', '),
+  ])
+  const notes = [
+    sentenceOf(assessment),
+    ...gaps.map(({ reason }) => `Gap: ${reason}.`),
+    ...(gap_count > gaps.length ? [`And ${counted(gap_count - gaps.length, 'more gap')}.`] : []),
+  ]
+  const listed = rows.length > 0 ? table(['ADVISORY', 'SEVERITY', 'PACKAGE', 'FOUND IN', 'FIXED IN'], rows) : ''
+  return [listed, notes.join('\n')].filter(Boolean).join('\n\n')
+}
+
+function sentenceOf({ outcome, examined, package: name, version }: ShownAssessment): string {
+  if (outcome === 'clean') return `Clean. ${examined}.`
+  return outcome === 'found'
+    ? `Found: advisories affect ${name}@${version}.`
+    : `Unknown: no advisory was found for ${name}@${version}, but there are gaps.`
+}

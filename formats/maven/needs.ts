@@ -1,0 +1,163 @@
+/**
+ * The dependencies of a POM as Maven sees them: with those of its parents, with properties filled in, and with the versions that parents and
+ * imported BOMs manage. A POM that is not stored here is a gap. Exclusions are not applied.
+ */
+import { LRUCache } from 'lru-cache'
+import { ignoreRefusal } from '../../protocol/catalogue/view.js'
+import type {
+  DependencyGap,
+  DependencyReader,
+  DependencySource,
+  FoundFile,
+} from '../../protocol/format/dependencies.js'
+import type { VersionDependency } from '../../protocol/format/facts.js'
+import { pace } from '../../protocol/reading/pace.js'
+import type { RecordedFile } from '../../protocol/records/files.js'
+import type { Repository } from '../../protocol/repository.js'
+import { kindOf, withValues } from './facts.js'
+import { folderOf, isSnapshot } from './layout.js'
+import { readPomModel } from './pom.reader.js'
+import type { PomDependency, PomModel } from './pom-model.js'
+
+/** A POM with what it inherits. The first entry for an artifact counts. */
+type EffectivePom = Pick<PomModel, 'dependencies' | 'managed'>
+
+/** Parents and BOMs for one version. Spring Boot imports about fifty BOMs, and many of them have parents. */
+const MOST_POMS = 200
+/** The requirement of a dependency whose version is not known. No version certainly satisfies it. */
+const UNKNOWN_VERSION = '?'
+
+/** Many versions share their parents. The size is the number of entries. */
+const models = new LRUCache<string, PomModel>({
+  maxSize: 30_000,
+  sizeCalculation: ({ properties, dependencies, managed }) =>
+    1 + properties.length + dependencies.length + managed.length,
+})
+
+export const readDependencies: DependencyReader = async (source) => {
+  const { repository } = source
+  const stored = await source.files()
+  const file = stored.find(({ path }) => path.endsWith('.pom'))
+  if (file) return new PomResolver(source).dependenciesOf({ file, open: () => repository.open(file) })
+  const lacksPom = repository.record.type === 'remote' && stored.some(({ path }) => !path.endsWith('.xml'))
+  return { dependencies: [], gaps: lacksPom ? [{ reason: 'its POM is not stored here' }] : [] }
+}
+
+class PomResolver {
+  readonly #source: DependencySource
+  readonly #gaps: DependencyGap[] = []
+  readonly #imported = new Set<string>()
+  #read = 0
+
+  constructor(source: DependencySource) {
+    this.#source = source
+  }
+
+  async dependenciesOf(found: FoundFile): Promise<{ dependencies: VersionDependency[]; gaps: DependencyGap[] }> {
+    const pom = await this.#effective(await this.#model(found))
+    const declared = firstOfEach(pom.dependencies)
+    const unversioned = new Set([...declared].flatMap(([key, { version }]) => (version === '' ? key : [])))
+    const managed = await this.#managed(pom, unversioned)
+    const dependencies = [...declared].flatMap(([key, one]): VersionDependency[] => {
+      const name = `${one.group}:${one.artifact}`
+      const version = one.version || managed.get(key)?.version || ''
+      const isKnown = version !== '' && !`${name}${version}`.includes('${')
+      if (!isKnown && this.#gaps.length === 0)
+        this.#gaps.push({ reason: `its POM does not tell the version of ${name}` })
+      const kind = kindOf(one.scope || managed.get(key)?.scope, one.optional)
+      return name.includes('${') ? [] : [{ name, range: isKnown ? version : UNKNOWN_VERSION, kind }]
+    })
+    return { dependencies, gaps: this.#gaps }
+  }
+
+  /** BOMs are read only until the versions in `wanted` are known. It removes those that it finds. */
+  async #managed({ managed }: EffectivePom, wanted: Set<string>): Promise<Map<string, PomDependency>> {
+    const found = firstOfEach(managed.filter(({ scope }) => scope !== 'import'))
+    for (const key of found.keys()) wanted.delete(key)
+    for (const bom of firstOfEach(managed.filter(({ scope }) => scope === 'import')).values()) {
+      if (wanted.size === 0) break
+      if (this.#imported.has(coordinatesOf(bom))) continue
+      this.#imported.add(coordinatesOf(bom))
+      const model = await this.#lookUp(bom, 'BOM')
+      const imported = model ? await this.#managed(await this.#effective(model), wanted) : []
+      for (const [key, one] of imported) if (!found.has(key)) found.set(key, one)
+    }
+    return found
+  }
+
+  /** The properties of a child also apply to what it inherits. */
+  async #effective(model: PomModel): Promise<EffectivePom> {
+    const { own, parent } = model
+    const lineage = [model]
+    for (const one of lineage) {
+      const properties = new Map(one.properties)
+      const next = one.parent && (await this.#lookUp(filledIn(one.parent, properties), 'parent POM'))
+      if (next && !lineage.includes(next)) lineage.push(next)
+    }
+    const values = new Map(lineage.toReversed().flatMap(({ properties }) => properties))
+    const fields = { groupId: 'group', artifactId: 'artifact', version: 'version' } as const
+    for (const [name, field] of Object.entries(fields)) {
+      for (const prefix of ['project.', 'pom.']) values.set(prefix + name, own[field] || (parent?.[field] ?? ''))
+      for (const prefix of parent ? ['project.parent.', 'parent.'] : [])
+        values.set(prefix + name, parent?.[field] ?? '')
+    }
+    const effective: EffectivePom = { dependencies: [], managed: [] }
+    for (const list of ['dependencies', 'managed'] as const)
+      for (const one of lineage.flatMap((pom) => pom[list])) {
+        if (pace.isDue) await pace.rest()
+        effective[list].push(filledIn(one, values))
+      }
+    return effective
+  }
+
+  async #lookUp(wanted: PomDependency, what: string): Promise<PomModel | undefined> {
+    if (++this.#read > MOST_POMS) {
+      if (this.#read === MOST_POMS + 1) this.#gaps.push({ reason: `it has more than ${MOST_POMS} parents and BOMs` })
+      return undefined
+    }
+    const found = await this.#source.lookUp((repository) => pomIn(repository, wanted).catch(ignoreRefusal))
+    if (found) return this.#model(found)
+    const awaits = `${wanted.group}:${wanted.artifact}`
+    this.#gaps.push({ reason: `the ${what} ${coordinatesOf(wanted)} is not stored here`, awaits })
+    return undefined
+  }
+
+  async #model({ file, open }: FoundFile): Promise<PomModel> {
+    const model =
+      models.get(file.digest) ?? (await readPomModel((await open()).read(), undefined, this.#source.reading))
+    models.set(file.digest, model)
+    return model
+  }
+}
+
+/** For a snapshot, this is the POM of its newest build. */
+async function pomIn(
+  repository: Repository,
+  { group, artifact, version }: PomDependency,
+): Promise<RecordedFile | undefined> {
+  const folder = folderOf(`${group}:${artifact}`)
+  if (folder === undefined || !/^[\w.+-]+$/.test(version)) return undefined
+  const prefix = `${folder}/${version}/`
+  if (!isSnapshot(version)) return repository.file(`${prefix}${artifact}-${version}.pom`)
+  const files = await repository.files({ prefix, limit: 5000 })
+  return files.findLast(({ path }) => path.endsWith('.pom'))
+}
+
+function filledIn(dependency: PomDependency, values: ReadonlyMap<string, string>): PomDependency {
+  const fill = (field: keyof PomDependency) => withValues(dependency[field], values)
+  const [group, artifact, version, scope] = [fill('group'), fill('artifact'), fill('version'), fill('scope')]
+  return { ...dependency, group, artifact, version, scope, optional: fill('optional') }
+}
+
+function firstOfEach(dependencies: readonly PomDependency[]): Map<string, PomDependency> {
+  const first = new Map<string, PomDependency>()
+  for (const one of dependencies) {
+    const key = [one.group, one.artifact, one.type || 'jar', one.classifier].join(':')
+    if (!first.has(key)) first.set(key, one)
+  }
+  return first
+}
+
+function coordinatesOf({ group, artifact, version }: PomDependency): string {
+  return `${group}:${artifact}:${version}`
+}

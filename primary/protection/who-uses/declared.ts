@@ -1,0 +1,184 @@
+/**
+ * Finds the dependencies that one stored version declares: in its entry, or in its files and those of its parents. Where they are not known
+ * for sure, the version gets a row that says why the chain of dependencies ends there.
+ */
+import type pg from 'pg'
+import { packageKey } from '../../../protocol/advisories/advisory.js'
+import { canonicalName } from '../../../protocol/advisories/affects.js'
+import { RegistryError } from '../../../protocol/errors.js'
+import type { DeclaredDependencies, DependencySource } from '../../../protocol/format/dependencies.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RecordedFile } from '../../../protocol/records/files.js'
+import type { FileRecord, VersionRecord } from '../../../protocol/records/packages.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { SingleRepository } from '../../../protocol/repository.js'
+import { recordedFiles } from '../../../protocol/retention.js'
+import { deadline } from '../../../protocol/runtime/deadline.js'
+import { readLockFile } from '../../fleet/lock-file.reader.js'
+import type { SubjectKey } from '../advisories/subject-table.js'
+import type { DependencyRow, DependencyRowDetails, DependentVersion } from './dependency-table.js'
+
+export interface DeclaredParts {
+  pool: Pick<pg.Pool, 'query'>
+  metadata: Pick<Metadata, 'repositories'>
+  /** Opens a repository without its rules. */
+  recorded: (record: RepositoryRecord) => SingleRepository
+  ending: AbortSignal
+}
+
+export interface DeclaringVersion {
+  repository: RepositoryRecord
+  /** The repository, opened without its rules and limited to what is stored. */
+  held: SingleRepository
+  format: Format
+  key: SubjectKey
+  owner: DependentVersion
+  record: VersionRecord | undefined
+}
+
+/** The rows of the kind `ends` with this in `wanted` are read again after a while, because a file could not be reached. */
+export const AWAITS_RETRY = '?'
+/** In `wanted`, this is followed by the scopes in `unlessSeen`, so that a search can skip such rows without reading them. */
+export const UNLESS_SEEN = '~'
+
+const MOST_NEEDS = 5000
+const MOST_GAPS = 10
+const READING_MS = 60_000
+/** Kinds of errors that a retry would not cure. */
+const LASTING = ['invalid', 'too_large']
+
+/**
+ * A parent may be in another repository, which not everybody can see. The version is then read twice, with and without other repositories,
+ * and the rows that differ say for whom they hold.
+ */
+export async function declaredRows(parts: DeclaredParts, version: DeclaringVersion): Promise<DependencyRow[]> {
+  const used = new Set<string>()
+  const all = rowsOf(version, await declaredBy(parts, version, used))
+  if (used.size === 0) return all
+  const alone = rowsOf(version, await declaredBy(parts, version, undefined))
+  const textsOf = (rows: readonly DependencyRow[]) => new Set(rows.map((row) => JSON.stringify(row)))
+  const [inAll, inAlone, scopes] = [textsOf(all), textsOf(alone), [...used].sort()]
+  const marked = (row: DependencyRow, mark: Partial<DependencyRowDetails>) => ({
+    ...row,
+    details: { ...row.details, ...mark },
+  })
+  return [
+    ...all.map((row) => (inAlone.has(JSON.stringify(row)) ? row : marked(row, { onlyIfSeen: scopes }))),
+    ...alone
+      .filter((row) => !inAll.has(JSON.stringify(row)))
+      .map((row) => (row.kind === 'ends' ? { ...row, wanted: UNLESS_SEEN + scopes.join(' ') } : row))
+      .map((row) => marked(row, { unlessSeen: scopes })),
+  ]
+}
+
+function rowsOf(
+  { repository, format, key, owner }: DeclaringVersion,
+  { dependencies, gaps = [] }: DeclaredDependencies,
+): DependencyRow[] {
+  const needs = dependencies.filter(({ kind }) => repository.type === 'local' || kind !== 'development')
+  const cut = needs.length > MOST_NEEDS ? [{ reason: `it has more than ${MOST_NEEDS}`, awaits: '' }] : []
+  return [
+    ...needs.slice(0, MOST_NEEDS).map(
+      ({ name, range, kind }): DependencyRow => ({
+        ...key,
+        kind: 'needs',
+        key: packageKey(format.name, canonicalName(format, name)),
+        wanted: range,
+        details: { ...owner, place: kind },
+      }),
+    ),
+    ...[...cut, ...gaps].slice(0, MOST_GAPS).map(
+      ({ reason, awaits = '' }): DependencyRow => ({
+        ...key,
+        kind: 'ends',
+        key: packageKey(format.name, ''),
+        wanted: awaits.slice(0, 300),
+        details: { ...owner, reason },
+      }),
+    ),
+  ]
+}
+
+/** `used` gets the scopes of the other repositories whose files were read. Without it, only the version's own repository is searched. */
+async function declaredBy(
+  parts: DeclaredParts,
+  version: DeclaringVersion,
+  used: Set<string> | undefined,
+): Promise<DeclaredDependencies> {
+  const { format, record } = version
+  const { dependencies = [] } = (record && format.facts?.(record, undefined)) ?? {}
+  try {
+    const found = await (await format.dependencies?.())?.(sourceOf(parts, version, used))
+    if (found) return found
+  } catch (error) {
+    parts.ending.throwIfAborted()
+    const isLate = error instanceof Error && error.name === 'TimeoutError'
+    if (!(error instanceof RegistryError || isLate)) throw error
+    const awaits = error instanceof RegistryError && LASTING.includes(error.kind) ? '' : AWAITS_RETRY
+    return { dependencies, gaps: [{ reason: `a file cannot be read (${error.message})`, awaits }] }
+  }
+  if (format.images || (record && format.facts)) return { dependencies }
+  const reason = record ? 'its format does not tell them' : 'the index of the upstream does not list it'
+  return { dependencies, gaps: [{ reason }] }
+}
+
+function sourceOf(parts: DeclaredParts, version: DeclaringVersion, used: Set<string> | undefined): DependencySource {
+  const { repository: own, held, format, record } = version
+  let signal: AbortSignal | undefined
+  const reading = {
+    client: 'dependencies',
+    // Most versions need no file, and then no timer either.
+    get signal() {
+      signal ??= deadline(READING_MS, parts.ending)
+      return signal
+    },
+  }
+  return {
+    repository: held,
+    record,
+    reading,
+    files: () => storedFiles(parts, version),
+    lookUp: async (find) => {
+      for (const one of used ? [own, ...othersLike(parts, own)] : [own]) {
+        const repository = one === own ? held : parts.recorded(one).held()
+        const file = await find(repository)
+        if (file && one !== own) used?.add(one.scope)
+        if (file) return { file, open: () => repository.open(file) }
+      }
+      return undefined
+    },
+    readLockFile: async (file, content) => {
+      const sent = { file, format: format.name, withFiles: false }
+      const { locked } = await readLockFile(content, sent, reading).catch((error: unknown) => {
+        if (error instanceof RegistryError && error.code === 'no_versions') return { locked: [] }
+        throw error
+      })
+      return locked
+    },
+  }
+}
+
+/** Remote repositories come first, so that nobody can replace a public parent by publishing one of the same name. */
+function othersLike({ metadata }: DeclaredParts, own: RepositoryRecord): RepositoryRecord[] {
+  const others = metadata
+    .repositories()
+    .filter(({ format, scope, snapshot }) => format === own.format && scope !== own.scope && !snapshot)
+  return [...others.filter(({ type }) => type === 'remote'), ...others.filter(({ type }) => type === 'local')]
+}
+
+/** The listing of an upstream does not tell which files are cached. */
+async function storedFiles(
+  { pool }: DeclaredParts,
+  { repository, format, key, record }: DeclaringVersion,
+): Promise<RecordedFile[]> {
+  if (repository.type !== 'remote') return record ? recordedFiles(record) : []
+  const revisions = format.grammar?.revisions?.(key)
+  const { rows } = await pool.query<{ name: string; value: string }>(
+    `select name, value from record where kind = 'file' and until is null and scope = $1
+     and value::json ->> 'package' = $2 and ($3::text is null or value::json ->> 'version' = $3)
+     and value not like '%"removedAt":%' order by name`,
+    revisions === undefined ? [key.scope, key.package, key.version] : [key.scope, revisions, null],
+  )
+  return rows.map(({ name, value }) => ({ ...(JSON.parse(value) as FileRecord), path: name }))
+}

@@ -1,0 +1,65 @@
+/** Names images as people deploy them: by their own tags and by those of the indexes around them, and by their platform. */
+import type pg from 'pg'
+import { packageKey } from '../../../protocol/advisories/advisory.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
+import type { FoundUse } from './uses.js'
+
+export interface ImageNameParts {
+  pool: Pick<pg.Pool, 'query'>
+  metadata: Pick<Metadata, 'version'>
+  formats: readonly Format[]
+}
+
+export interface ImageName {
+  tags: string[]
+  platform: string | null
+}
+
+const MOST_TAGS = 20
+/** Indexes within indexes. */
+const MOST_LEVELS = 4
+
+export function isImage({ formats }: Pick<ImageNameParts, 'formats'>, { repository }: FoundUse): boolean {
+  return formats.some(({ name, images }) => name === repository.format && images !== undefined)
+}
+
+/** One name for each use. It is empty for those that are no images. */
+export async function imageNamesOf(parts: ImageNameParts, uses: readonly FoundUse[]): Promise<ImageName[]> {
+  const images = uses.filter((use) => isImage(parts, use))
+  const tags = await tagsOf(parts.pool, images)
+  const names = new Map<FoundUse, ImageName>()
+  for (const [i, image] of images.entries())
+    names.set(image, { tags: tags[i] ?? [], platform: await platformOf(parts, image, image.repository.format) })
+  return uses.map((use) => names.get(use) ?? { tags: [], platform: null })
+}
+
+async function tagsOf(pool: ImageNameParts['pool'], images: readonly FoundUse[]): Promise<string[][]> {
+  if (images.length === 0) return []
+  const { rows } = await pool.query<{ tags: string[] }>(
+    `select array(
+       with recursive around(digest, level) as (
+         select v collate "C", 0
+         union
+         select version, level + 1 from around, ingredient
+         where key = k and kind = 'includes' and wanted = digest and scope = s and level < ${MOST_LEVELS})
+       select sub from record where kind = 'tag' and scope = s and name = p and until is null
+         and value::json ->> 'version' in (select digest from around) order by sub limit ${MOST_TAGS}) as tags
+     from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, k, i) order by i`,
+    [...columnsOf(images), images.map((one) => packageKey(one.repository.format, one.package))],
+  )
+  return rows.map(({ tags }) => tags)
+}
+
+/** An index has no platform of its own. */
+async function platformOf(
+  { metadata, formats }: ImageNameParts,
+  key: SubjectKey,
+  format: string,
+): Promise<string | null> {
+  const record = await metadata.version(key.scope, key.package, key.version)
+  const { platforms = [], layers } =
+    (record && formats.find(({ name }) => name === format)?.facts?.(record, undefined)) ?? {}
+  return (layers && platforms[0]) ?? null
+}

@@ -1,0 +1,68 @@
+/** The REST replies about the assessment of a version, and about its inventory. */
+import { z } from 'zod'
+import { GAP_KINDS } from '../../advisories/outcome.js'
+import { pageOf } from '../page.js'
+import { time } from '../shapes.js'
+import { severityShape } from './advisories.js'
+
+export const outcomeFields = {
+  outcome: z
+    .enum(['found', 'clean', 'unknown'])
+    .meta({ description: '`unknown`: nothing was found, but there are gaps' }),
+  gaps: z
+    .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
+    .meta({ description: 'What could not be examined or decided' }),
+  examined: z.string().nullable().meta({ description: 'If it is clean: what was compared with which data' }),
+}
+
+const counts = z.array(z.object({ severity: severityShape, count: z.int() }))
+
+export const briefAssessmentShape = z
+  .object({
+    ...outcomeFields,
+    gap_count: z.int().meta({ description: '`gaps` has only the first ones' }),
+    severities: counts.meta({ description: 'The number of findings of each severity, the most severe one first' }),
+    excepted: counts.meta({ description: 'The same for advisories with an exception, which are no findings' }),
+  })
+  .meta({ id: 'BriefAssessment' })
+
+export type BriefAssessment = z.output<typeof briefAssessmentShape>
+
+const relation = z.enum(['itself', 'contains', 'pins']).meta({
+  description: 'The package is the version itself, is inside it, or is a dependency that names one version',
+})
+const component = { format: z.string(), package: z.string(), version: z.string(), relation }
+const path = z.string().nullable().meta({ description: 'The file inside the version that names the package' })
+const platform = z.string().nullable().meta({ description: 'The image of an index that has the package' })
+
+export const assessmentShape = briefAssessmentShape
+  .extend({
+    repository: z.string().meta({ description: 'The local or remote repository that has the version' }),
+    package: z.string(),
+    version: z.string(),
+    findings: z
+      .array(
+        z.object({
+          id: z.string(),
+          summary: z.string(),
+          severity: severityShape,
+          ...component,
+          path,
+          platforms: z.array(z.string()).meta({ description: 'The images of an index that have the package' }),
+          fixed_in: z.array(z.string()),
+          excepted_until: time.nullable(),
+        }),
+      )
+      .meta({ description: 'At most 1,000, the most severe one first, followed by those with an exception' }),
+  })
+  .meta({ id: 'Assessment' })
+
+export const inventoryList = pageOf(
+  z.object({
+    ...component,
+    path,
+    platform,
+    is_certain: z.boolean().meta({ description: 'False: the file does not tell the whole name, or the version' }),
+    advisories: z.array(z.object({ id: z.string(), severity: severityShape, is_excepted: z.boolean() })),
+  }),
+).extend({ total: z.int(), assessment: briefAssessmentShape })

@@ -1,0 +1,20 @@
+/** Finds the local or remote repository from which a version comes. No origin is asked for the version. */
+import type { VersionKey } from '../records/packages.js'
+import type { RepositoryRecord } from '../records/repositories.js'
+import type { Repository, SingleRepository } from '../repository.js'
+import { ignoreRefusal } from './view.js'
+
+/** In a virtual repository this is the first member that has the version, also if rules refuse it there. */
+export async function holderOf(
+  repository: Repository,
+  { package: name, version }: VersionKey,
+): Promise<RepositoryRecord> {
+  const members = (await repository.answering?.(name).catch(ignoreRefusal)) ?? []
+  for (const member of members.slice(0, -1))
+    if (isSingle(member) && (await member.recorded(name, version).catch(ignoreRefusal))) return member.record
+  return (members.at(-1) ?? repository).record
+}
+
+function isSingle(repository: Repository): repository is SingleRepository {
+  return 'recorded' in repository
+}
