@@ -1,7 +1,7 @@
 /** Replies of REST about releases, promotions and rollbacks. */
 import { z } from 'zod'
-import { GAP_KINDS } from '../advisories/outcome.js'
 import { pageOf } from '../api/page.js'
+import { outcomeFields } from '../api/shapes/assessment.js'
 import { time } from '../api/time.js'
 import { conditionKind } from './stage.js'
 
@@ -23,15 +23,6 @@ const releaseSummaryShape = z
 
 export const releaseList = pageOf(releaseSummaryShape)
 
-const outcomeShape = z.object({
-  outcome: z.enum(['found', 'clean', 'unknown']),
-  gaps: z.array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() })),
-  examined: z
-    .string()
-    .nullable()
-    .meta({ description: 'What was compared with which advisories, and how old they are' }),
-})
-
 const stageCheckShape = z.object({
   stage: z.string(),
   conditions: z.array(
@@ -40,7 +31,7 @@ const stageCheckShape = z.object({
       state: z.enum(['met', 'unmet', 'unknown']).meta({ description: '`unknown` stops a promotion, too' }),
       sentence: z.string(),
       details: z.array(z.string()),
-      ...outcomeShape.partial().shape,
+      ...z.object(outcomeFields).partial().shape,
       unrated: z.number().optional().meta({ description: 'Number of advisories without a severity' }),
       accepted: z
         .boolean()
@@ -64,7 +55,7 @@ export const releaseShape = releaseSummaryShape
         files: z
           .array(z.object({ path: z.string(), size: z.number(), sha256: z.string() }))
           .meta({ description: 'Layers and other parts included' }),
-        ...outcomeShape.shape,
+        ...outcomeFields,
         findings: z
           .array(z.object({ advisory: z.string(), severity: z.string(), affected: z.string() }))
           .meta({ description: 'The most severe ones, at most 20' }),

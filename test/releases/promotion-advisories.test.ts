@@ -4,19 +4,21 @@ import { after, before, describe, it } from 'node:test'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD } from '../support/fleet.js'
+import { zip } from '../support/zip-writer.js'
 import { type Commands, StagedFleet } from './staged-fleet.js'
 
 describe('advisories about a release', () => {
   let staged: StagedFleet
   let admin: Commands
   before(async () => {
-    staged = await StagedFleet.open()
+    staged = await StagedFleet.open({ primary: { readImages: true } })
     admin = staged.admin
     const advisories = [
       osv('TEST-CRITICAL', affected('npm', 'leaky', 'introduced:0 fixed:2.0.0'), rated('CRITICAL')),
+      osv('TEST-LOGGER', affected('Maven', 'org.example:logger', 'introduced:0 fixed:2.15.0'), rated('CRITICAL')),
       osv('TEST-UNRATED', affected('npm', 'vague', 'introduced:0')),
     ]
-    await imported(staged.fleet, 'test', archiveOf([...wholeEcosystems('npm'), ...advisories]))
+    await imported(staged.fleet, 'test', archiveOf([...wholeEcosystems('npm', 'Maven'), ...advisories]))
   })
   after(() => staged?.fleet.close())
 
@@ -33,6 +35,20 @@ describe('advisories about a release', () => {
     const [clean] = (await admin.json('release promote npm-a1/leaky@2.0.0')).conditions
     assert.deepEqual([clean.state, clean.outcome, clean.gaps], ['met', 'clean', []])
     assert.match(clean.examined, /leaky@2\.0\.0.* as of \d{4}-\d\d-\d\d/)
+  })
+
+  it('a library inside a war stops it, and a library that cannot be read makes the condition unknown', async () => {
+    await staged.stages('w', ['maven'], '--advisories-from critical')
+    const content = 'groupId=org.example\nartifactId=logger\nversion=2.14.1\n'
+    const jar = zip([{ name: 'META-INF/maven/org.example/logger/pom.properties', content }])
+    for (const [version, library, refusal] of [
+      ['1.0', jar, /^5 .*org.example:logger@2.14.1 in .*TEST-LOGGER/s],
+      ['2.0', jar.subarray(0, 60), /^9 .*It is not known.*library.jar/s],
+    ] as const) {
+      const war = zip([{ name: 'WEB-INF/lib/library.jar', content: library }])
+      await staged.send('PUT', `maven-w1/org/example/shop/${version}/shop-${version}.war`, war)
+      assert.match(await admin.refused(`release promote maven-w1/org.example:shop@${version} --dry-run`), refusal)
+    }
   })
 
   it('unrated advisories are counted and listed, and stop a release only where the stage refuses them', async () => {

@@ -148,6 +148,17 @@ describe('OpenPGP keys as policy', missing(GPG), () => {
     assert.equal((await signed.verdict('debs', 'hello', '1.0-1')).state, 'verified')
   })
 
+  it('a mirror refuses an index whose key has expired, with that reason, and the doctor names the key', async () => {
+    const longAgo = ['--faked-system-time', '20200101T000000!']
+    await gpg(...longAgo, '--quick-generate-key', 'old <old@keys.example>', 'ed25519', 'sign', '366d')
+    const release = `Codename: stable\nSHA256:\n ${'0'.repeat(64)} 1 main/source/Sources\n`
+    upstream.answer('/dists/stable/InRelease', bytes(await sign('old', release, ...longAgo, '--clear-sign')))
+    await signed.create('lapsed', 'debian', undefined, upstream.url)
+    await signed.api('PATCH', 'repositories/lapsed', { upstream_keys: await gpg('--armor', '--export', 'old@') })
+    assert.match(await signed.pull('lapsed/dists/stable/InRelease'), /^502 .*expired on 2021-01-01/)
+    assert.match(JSON.stringify(await signed.api('GET', 'doctor')), /expired on 2021-01-01[^"]*update lapsed/)
+  })
+
   it('a policy is refused where its keys could sign nothing', async () => {
     await signed.create('mirror', 'debian', undefined, upstream.url)
     await signed.create('web', 'npm')

@@ -3,7 +3,6 @@
  * Exceptions count as they do for blocks in the target. A gap makes it unknown, unless the stage tolerates its kind or no source could close
  * it. Every gap is listed, also when the condition is met.
  */
-import { setTimeout } from 'node:timers/promises'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import type { StageConditions } from '../../../protocol/resources/stage.js'
@@ -13,8 +12,6 @@ import type { CheckedCondition, CheckedVersion } from './checked.js'
 export interface AdvisoryConditionParts {
   assess: Assess
   lists: AdvisoryLists
-  /** Reads the inventories of the versions that were published so far. */
-  readImages: () => Promise<void>
 }
 
 export interface AdvisoryDemand extends Pick<StageConditions, 'refuseUnrated' | 'toleratedGaps'> {
@@ -30,8 +27,7 @@ export async function advisoryCondition(
   demand: AdvisoryDemand,
   versions: readonly CheckedVersion[],
 ): Promise<CheckedCondition> {
-  await Promise.race([parts.readImages(), setTimeout(PATIENCE_MS, undefined, { ref: false })])
-  const assessments = await parts.assess(versions.map(assessedVersion), demand.least)
+  const assessments = await parts.assess(versions.map(assessedVersion), demand.least, { readWithinMs: PATIENCE_MS })
   const affected = [...new Set(assessments.flatMap((one) => (one.outcome === 'found' ? one.findings.map(lineOf) : [])))]
   const found = [...assessments.flatMap((one) => (one.outcome === 'clean' ? [] : one.gaps)), ...listGaps(parts.lists)]
   const gaps = [...new Map(found.map((gap) => [gap.reason, gap])).values()]
@@ -42,15 +38,15 @@ export async function advisoryCondition(
   )
   const excepted = assessments.flatMap((one) => one.excepted.map((finding) => `${lineOf(finding)} has an exception`))
   const reasons = [...(demand.refuseUnrated ? unrated : []), ...doubts, ...gaps].map(({ reason }) => reason)
-  const examined = assessments.flatMap((one) => (one.outcome === 'clean' ? one.examined : []))
   const counts = { affected: affected.length, doubts: doubts.length, unrated: unrated.length, gaps: gaps.length }
+  const verdict = verdictOf(demand, counts)
   return {
     kind: 'advisories',
-    ...verdictOf(demand, counts),
+    ...verdict,
     details: [...new Set([...affected, ...reasons, ...excepted])],
     outcome: outcomeOf(affected, gaps, '').outcome,
     gaps,
-    examined: summaryOf(examined),
+    examined: verdict.state === 'met' ? summaryOf(assessments.map(({ compared }) => compared)) : null,
     unrated: unrated.length,
   }
 }

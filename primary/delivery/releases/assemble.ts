@@ -22,8 +22,6 @@ export interface OpenReleasesParts extends Pick<OpenRepositories, 'repositories'
   signatures: SignatureVerdicts
   assess: Assess
   lists: AdvisoryLists
-  /** Finds the packages in the images that were published so far. */
-  readImages: () => Promise<void>
   now: () => string
 }
 
@@ -31,7 +29,7 @@ export interface OpenReleasesParts extends Pick<OpenRepositories, 'repositories'
 const VALIDATIONS = 4
 
 export function assemble(parts: OpenReleasesParts): Releases {
-  const { storage, gate, repositories, registry, admission, indexer, signatures, lists, readImages, now } = parts
+  const { storage, gate, repositories, registry, admission, indexer, signatures, lists, now } = parts
   const { pool, rows, ledger, state: metadata } = storage
   const stages = new Stages({ metadata, ledger, repositories, now })
   const history = new ReleaseHistory(pool, metadata)
@@ -42,7 +40,6 @@ export function assemble(parts: OpenReleasesParts): Releases {
     rights: context.rights,
     assess: parts.assess,
     lists,
-    readImages,
     admission,
     validations,
     signatures,

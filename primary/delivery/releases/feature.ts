@@ -2,21 +2,19 @@
 
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import { feature } from '../../feature.js'
-import type { WhoUses } from '../../protection/who-uses/open.js'
 import type { OpenReleasesParts } from './assemble.js'
 import { openReleases } from './open.js'
 import { releaseEndpoints } from './releases.endpoints.js'
 import { releaseSbomEndpoint } from './sbom.endpoints.js'
 import { stageEndpoints } from './stages.endpoints.js'
 
-interface ReleasesFeatureParts extends Omit<OpenReleasesParts, 'lists' | 'readImages'> {
+interface ReleasesFeatureParts extends Omit<OpenReleasesParts, 'lists'> {
   knownAdvisories: KnownAdvisories
-  whoUses: Pick<WhoUses, 'catchUp'>
 }
 
 export const releasesFeature = feature({
   open: (parts: ReleasesFeatureParts) => ({
-    releases: openReleases({ ...parts, lists: parts.knownAdvisories.lists, readImages: parts.whoUses.catchUp }),
+    releases: openReleases({ ...parts, lists: parts.knownAdvisories.lists }),
   }),
   endpoints: [stageEndpoints, releaseEndpoints, releaseSbomEndpoint],
 })

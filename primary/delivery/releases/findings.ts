@@ -36,7 +36,13 @@ export async function assessRelease(
       return undefined
     }),
   )
-  const assessments = (await assess(located.filter((one) => one !== undefined))).values()
+  const assessments = (
+    await assess(
+      located.filter((one) => one !== undefined),
+      'unknown',
+      { reader: principal },
+    )
+  ).values()
   return located.map((one) => one && assessments.next().value)
 }
 
@@ -61,7 +67,9 @@ export async function rollbackWarnings(
         refusal: target.refusalOf(record),
       })),
   )
-  const assessments = await assess(versions, storedConditions(stage).advisoriesFrom ?? 'critical')
+  const assessments = await assess(versions, storedConditions(stage).advisoriesFrom ?? 'critical', {
+    reader: principal,
+  })
   return versions.flatMap(({ shown, refusal }, i) => {
     const assessment = assessments[i]
     const findings = assessment?.outcome === 'found' ? listed(assessment.findings.map(lineOf), 3) : undefined

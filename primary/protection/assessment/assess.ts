@@ -70,7 +70,7 @@ async function assessOne(
   const distinct = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
   findings.sort((a, b) => bySeverity(a.advisory, b.advisory))
   const examined = [examinedIn(components, own), ...compared].join('. ')
-  return { ...outcomeOf(findings, distinct, examined), excepted, unsupported, components }
+  return { ...outcomeOf(findings, distinct, examined), excepted, unsupported, compared: examined, components }
 }
 
 /** Says why an advisory that may apply is no finding. */

@@ -53,6 +53,8 @@ export type Assessment = Outcome<VersionFinding> & {
   excepted: readonly VersionFinding[]
   /** Those of the gaps that no source can close, because Cairn reads no advisories about such packages. */
   unsupported: readonly Gap[]
+  /** What was compared with which data. Unlike `examined`, it is also there when there are findings or gaps. */
+  compared: string
   /** Everything that was looked at. */
   components: readonly VersionComponent[]
 }
