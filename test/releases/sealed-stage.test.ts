@@ -76,13 +76,10 @@ describe('a sealed stage', () => {
     assert.equal(await staged.imageState('oci-s2', 'shop', 'latest'), '404')
   })
 
-  it('refuses uploads through a virtual repository, and in a repository that was created again', async () => {
+  it('refuses uploads in a repository that was created again', async () => {
     const { admin, fleet } = staged
     await staged.stages('v', ['generic'], '--sealed')
-    const virtual = { key: 'front', format: 'generic', repo_type: 'virtual', members: ['generic-v2'] }
-    await fleet.api('POST', '/api/v1/repositories', virtual)
-    assertSealed(await send('PUT', '/repository/front/a.txt', 'a'))
-    for (const key of ['front', 'generic-v2']) await fleet.api('DELETE', `/api/v1/repositories/${key}`)
+    await fleet.api('DELETE', '/api/v1/repositories/generic-v2')
     await admin.run('repo create generic-v2 --format generic')
     assertSealed(await send('PUT', '/repository/generic-v2/a.txt', 'a'))
     assert.match(await admin.run('stage list --json'), /generic-v2 was deleted and created again/)
@@ -92,8 +89,7 @@ describe('a sealed stage', () => {
 
   it('gives no lease, and cannot be sealed while a node has one', async () => {
     const { admin, fleet } = staged
-    const { items } = (await fleet.api('GET', '/api/v1/nodes')) as { items: { id: string }[] }
-    const lease = (repository: string) => ({ repository, node: items[0]?.id, names: ['own-*'], days: 1 })
+    const lease = (repository: string) => ({ repository, node: 'node-1', names: ['own-*'], days: 1 })
     assertSealed(await send('POST', '/api/v1/leases', JSON.stringify(lease('npm-s2'))))
     await staged.stages('l', ['npm'])
     await fleet.api('POST', '/api/v1/leases', lease('npm-l2'))

@@ -12,6 +12,9 @@ import { placesOf, type Release } from './history.js'
 import { listed } from './refusal.js'
 import type { RollbackPlan } from './rollback-plan.js'
 
+/** How long a page or a rollback waits for inventories that have not been read yet. */
+const PATIENCE_MS = 5000
+
 /**
  * Assesses each version in the furthest stage that the principal sees and that still has the released bytes, whatever conditions the
  * stages have. undefined: there is no such stage.
@@ -40,7 +43,7 @@ export async function assessRelease(
     await assess(
       located.filter((one) => one !== undefined),
       'unknown',
-      { reader: principal },
+      { reader: principal, readWithinMs: PATIENCE_MS },
     )
   ).values()
   return located.map((one) => one && assessments.next().value)
@@ -69,6 +72,7 @@ export async function rollbackWarnings(
   )
   const assessments = await assess(versions, storedConditions(stage).advisoriesFrom ?? 'critical', {
     reader: principal,
+    readWithinMs: PATIENCE_MS,
   })
   return versions.flatMap(({ shown, refusal }, i) => {
     const assessment = assessments[i]
