@@ -7,6 +7,7 @@ import { budgets } from './rows/budgets.js'
 import { catchUp } from './rows/catch-up.js'
 import { engines } from './rows/engine.js'
 import { fanout } from './rows/fanout.js'
+import { guards } from './rows/guards.js'
 import { imports } from './rows/import.js'
 import { indexes } from './rows/index.js'
 import { indexSets } from './rows/index-set.js'
@@ -36,6 +37,7 @@ export const benches: readonly Bench[] = [
   publishes,
   plugins,
   advisories,
+  guards,
   whoUses,
   sbom,
   budgets,

@@ -21,6 +21,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'protection/overview': ['explain', 'repo withheld'],
   'protection/rules': ['rule'],
   'protection/trying-rules': ['rule report', 'rule enforce', 'rule stopped'],
+  'protection/start': ['protection'],
   'protection/minimum-age': ['safeguards'],
   'protection/quarantine': ['quarantine'],
   'protection/advisories': ['advisory'],

@@ -28,6 +28,7 @@ import { nodeCommand } from './commands/node.js'
 import { notifyCommand } from './commands/notify.js'
 import { pluginCommand } from './commands/plugin.js'
 import { projectCommand } from './commands/project.js'
+import { protectionCommand } from './commands/protection.js'
 import { quarantineCommand } from './commands/quarantine.js'
 import { recoveryCommand } from './commands/recovery.js'
 import { releaseCommand } from './commands/release.js'
@@ -83,6 +84,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     uploadCommand(terminal),
     importCommand(terminal),
     repoCommand(terminal),
+    protectionCommand(terminal),
     quarantineCommand(terminal),
     stageCommand(terminal),
     releaseCommand(terminal),

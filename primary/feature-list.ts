@@ -2,11 +2,13 @@
 
 import type { DoctorVisit } from '../protocol/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/api/endpoint.js'
+import type { GuardRow, InboxItem } from '../protocol/api/shapes/protection.js'
 import type { DoctorChecks } from '../protocol/doctor/examine.js'
 import type { Metrics } from '../protocol/observe/metrics.js'
+import type { Principal } from '../protocol/ports.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import { DeclaredState } from './database/declared-state.js'
-import type { EndpointMaker, Feature } from './feature.js'
+import type { EndpointMaker, Feature, ProtectionQuestion } from './feature.js'
 
 /** The parts that any of the functions takes. */
 type PartsOf<Maker> = [Maker] extends [(parts: infer Parts) => unknown] ? Parts : never
@@ -60,6 +62,14 @@ export class FeatureList<Given extends object, Parts extends Given = Given, Make
 
   checksWhenStopped(settings: PrimarySettings, root: string): DoctorChecks {
     return merged(this.#entries.map(({ checksWhenStopped }) => checksWhenStopped?.(settings, root)))
+  }
+
+  async guards(parts: Parts, question: ProtectionQuestion): Promise<GuardRow[]> {
+    return (await Promise.all(this.#entries.map(async ({ guards }) => guards?.(parts, question) ?? []))).flat()
+  }
+
+  async inbox(parts: Parts, principal: Principal): Promise<InboxItem[]> {
+    return (await Promise.all(this.#entries.map(async ({ inbox }) => inbox?.(parts, principal) ?? []))).flat()
   }
 
   /** undefined: nothing is impaired. */

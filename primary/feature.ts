@@ -1,7 +1,7 @@
 /**
  * A primary is a list of features (features.ts), and each feature has one entry, the file `feature.ts` in its folder. The entry says how the
- * feature is opened, which state it has, and what it adds to REST, to the doctor and to the metrics. adding-a-feature.md shows how to
- * write one.
+ * feature is opened, which state it has, and what it adds to REST, the doctor, the metrics and the area Protection.
+ * adding-a-feature.md shows how to write one.
  *
  * Features share parts by name. `open` names the parts that it needs in the type of its parameter, and returns the parts that it provides.
  * The compiler refuses a list in which a feature needs a part that no earlier feature provides.
@@ -9,9 +9,12 @@
 
 import type { DoctorVisit } from '../protocol/api/doctor.js'
 import type { ApiEndpoint } from '../protocol/api/endpoint.js'
+import type { GuardRow, InboxItem } from '../protocol/api/shapes/protection.js'
 import type { DoctorChecks } from '../protocol/doctor/examine.js'
 import type { Logger } from '../protocol/observe/log.js'
 import type { Metrics } from '../protocol/observe/metrics.js'
+import type { Principal } from '../protocol/ports.js'
+import type { RepositoryRecord } from '../protocol/records/repositories.js'
 import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { PrimarySettings } from '../protocol/settings.js'
 import type { DeclaredState } from './database/declared-state.js'
@@ -33,6 +36,16 @@ export interface ProcessParts {
   nowMs: () => number
 }
 
+/** A request for the overview of protection. */
+export interface ProtectionQuestion {
+  /** An auditor. */
+  principal: Principal
+  /** The repository that was asked about; undefined: the whole registry. */
+  only: RepositoryRecord | undefined
+  /** That repository with its members, or all repositories. */
+  repositories: readonly RepositoryRecord[]
+}
+
 /** Makes endpoints. It runs after all features are open, so it may also use the parts of later ones. */
 export type EndpointMaker = (parts: never) => ApiEndpoint | ApiEndpoint[]
 
@@ -48,6 +61,10 @@ export interface Feature<Needs, Own, Maker> {
   checks?: (parts: NoInfer<Needs & Own>, visit: DoctorVisit) => DoctorChecks
   /** Checks for a primary that does not run. They try what its start tries, and change nothing. */
   checksWhenStopped?: (settings: PrimarySettings, root: string) => DoctorChecks
+  /** The feature's rows in the overview of protection. */
+  guards?: (parts: NoInfer<Needs & Own>, question: ProtectionQuestion) => Promise<GuardRow[]>
+  /** What waits for a decision that this principal may make. */
+  inbox?: (parts: NoInfer<Needs & Own>, principal: Principal) => Promise<InboxItem[]>
   /** A sentence for `/ready` about something that is broken although clients are still served. */
   impairment?: (parts: NoInfer<Needs & Own>) => string | undefined | Promise<string | undefined>
 }

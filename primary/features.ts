@@ -29,6 +29,7 @@ import { scimFeature } from './people/scim/feature.js'
 import { advisoriesFeature, advisoryListsFeature } from './protection/advisories/feature.js'
 import { assessmentFeature } from './protection/assessment/feature.js'
 import { inventoryFeature } from './protection/inventory/feature.js'
+import { protectionOverviewFeature } from './protection/overview/feature.js'
 import { rulesFeature } from './protection/rules/feature.js'
 import { sbomFeature } from './protection/sbom/feature.js'
 import { signaturesFeature } from './protection/signatures/feature.js'
@@ -74,6 +75,7 @@ export const FEATURES = new FeatureList<GivenParts>()
   .add(whoUsesFeature)
   .add(assessmentFeature)
   .add(sbomFeature)
+  .add(protectionOverviewFeature)
   .add(releasesFeature)
   .add(retentionFeature)
   .add(rescueFeature)

@@ -8,7 +8,7 @@ import { examine } from '../protocol/doctor/examine.js'
 import type { PrimaryParts } from './features.js'
 import { FEATURES } from './features.js'
 import { consoleAccounts } from './people/accounts/console-accounts.js'
-import { primaryApi } from './rest.js'
+import { type PrimaryApiOptions, primaryApi } from './rest.js'
 
 export interface Interfaces {
   /** Below `/api/v1/`. */
@@ -22,7 +22,11 @@ const QUICK_MS = 5_000
 export async function openInterfaces(parts: PrimaryParts): Promise<Interfaces> {
   const { settings, metadata, gate, accounts, audit, providers, nowMs, life } = parts
   const doctor: Doctor = (visit) => examine(FEATURES.checks(parts, visit), visit.isThorough ? undefined : QUICK_MS)
-  const api = primaryApi({ ...parts, doctor, isOpen: settings.anonymous })
+  const protection: PrimaryApiOptions['protection'] = {
+    guards: (question) => FEATURES.guards(parts, question),
+    inbox: (principal) => FEATURES.inbox(parts, principal),
+  }
+  const api = primaryApi({ ...parts, doctor, protection, isOpen: settings.anonymous })
   const site = await openConsoleSite({
     metadata,
     gate,

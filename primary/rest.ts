@@ -1,4 +1,4 @@
-/** The complete REST interface of the primary: the endpoints of all features, the doctor, and the OpenAPI document. */
+/** The complete REST interface of the primary: the endpoints of all features, the overview of protection, the doctor, and the OpenAPI document. */
 
 import type { Doctor } from '../protocol/api/doctor.js'
 import { doctorEndpoint, thoroughDoctorEndpoint } from '../protocol/api/doctor.js'
@@ -7,8 +7,9 @@ import { openApiEndpoint } from '../protocol/api/openapi.js'
 import type { Api } from '../protocol/api/serve.js'
 import { serveApi } from '../protocol/api/serve.js'
 import { FEATURES } from './features.js'
+import { type ProtectionOverviewParts, protectionOverviewEndpoints } from './protection/overview/overview.endpoints.js'
 
-export type PrimaryApiOptions = Parameters<typeof FEATURES.endpoints>[0] & { doctor: Doctor }
+export type PrimaryApiOptions = Parameters<typeof FEATURES.endpoints>[0] & ProtectionOverviewParts & { doctor: Doctor }
 
 export function primaryApi(options: PrimaryApiOptions): Api {
   const { metadata, gate, audit } = options
@@ -17,7 +18,12 @@ export function primaryApi(options: PrimaryApiOptions): Api {
 
 export function primaryEndpoints(options: PrimaryApiOptions): ApiEndpoint[] {
   const { version } = options
-  const endpoints = [...FEATURES.endpoints(options), doctorEndpoint(options), thoroughDoctorEndpoint(options)]
+  const endpoints = [
+    ...FEATURES.endpoints(options),
+    ...protectionOverviewEndpoints(options),
+    doctorEndpoint(options),
+    thoroughDoctorEndpoint(options),
+  ]
   const document: ApiEndpoint = openApiEndpoint(() => ({ version, endpoints: [...endpoints, document] }))
   return [...endpoints, document]
 }

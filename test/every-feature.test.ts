@@ -49,6 +49,7 @@ const QUICK_TESTS: Record<string, string> = {
   'people/scim': 'scim',
   'protection/advisories': HERE,
   'protection/inventory': HERE,
+  'protection/overview': 'protection',
   'protection/rules': 'rules',
   'protection/sbom': HERE,
   'protection/signatures': HERE,

@@ -49,6 +49,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/projects': 'people/projects',
   '/admin/projects/*/retention': 'repositories/retention',
   '/admin/projects/*/service-accounts': 'people/service-accounts',
+  '/admin/protection': 'protection/start',
   '/admin/releases': 'repositories/promotion',
   '/admin/releases/*/sbom': 'protection/sbom',
   '/admin/rights': 'people/rights',

@@ -35,6 +35,10 @@ import { rightPages } from './people/rights.js'
 import { rolePages } from './people/roles.js'
 import { tokenPages } from './people/tokens.js'
 import { userPages } from './people/users.js'
+import { inboxPages } from './protection/inbox.js'
+import { protectionPages } from './protection/overview.js'
+import { startPages } from './protection/start.js'
+import { unreadPages } from './protection/unread.js'
 import { releaseListPages } from './releases/list.js'
 import { releasePages } from './releases/release.js'
 import { stagePages } from './releases/stages.js'
@@ -78,10 +82,8 @@ export const areas: readonly Area[] = [
       ...comparePages,
       ...changesPages,
       ...whyPages,
-      ...advisoryPages,
       ...copiesPages,
       ...sbomPages,
-      ...whoUsesPages,
       ...releaseListPages,
       ...releasePages,
       ...buildPages,
@@ -111,6 +113,21 @@ export const areas: readonly Area[] = [
       ...importPages,
     ],
   },
+  {
+    title: 'Protection',
+    pages: [
+      ...protectionPages,
+      ...startPages,
+      ...unreadPages,
+      ...advisoryPages,
+      ...inboxPages,
+      ...whoUsesPages,
+      ...safeguardPages,
+      ...advisorySettingsPages,
+      ...trustRootPages,
+      ...pluginPages,
+    ],
+  },
   { title: 'Nodes', pages: [...nodePages, ...joinPages, ...meshPages, ...lockFilePages, ...leasePages] },
   { title: 'People and access', pages: [...grantPages, ...userPages, ...groupPages, ...rolePages] },
   {
@@ -127,16 +144,7 @@ export const areas: readonly Area[] = [
   },
   {
     title: 'Settings',
-    pages: [
-      ...providerPages,
-      ...newProviderPages,
-      ...trustPages,
-      ...safeguardPages,
-      ...trustRootPages,
-      ...advisorySettingsPages,
-      ...webhookPages,
-      ...pluginPages,
-    ],
+    pages: [...providerPages, ...newProviderPages, ...trustPages, ...webhookPages],
   },
 ]
 

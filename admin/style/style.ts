@@ -7,6 +7,7 @@ import { NODES } from './nodes.js'
 import { OPERATIONS } from './operations.js'
 import { PACKAGES } from './packages.js'
 import { PEOPLE } from './people.js'
+import { PROTECTION } from './protection.js'
 import { REPOSITORIES } from './repositories.js'
 import { SEARCH } from './search.js'
 
@@ -256,4 +257,4 @@ ul.shortcuts { display: none; position: absolute; top: 100%; left: 0; z-index: 3
   .find { flex-basis: 10rem; }
   main { padding: 1.5rem 1.5rem 3rem; }
 }
-${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}${MANUAL}`
+${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}${PROTECTION}${MANUAL}`

@@ -20,6 +20,7 @@ export interface ImageRegistry {
 }
 
 const MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
+const PUSHED = 'Wed, 01 Jan 2020 00:00:00 GMT'
 
 export async function startImageRegistry(rig: Rig, layerBytes: readonly number[]): Promise<ImageRegistry> {
   const layers = layerBytes.map((size, i) => tgz([{ path: `layer-${i}`, content: randomBytes(size) }], 0))
@@ -47,6 +48,7 @@ export async function startImageRegistry(rig: Rig, layerBytes: readonly number[]
     if (!body) return void response.writeHead(path === '/v2/' ? 200 : 404).end()
     if (method !== 'HEAD') registry.sent += body.length
     const type = body === manifest ? MANIFEST : 'application/octet-stream'
+    response.setHeader('last-modified', PUSHED)
     response.writeHead(200, { 'content-type': type, 'content-length': body.length, 'docker-content-digest': digest })
     response.end(body)
   })

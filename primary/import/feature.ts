@@ -8,6 +8,7 @@ import { exportEndpoint } from './export/export.endpoints.js'
 import { importEndpoints } from './imports.endpoints.js'
 import { openImports } from './open.js'
 import type { ImportParts } from './parts.js'
+import { importGuards } from './protection.js'
 
 interface ImportFeatureParts extends Omit<ImportParts, 'sealingKey' | 'credentials'> {
   storage: PrimaryStorage
@@ -21,6 +22,7 @@ export const importFeature = feature({
     imports: openImports({ ...parts, sealingKey: parts.storage.sealingKey, credentials: parts.upstreams.credentials }),
   }),
   endpoints: [importEndpoints, exportEndpoint],
+  guards: importGuards,
   state: {
     tables: {
       import: JOURNAL,

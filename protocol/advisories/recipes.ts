@@ -8,6 +8,7 @@ export interface AdvisoryRecipe {
   /** The format of its packages. Those of `alpine` are found only in images. */
   format: string
   url: string
+  isDistribution: boolean
 }
 
 export const OSV_ARCHIVES = 'https://storage.googleapis.com/osv-vulnerabilities/'
@@ -31,5 +32,6 @@ export const ADVISORY_RECIPES: readonly AdvisoryRecipe[] = [
 
 function recipe(ecosystem: string, format: string): AdvisoryRecipe {
   const name = `osv-${ecosystem.toLowerCase().replace(' ', '-')}`
-  return { name, ecosystem, format, url: `${OSV_ARCHIVES}${encodeURIComponent(ecosystem)}/all.zip` }
+  const isDistribution = ['debian', 'alpine', 'rpm'].includes(format)
+  return { name, ecosystem, format, url: `${OSV_ARCHIVES}${encodeURIComponent(ecosystem)}/all.zip`, isDistribution }
 }

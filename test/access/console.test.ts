@@ -131,6 +131,10 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   },
   '/admin/stages/{name}': { shows: 'authenticated', does: all('administrator', 'save remove') },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
+  '/admin/protection': { shows: 'auditor', does: {} },
+  '/admin/protection/inbox': { shows: 'authenticated', does: {} },
+  '/admin/protection/start': { shows: 'auditor', does: { start: 'administrator' } },
+  '/admin/protection/unread/{key}': { shows: 'auditor', does: {} },
   '/admin/doctor': { shows: 'auditor', does: { run: 'administrator' } },
   '/admin/safeguards': {
     shows: 'authenticated',

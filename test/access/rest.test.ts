@@ -72,6 +72,7 @@ const ASKS: Record<string, Asks> = {
   'withheld.list': { repository: 'audit' },
   'signature_policy.get': { repository: 'audit' },
   'signatures.list': { repository: 'audit' },
+  'protection.inbox': 'authenticated',
   'quarantine.list': { repository: 'audit' },
   'quarantine.file': { repository: 'audit' },
   'quarantine.contents': { repository: 'audit' },

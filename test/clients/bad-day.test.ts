@@ -87,7 +87,10 @@ describe('the day a package turns bad', { skip: missing(NPM.client).skip || miss
   })
 
   it('before that day, clients get no young version, and the lock file is saved', async () => {
-    await follow('--minimum-age')
+    // The mirror has no archives, so the bad version is not known to be malware.
+    await follow('protection start', (line) => `${line} --advisories-url ${upstream.url}osv`)
+    await follow('--record-downloaders')
+    assert.match(await follow('# gaps'), /^Minimum age: on$/m)
     await succeeds(NPM.client, NPM.install, machine)
     assert.equal(await npmVersion(), '1.3.1')
     assert.match(await follow('lock-file save'), /Saved shop\/web with 3 versions/)

@@ -779,6 +779,7 @@ async function build({ pool }: TestDatabase) {
     catalogue: over({}) as Catalogue,
     disk: () => assert.fail(),
     doctor: async () => [],
+    protection: { guards: async () => [], inbox: async () => [] },
     reports: over({}) as UsageReports,
     upstreams: over({}) as UpstreamEndpointsParts['upstreams'],
     jobs: new Jobs({ pool, log: { info: () => undefined, warn: () => undefined }, nowMs: Date.now }),

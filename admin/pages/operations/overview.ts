@@ -10,6 +10,7 @@ import { api, type RestReader } from '../../rest.js'
 import { ago, type LivePart, live, row, table } from '../../table.js'
 import { bytes, count, duration } from '../../units.js'
 import { type AdminPage, adminPath } from '../page.js'
+import { inboxSection } from '../protection/inbox.js'
 import { alarmList, ifAnswered } from './alarms.js'
 import { charts, TRAFFIC_HOURS } from './charts.js'
 import { type Job, outcomeOf, stateOf, titleOf } from './job-words.js'
@@ -25,7 +26,7 @@ export const overviewPages: readonly AdminPage[] = [
     link: { text: 'Overview', for: 'auditor' },
     show: async ({ rest, nowMs, path }) => ({
       title: 'Overview',
-      content: live(path, await operationsNow(rest, nowMs)),
+      content: [await inboxSection(rest), live(path, await operationsNow(rest, nowMs))],
     }),
     live: ({ rest, nowMs }) => operationsNow(rest, nowMs),
   },

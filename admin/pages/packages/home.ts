@@ -10,6 +10,8 @@ import { count } from '../../units.js'
 import { address } from '../address.js'
 import { attentionLine } from '../operations/alarms.js'
 import type { AdminPage, LiveContext, PageContext } from '../page.js'
+import { inboxSection } from '../protection/inbox.js'
+import { firstSteps } from './first-steps.js'
 import { searchBox } from './search.js'
 
 type NewPackage = Omit<z.output<typeof publishList>['items'][number], 'published_at'> & { published_at: string | null }
@@ -30,10 +32,11 @@ export const homePages: readonly AdminPage[] = [
     isOpen: true,
     link: { text: 'Packages', for: 'anybody' },
     show: async (context) => {
-      const { rest, audits } = context
-      const [popular, newest, attention] = await Promise.all([
+      const { rest, audits, administers, hasAccounts, visitor } = context
+      const [popular, newest, inbox, attention] = await Promise.all([
         rest.find(api`/popular-packages`, popularList, { limit: String(SHOWN_POPULAR) }),
         newestOf(rest),
+        visitor.session && inboxSection(rest),
         audits && attentionLine(rest),
       ])
       const used = [...(popular?.items ?? []), ...newest.items].map(({ repository }) => repository)
@@ -43,7 +46,7 @@ export const homePages: readonly AdminPage[] = [
         heading: 'Find a package',
         content: html`${searchBox('', { isHome: true })}
 <div id="results" aria-live="polite"></div>
-<div class="home">${attention}<div class="columns">${popularSection(popular?.items ?? [], context)}${live('/', newSection(newest, context))}</div>${repositories}</div>`,
+<div class="home">${inbox}${attention}${hasAccounts && visitor.session && used.length === 0 && firstSteps(administers)}<div class="columns">${popularSection(popular?.items ?? [], context)}${live('/', newSection(newest, context))}</div>${repositories}</div>`,
       }
     },
     live: async (context) => newSection(await newestOf(context.rest), context),
@@ -83,7 +86,7 @@ function popularSection(items: readonly Popular[], { signOf }: PageContext): Con
   return lines.length > 0 && html`<section><h2>Popular</h2><ul class="rows">${lines}</ul></section>`
 }
 
-/** `used`: the keys of repositories with recent activity, which come first. */
+/** Virtual repositories come first, since clients are pointed at them. `used`: the keys of those with recent activity, which come next. */
 async function repositoryCards(
   { rest, hasAccounts, visitor, signOf }: PageContext,
   used: ReadonlySet<string>,
@@ -92,7 +95,7 @@ async function repositoryCards(
   const login = hasAccounts && !visitor.session && html` <a href="/admin/login">Log in</a> to see others.`
   if (items.length === 0) return html`<p class="empty">No repositories are visible to you.${login}</p>`
   const rank = ({ key, repo_type, used_bytes }: (typeof items)[number]) =>
-    used.has(key) ? 0 : repo_type === 'virtual' ? 1 : used_bytes ? 2 : 3
+    repo_type === 'virtual' ? 0 : used.has(key) ? 1 : used_bytes ? 2 : 3
   const cards = items
     .toSorted((a, b) => rank(a) - rank(b))
     .slice(0, SHOWN_REPOSITORIES)

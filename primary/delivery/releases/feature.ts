@@ -4,6 +4,7 @@ import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import { feature } from '../../feature.js'
 import type { OpenReleasesParts } from './assemble.js'
 import { openReleases } from './open.js'
+import { approvalItems, stageGuards } from './protection.js'
 import { releaseEndpoints } from './releases.endpoints.js'
 import { releaseSbomEndpoint } from './sbom.endpoints.js'
 import { stageEndpoints } from './stages.endpoints.js'
@@ -17,4 +18,6 @@ export const releasesFeature = feature({
     releases: openReleases({ ...parts, lists: parts.knownAdvisories.lists }),
   }),
   endpoints: [stageEndpoints, releaseEndpoints, releaseSbomEndpoint],
+  guards: stageGuards,
+  inbox: approvalItems,
 })

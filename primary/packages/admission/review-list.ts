@@ -60,3 +60,21 @@ export async function countQuarantined(
   )
   return new Map(rows.map(({ scope, count }) => [scope, Number(count)]))
 }
+
+/** The quarantined and rejected versions of some repositories, the most recently changed one first. */
+export async function newestUnderReview(
+  pool: Pick<pg.Pool, 'query'>,
+  scopes: readonly string[],
+  limit: number,
+): Promise<{ scope: string; reviewed: ReviewedVersion }[]> {
+  if (scopes.length === 0) return []
+  const { rows } = await pool.query<{ scope: string; value: string }>(
+    `select scope, value from record where ${REVIEWED} and scope = any($1) and ${STATE} in ('held', 'rejected')
+     order by since desc limit $2`,
+    [scopes, limit],
+  )
+  return rows.flatMap(({ scope, value }) => {
+    const reviewed = unmarked(JSON.parse(value) as Tables['version'])
+    return isUnderReview(reviewed) ? { scope, reviewed } : []
+  })
+}

@@ -20,7 +20,7 @@ const PATH = `${API}/advisory-sources` as const
 const UPLOAD_MS = 3_600_000
 const UNREADABLE = 'The primary cannot read the list, and does not block by it'
 
-const sourceUrl = z
+export const sourceUrl = z
   .string()
   .max(2048)
   .refine((text) => /^https?:\/\//.test(text) && URL.canParse(text), {
@@ -60,9 +60,7 @@ export function advisorySourceEndpoints({ advisories, jobs }: { advisories: Advi
       handle: async ({ params, body, principal, note }) => {
         note.url = withoutQuery(body.url.href)
         await advisories.sources.save(checkedName(params.name), body.url.href, principal.name)
-        const isScheduled = (await jobs.schedules()).some(({ kind }) => kind === UPDATE_JOB)
-        if (!isScheduled) await jobs.reschedule(UPDATE_JOB, { everySeconds: UPDATE_SECONDS })
-        const job = await jobs.add(UPDATE_JOB, {}, principal.name)
+        const job = await updateSources(jobs, principal.name)
         return { ...sourceJson(advisories.sources.get(params.name), undefined), job: job.id }
       },
     }),
@@ -123,6 +121,13 @@ export function advisorySourceEndpoints({ advisories, jobs }: { advisories: Advi
       handle: ({ params, principal }) => advisories.sources.remove(params.name, principal.name),
     }),
   ]
+}
+
+/** Starts the job that reads the sources, and sees to it that the job is repeated. */
+export async function updateSources(jobs: Jobs, by: string): ReturnType<Jobs['add']> {
+  const isScheduled = (await jobs.schedules()).some(({ kind }) => kind === UPDATE_JOB)
+  if (!isScheduled) await jobs.reschedule(UPDATE_JOB, { everySeconds: UPDATE_SECONDS })
+  return jobs.add(UPDATE_JOB, {}, by)
 }
 
 function checkedName(name: string): string {

@@ -1,0 +1,72 @@
+/** The page that answers "what protects us, and is it on?": a row for each guard, with what it stopped and what it does not cover. */
+import { type GuardRow, guardList } from '../../../protocol/api/shapes/protection.js'
+import { type Content, type Html, html } from '../../html.js'
+import { api } from '../../rest.js'
+import { ago } from '../../table.js'
+import { count } from '../../units.js'
+import { address } from '../address.js'
+import type { AdminPage } from '../page.js'
+import { inboxSection } from './inbox.js'
+import { START_PATH } from './start.js'
+
+/** Longer lists continue in a closed section. */
+const SHOWN = { repositories: 4, gaps: 3 }
+
+const STATES: Readonly<Record<GuardRow['state'], { text: string; look: string }>> = {
+  on: { text: 'On', look: 'online' },
+  reports: { text: 'Only reports', look: 'pending' },
+  off: { text: 'Off', look: '' },
+}
+
+export const protectionPages: readonly AdminPage[] = [
+  {
+    path: '/admin/protection',
+    link: { text: 'Overview', for: 'auditor' },
+    show: async ({ rest, query, nowMs, administers }) => {
+      const repository = query.get('repository') || undefined
+      const [{ items }, inbox] = await Promise.all([
+        rest.get(api`/protection`, guardList, { repository }),
+        inboxSection(rest),
+      ])
+      const isUnstarted = items.some(({ guard, state }) => state === 'off' && STARTED.includes(guard))
+      return {
+        title: repository === undefined ? 'Protection' : `Protection of ${repository}`,
+        ...(administers && isUnstarted && { create: { text: 'Start protection', path: START_PATH } }),
+        content: html`${inbox}<ul class="guards">${items.map((guard) => guardItem(guard, nowMs))}</ul>`,
+      }
+    },
+  },
+]
+
+/** The guards that "Start protection" switches on. */
+const STARTED: readonly GuardRow['guard'][] = ['malware', 'minimum_age']
+
+function guardItem({ title, state, summary, repositories, stopped, gaps, page }: GuardRow, nowMs: number): Html {
+  const { text, look } = STATES[state]
+  return html`<li><div><h2><a href="${page}">${title}</a></h2><span class="state ${look}">${text}</span></div>
+<div><p>${summary}</p>${whereList(repositories)}${stoppedList(stopped, nowMs)}</div>
+<div>${gapList(gaps)}</div></li>`
+}
+
+function whereList(keys: readonly string[]): Content {
+  const links = keys.map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}/rules">${key}</a>`)
+  if (keys.length <= SHOWN.repositories) return keys.length > 0 && html`<p class="note">In ${links}</p>`
+  return html`<details><summary>In ${keys.length} repositories</summary><p class="note">${links}</p></details>`
+}
+
+function stoppedList(stopped: GuardRow['stopped'], nowMs: number): Content {
+  const [first, ...others] = stopped.map(
+    ({ repository, what, at }) => html`${what} <small>in ${repository}, ${ago(at, nowMs)}</small>`,
+  )
+  if (others.length === 0) return first && html`<p class="note">Stopped ${first}</p>`
+  return html`<details><summary>Stopped ${first}</summary><ul>${others.map((one) => html`<li>${one}</li>`)}</ul></details>`
+}
+
+function gapList(gaps: GuardRow['gaps']): Content {
+  const lines = gaps.map(({ reason, page }) => html`<li><a href="${page}">${reason}</a></li>`)
+  const rest = lines.slice(SHOWN.gaps)
+  return (
+    lines.length > 0 &&
+    html`<div class="uncovered"><h3>Not covered</h3><ul>${lines.slice(0, SHOWN.gaps)}</ul>${rest.length > 0 && html`<details><summary>${count(rest.length, 'more gap')}</summary><ul>${rest}</ul></details>`}</div>`
+  )
+}

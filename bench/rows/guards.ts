@@ -1,0 +1,131 @@
+/** What the guards cost a cached download: a node with all of them on, beside a node with none. Both mirror the same old packages. */
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { packageRoot } from '../../deploy/root.js'
+import { affected, archiveOf, osv, rated } from '../../test/advisories/osv.js'
+import { installing } from '../../test/support/plugin.js'
+import type { Bench, Context, Row } from '../bench.js'
+import { tgz } from '../load/tar.js'
+import { CpuCost, rate, SHARING } from '../rate.js'
+import { type Cairn, startCairn } from '../rig/cairn.js'
+import { startImageRegistry } from '../rig/image-registry.js'
+import { get } from '../rig/rest.js'
+import { wrkMissing } from '../rig/wrk.js'
+import { median, pairs } from '../statistics.js'
+
+export const guards: Bench = {
+  name: 'guards',
+  title: 'cached downloads at a node with all guards on, beside the same without',
+  run,
+}
+
+const NAME = 'harmless'
+const TARBALL = `/${NAME}/-/${NAME}-1.0.0.tgz`
+const OLD = '2020-01-01T00:00:00.000Z'
+const BLOCKS = 200
+
+async function run(context: Context): Promise<Row[]> {
+  const skipped = await wrkMissing()
+  if (skipped) return [{ what: 'cached downloads with all guards ÷ with none', skipped }]
+  const upstreams = { npm: await startNpmRegistry(context), oci: (await startImageRegistry(context.rig, [2048])).url }
+  const [guarded, plain] = [await mirror(context, upstreams), await mirror(context, upstreams)]
+  await switchOn(guarded)
+  const [layer] = [await firstLayer(guarded), await firstLayer(plain)]
+  const paths = {
+    'an npm tarball': `/repository/npm-both${TARBALL}`,
+    'an npm document': `/repository/npm-both/${NAME}`,
+    'a layer of an image': `/v2/oci-mirror/base/blobs/${layer}`,
+  }
+  const rows: Row[] = []
+  for (const [what, path] of Object.entries(paths)) rows.push(await compare(context, what, path, [guarded, plain]))
+  return rows
+}
+
+async function compare(context: Context, what: string, path: string, [guarded, plain]: [Cairn, Cairn]): Promise<Row> {
+  const [ours, theirs] = [guarded.edges[0] + path, plain.edges[0] + path]
+  for (const url of [ours, theirs]) await get(url)
+  for (const url of [ours, theirs]) await rate(url, context)
+  const [withGuards, without] = [new CpuCost(await guarded.nodePid(0)), new CpuCost(await plain.nodePid(0))]
+  const measured = await pairs(
+    context.quick ? 3 : 10,
+    () => withGuards.of(() => rate(ours, context)),
+    () => without.of(() => rate(theirs, context)),
+  )
+  return {
+    what: `${what} from a node's cache, with all guards ÷ with none`,
+    value: median(measured.ratios),
+    unit: 'x',
+    must: { be: 'at least', value: 0.95 },
+    raw: {
+      'requests/s with': measured.ours,
+      'requests/s without': measured.theirs,
+      'CPU µs/request with': withGuards.microseconds,
+      'CPU µs/request without': without.microseconds,
+    },
+    notes: [SHARING],
+  }
+}
+
+async function mirror({ rig }: Context, upstreams: { npm: string; oci: string }): Promise<Cairn> {
+  const cairn = await startCairn(rig, { nodes: 1, env: { CAIRN_UPSTREAM_ALLOW: '127.0.0.1' } })
+  for (const [format, url] of Object.entries(upstreams))
+    await cairn.rest.createRepository(`${format}-mirror`, format, true, { repo_type: 'remote', upstream_url: url })
+  await cairn.rest.createRepository('npm-both', 'npm', true, {
+    repo_type: 'virtual',
+    members: ['npm-local', 'npm-mirror'],
+  })
+  await cairn.settled()
+  return cairn
+}
+
+/** The measured package has an advisory about another of its versions, and blocks that name it, so that its versions are really judged. */
+async function switchOn(cairn: Cairn): Promise<void> {
+  const send = (method: string, path: string, body: object): Promise<void> =>
+    cairn.rest.send(method, `/api/v1${path}`, Buffer.from(JSON.stringify(body)), 'application/json')
+  const malware = Array.from({ length: 1000 }, (_, i) =>
+    osv(`MAL-0000-${i}`, affected('npm', `bad-${i}`, 'introduced:0')),
+  )
+  const flaw = osv('TEST-1', affected('npm', NAME, 'introduced:0 fixed:1.0.0'), rated('HIGH'))
+  await cairn.rest.send('POST', '/api/v1/advisory-sources/npm/files', archiveOf([...malware, flaw]))
+  await send('PATCH', '/advisory-policy', { block_from: 'high' })
+  await send('PATCH', '/safeguards', {
+    minimum_age_days: 7,
+    exceptions: ['@acme/*'],
+    nothing_newer_than: '2024-01-01',
+    downloader_days: 30,
+  })
+  const blocked = Array.from({ length: BLOCKS }, (_, i) => ({ name: i === 0 ? NAME : `old-${i}`, reason: 'old' }))
+  await send('PATCH', '/repositories/npm-mirror', {
+    blocked: [...blocked.map((one) => ({ ...one, versions: '0.9.0' })), { licence: 'AGPL*', reason: 'licence' }],
+    reserved_names: ['@acme/*'],
+  })
+  await send('PATCH', '/repositories/oci-mirror', {
+    blocked: [{ name: 'base', digest: 'f'.repeat(64), reason: 'old' }],
+  })
+  const plugin = await readFile(join(packageRoot(), 'deploy', 'plugins', 'licence-gate.js'), 'utf8')
+  await send('POST', '/plugins', installing(plugin))
+  await cairn.settled()
+}
+
+/** Pulls the manifest of the image, as a client would before it asks for layers. */
+async function firstLayer({ edges }: Cairn): Promise<string> {
+  const accept = 'application/vnd.oci.image.manifest.v1+json'
+  const { body } = await get(`${edges[0]}/v2/oci-mirror/base/manifests/latest`, { accept })
+  return (JSON.parse(String(body)) as { layers: [{ digest: string }] }).layers[0].digest
+}
+
+async function startNpmRegistry({ rig }: Context): Promise<string> {
+  const about = { name: NAME, version: '1.0.0', license: 'MIT' }
+  const tarball = tgz([{ path: 'package/package.json', content: Buffer.from(JSON.stringify(about)) }])
+  const server = createServer(({ url, headers }, reply) => {
+    const versions = { '1.0.0': { ...about, dist: { tarball: `http://${headers.host}${TARBALL}` } } }
+    const document = { name: NAME, 'dist-tags': { latest: '1.0.0' }, versions, time: { '1.0.0': OLD } }
+    reply.end(url === TARBALL ? tarball : JSON.stringify(document))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  rig.onClose(async () => server.close().closeAllConnections())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}

@@ -1,0 +1,67 @@
+/** `cairn protection …`: what protects the registry, what waits for a person, and a sensible start. */
+import type { Command } from 'commander'
+import { printable, records } from '../client.js'
+import { type ClientFlags, connect, type Fields, print, type Terminal, tableOf } from '../terminal.js'
+import { clientCommand, repeatable, wholeNumber } from './options.js'
+import { commandGroup, rest } from './rest.js'
+
+const STATES: Readonly<Record<string, string>> = { on: 'on', reports: 'only reports', off: 'off' }
+const NAMED_REPOSITORIES = 6
+
+export function protectionCommand(terminal: Terminal): Command {
+  return commandGroup('protection', 'show which guards are on, and what they do not cover', terminal, [
+    rest('inbox', 'GET /protection/inbox', {
+      summary: 'list what waits for your decision',
+      says: ({ items }) =>
+        records(items).length === 0
+          ? 'Nothing waits for you'
+          : tableOf({ KIND: 'kind', SINCE: 'since', WHAT: 'text' }, items),
+    }),
+    rest('start', 'POST /protection/start', {
+      summary: 'block malware, show advisories, and set a minimum age; settings that exist are kept',
+      options: {
+        '--own <name>': {
+          about: 'a pattern for your own packages, such as @acme/*, which need not wait; repeatable',
+          field: 'own_names',
+          parse: repeatable,
+        },
+        '--minimum-age <days>': { about: 'default: 3', field: 'minimum_age_days', parse: wholeNumber(0, 3650) },
+        '--only-report': {
+          about: 'the minimum age refuses nothing yet, and shows what it would refuse',
+          field: 'only_reports',
+        },
+        '--distribution <name>': {
+          about: 'also follow the advisories about Debian, Alpine or the like; repeatable',
+          field: 'distributions',
+          parse: repeatable,
+        },
+        '--advisories-url <url>': "a mirror of OSV's archives, for a primary without the internet",
+      },
+      says: ({ done }) => (Array.isArray(done) ? done.map((line) => printable(String(line))).join('\n') : ''),
+    }),
+  ]).addCommand(showCommand(terminal), { isDefault: true })
+}
+
+function showCommand(terminal: Terminal): Command {
+  return clientCommand('show', 'list the guards with their gaps; this is the default')
+    .option('--repository <key>', 'only this repository and its members')
+    .action(async (flags: ClientFlags & { repository?: string }) => {
+      const query = flags.repository === undefined ? '' : `?${new URLSearchParams({ repository: flags.repository })}`
+      const guards = await (await connect(flags, terminal)).all(`/api/v1/protection${query}`, Infinity)
+      print(terminal, flags, guards, () => records(guards).map(guardText).join('\n\n'))
+    })
+}
+
+function guardText({ title, state, summary, repositories, stopped, gaps }: Fields): string {
+  const keys = Array.isArray(repositories) ? repositories : []
+  const where = keys.length > NAMED_REPOSITORIES ? `${keys.length} repositories` : keys.join(', ')
+  const details = [
+    summary,
+    ...(where === '' ? [] : [`In: ${where}`]),
+    ...records(stopped).map(({ what, repository, at }) => `Stopped: ${what} in ${repository}, ${at}`),
+    ...records(gaps).map(({ reason }) => `Not covered: ${reason}`),
+  ]
+  return [`${title}: ${STATES[String(state)] ?? state}`, ...details.map((line) => `  ${line}`)]
+    .map(printable)
+    .join('\n')
+}

@@ -1,0 +1,53 @@
+/** What stages add to the area Protection: their row in the overview, and the approvals that wait in the inbox. */
+import type { GuardRow, InboxItem } from '../../../protocol/api/shapes/protection.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
+import { hasConditions } from '../../../protocol/resources/stage.js'
+import type { ProtectionQuestion } from '../../feature.js'
+import { someOf } from '../../protection/rules/rule-rows.js'
+import type { OpenReleases } from './open.js'
+
+interface StageGuardParts {
+  storage: { state: Pick<Metadata, 'accessAll'> }
+  releases: OpenReleases
+}
+
+export async function stageGuards(
+  { storage, releases }: StageGuardParts,
+  { principal, repositories }: ProtectionQuestion,
+): Promise<GuardRow[]> {
+  const keys = new Set(repositories.map(({ key }) => key))
+  const stages = storage.state.accessAll('stage').filter((stage) => stage.repositories.some((key) => keys.has(key)))
+  const guarded = stages.filter(hasConditions)
+  const context = stages.length > 0 ? (await releases.load()).context : undefined
+  const gaps = stages.flatMap((stage) =>
+    (context?.gapsOf(stage, principal) ?? []).map((reason) => ({
+      reason: `${reason}.`,
+      page: `/admin/stages/${encodeURIComponent(stage.id)}`,
+    })),
+  )
+  const names = someOf(guarded.map(({ id }) => id).sort())
+  return [
+    {
+      guard: 'stages',
+      title: 'Stages',
+      page: '/admin/stages',
+      state: guarded.length > 0 ? 'on' : 'off',
+      summary: guarded.length > 0 ? `A release must meet conditions to enter ${names}.` : 'No stage has conditions.',
+      repositories: guarded.flatMap((stage) => stage.repositories.filter((key) => keys.has(key))).sort(),
+      stopped: [],
+      gaps,
+    },
+  ]
+}
+
+export async function approvalItems({ releases }: StageGuardParts, principal: Principal): Promise<InboxItem[]> {
+  const awaited = await releases.awaitingApproval(principal)
+  return awaited
+    .filter(({ mayApprove }) => mayApprove)
+    .map(({ release, stage, since }) => ({
+      kind: 'approval',
+      text: `The release ${release} waits for your approval to enter ${stage}.`,
+      since,
+      page: `/admin/releases/${encodeURIComponent(release)}`,
+    }))
+}

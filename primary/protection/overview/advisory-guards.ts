@@ -1,0 +1,162 @@
+/** The rows of the overview for the guards that need advisories: malware, vulnerabilities, and the inventory that finds packages inside others. */
+import { ecosystemsOf } from '../../../formats/ecosystems.js'
+import type { Severity } from '../../../protocol/advisories/advisory.js'
+import { type CoverageParts, coverageOf } from '../../../protocol/advisories/coverage.js'
+import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
+import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
+import type { Format } from '../../../protocol/format.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import type { Advisories } from '../advisories/advisories.js'
+import type { Inventory } from '../inventory/inventory.js'
+import { counted, type GuardedRepositories, type GuardGap, gapAbout } from './guard-row.js'
+
+export interface AdvisoryGuardParts {
+  metadata: Pick<Metadata, 'access' | 'accessAll'>
+  formats: readonly Format[]
+  advisories: Advisories
+  inventory: Inventory
+  nowMs: () => number
+}
+
+/** The repositories where advisories of one topic are complete, and the gaps of all others. */
+interface TopicCoverage {
+  covered: string[]
+  gaps: GuardGap[]
+}
+
+const SOURCES_PAGE = '/admin/advisories'
+
+export async function advisoryGuards(parts: AdvisoryGuardParts, guarded: GuardedRepositories): Promise<GuardRow[]> {
+  const stores = guarded.repositories.filter(({ type }) => type !== 'virtual')
+  return [malwareRow(parts, stores), await vulnerabilityRow(parts, guarded, stores), await inventoryRow(parts, stores)]
+}
+
+function malwareRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): GuardRow {
+  const { covered, gaps } = coverageIn(parts, stores, 'malware')
+  const known = parts.advisories.sources.all().reduce((sum, { list }) => sum + (list?.counts.malware ?? 0), 0)
+  const isOn = known > 0 || covered.length > 0
+  const inside =
+    'Malware inside an image or another package is shown and can stop a promotion, but does not withhold it.'
+  return {
+    guard: 'malware',
+    title: 'Malware',
+    page: SOURCES_PAGE,
+    state: isOn ? 'on' : 'off',
+    summary: isOn
+      ? `Nobody gets the versions that ${counted(known, 'notice')} of malware name.`
+      : 'Cairn knows of no malware, so it blocks none.',
+    repositories: covered,
+    stopped: [],
+    gaps: [...gaps, ...(isOn && hasImages(parts, stores) ? [{ reason: inside, page: '/admin/stages' }] : [])],
+  }
+}
+
+async function vulnerabilityRow(
+  parts: AdvisoryGuardParts,
+  { rules }: GuardedRepositories,
+  stores: readonly RepositoryRecord[],
+): Promise<GuardRow> {
+  const { covered, gaps } = coverageIn(parts, stores, 'low')
+  const { blockFrom } = parts.metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+  const hasAny = parts.advisories.sources.all().some(({ list }) => list && list.counts.advisories > list.counts.malware)
+  const trial = rules.find(({ kind, only_reports }) => kind === 'advisories' && only_reports)
+  const effect =
+    blockFrom === 'malware'
+      ? 'Known vulnerabilities are shown, and block nothing.'
+      : `Nobody gets versions with a vulnerability of ${blockFrom} severity or higher.`
+  return {
+    guard: 'vulnerabilities',
+    title: 'Vulnerabilities',
+    page: '/advisories',
+    state: !hasAny ? 'off' : blockFrom === 'malware' ? 'reports' : 'on',
+    summary: hasAny
+      ? `${effect}${trial ? ` Only reports: ${trial.sentence}` : ''}`
+      : 'Cairn knows of no vulnerabilities.',
+    repositories: covered,
+    stopped: [],
+    gaps: [...gaps, ...(blockFrom === 'malware' ? [] : await unratedGaps(parts, stores)), ...exceptionGaps(parts)],
+  }
+}
+
+/** Images can hold packages of every ecosystem, so a repository of images needs advisories about all of them. */
+function coverageIn(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[], least: Severity): TopicCoverage {
+  const { metadata, nowMs, advisories } = parts
+  const coverage: CoverageParts = { metadata, nowMs, lists: advisories.known.lists }
+  const { releases: named } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+  const withImages = hasImages(parts, stores)
+  const covered: string[] = []
+  const [unnamed, unsourced, others]: [string[], string[], string[]] = [[], [], []]
+  for (const format of ecosystemsOf(parts.formats).filter(({ images }) => !images)) {
+    const keys = stores.filter((one) => one.format === format.name).map(({ key }) => key)
+    if (keys.length === 0 && !(withImages && format.installed)) continue
+    // Databases of malware name no packages of distributions.
+    if (!format.advisories || (format.advisories.distribution && least === 'malware')) {
+      if (keys.length > 0) unnamed.push(format.name)
+      continue
+    }
+    for (const key of keys.length > 0 ? keys : [undefined]) {
+      const releases = key !== undefined && Object.hasOwn(named, key) ? named[key] : ['*']
+      const { gap } = coverageOf(coverage, format, { least, releases })
+      if (gap?.reason === `No source of advisories covers ${format.name}`) unsourced.push(format.name)
+      else if (gap) others.push(`${gap.reason}.`)
+      else if (key !== undefined) covered.push(key)
+    }
+  }
+  const gaps = [
+    ...gapAbout(unsourced, SOURCES_PAGE, (names) => `No source of advisories covers ${names}.`),
+    ...[...new Set(others)].map((reason) => ({ reason, page: SOURCES_PAGE })),
+    ...gapAbout(unnamed, '/docs/protection/advisories', (names) => `No such database exists for ${names}.`),
+  ]
+  return { covered: covered.sort(), gaps }
+}
+
+/** No threshold blocks an advisory that has no severity. */
+async function unratedGaps(
+  { advisories }: AdvisoryGuardParts,
+  stores: readonly RepositoryRecord[],
+): Promise<GuardGap[]> {
+  const unrated = new Set<string>()
+  for await (const { findings } of advisories.affected(stores))
+    for (const { advisory } of findings) if (advisory.severity === 'unknown') unrated.add(advisory.id)
+  const reason = `Stored versions have advisories that nobody has rated (${unrated.size}), and these block nothing.`
+  return unrated.size === 0 ? [] : [{ reason, page: '/advisories' }]
+}
+
+function exceptionGaps({ metadata, nowMs }: AdvisoryGuardParts): GuardGap[] {
+  const running = metadata.accessAll('advisoryException').filter(({ until }) => Date.parse(until) > nowMs())
+  const ids = running.flatMap(({ advisories: [id] }) => id ?? [])
+  return gapAbout(ids, SOURCES_PAGE, (names) => `There are exceptions for ${names}.`)
+}
+
+async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): Promise<GuardRow> {
+  const { inventory } = parts
+  const byScope = new Map(stores.map((record) => [record.scope, record]))
+  const backlog = inventory.isOn ? await inventory.backlog() : []
+  const gaps = backlog.flatMap(({ scope, waiting, notWhole }) => {
+    const record = byScope.get(scope)
+    if (!record) return []
+    const noun = hasImages(parts, [record]) ? 'image' : 'version'
+    const page = `/admin/protection/unread/${encodeURIComponent(record.key)}`
+    return [
+      ...(notWhole > 0 ? [{ reason: `${record.key}: ${counted(notWhole, noun)} not read whole.`, page }] : []),
+      ...(waiting > 0 ? [{ reason: `${record.key}: ${counted(waiting, noun)} not read yet.`, page }] : []),
+    ]
+  })
+  return {
+    guard: 'inventory',
+    title: 'Looking inside',
+    page: '/admin/who-uses',
+    state: inventory.isOn ? 'on' : 'off',
+    summary: inventory.isOn
+      ? 'Cairn finds the packages inside images and other packages, and compares them with the advisories.'
+      : 'CAIRN_READ_IMAGES is off, so nothing is known about the packages inside images and other packages.',
+    repositories: [],
+    stopped: [],
+    gaps,
+  }
+}
+
+function hasImages({ formats }: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): boolean {
+  return stores.some((record) => formats.some(({ name, images }) => images && name === record.format))
+}

@@ -1,0 +1,72 @@
+/** The items of the inbox that come from advisories, safeguards and the quarantine. Each is shown only to those who can act on it. */
+import type { Gate } from '../../../protocol/access/gate.js'
+import type { InboxItem } from '../../../protocol/api/shapes/protection.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
+import { labelOf } from '../../../protocol/rules/reason.js'
+import { type ReviewQueueParts, reviewQueue } from '../../packages/admission/review-queue.js'
+import { someOf } from '../rules/rule-rows.js'
+import type { MalwareUse } from '../who-uses/malware-in-use.js'
+import type { WhoUses } from '../who-uses/open.js'
+import { counted, repositoryPage, SAFEGUARDS_PAGE } from './guard-row.js'
+
+export type InboxParts = ReviewQueueParts & {
+  gate: Gate
+  metadata: Pick<Metadata, 'access'>
+  whoUses: Pick<WhoUses, 'malwareInUse'>
+}
+
+const MOST_QUARANTINED = 50
+
+export async function protectionInbox(parts: InboxParts, principal: Principal): Promise<InboxItem[]> {
+  const quarantined = await quarantineItems(parts, principal)
+  if (!parts.gate.mayAudit(principal)) return quarantined
+  return [...(await malwareItems(parts, principal)), ...emergencyStopItems(parts), ...quarantined]
+}
+
+async function malwareItems({ whoUses }: InboxParts, principal: Principal): Promise<InboxItem[]> {
+  const { items, isComplete } = await whoUses.malwareInUse(principal)
+  const text = 'The search for malware in use is not complete, so there may be more than this inbox shows.'
+  const doubt: InboxItem = { kind: 'malware', text, since: null, page: '/advisories?severity=malware' }
+  return [...items.map(malwareItem), ...(isComplete ? [] : [doubt])]
+}
+
+function malwareItem({ advisory, downloaded, containedIn, pinnedBy }: MalwareUse): InboxItem {
+  const times = downloaded.reduce((sum, { downloads }) => sum + downloads, 0)
+  const named = (labels: readonly string[]) => someOf([...new Set(labels)])
+  const containers = containedIn.map((one) =>
+    one.tags[0] === undefined ? labelOf(one) : `${one.package}:${one.tags[0]}`,
+  )
+  const uses = [
+    downloaded.length > 0 &&
+      `was downloaded ${times === 1 ? 'once' : `${times} times`} as ${named(downloaded.map(labelOf))}`,
+    containers.length > 0 && `is inside ${named(containers)}`,
+    pinnedBy.length > 0 && `is a dependency of ${named(pinnedBy.map(labelOf))}`,
+  ]
+  return {
+    kind: 'malware',
+    text: `The malware ${advisory.id} ${uses.filter(Boolean).join(', and ')}.`,
+    since: null,
+    page: `/admin/who-uses?${new URLSearchParams({ q: advisory.id })}`,
+  }
+}
+
+function emergencyStopItems({ metadata }: InboxParts): InboxItem[] {
+  const since = metadata.access('safeguards', 'registry')?.frozenAt
+  if (since === undefined) return []
+  const text = `The emergency stop is still on: nobody gets what other registries published after ${since.slice(0, 16).replace('T', ' ')} UTC.`
+  return [{ kind: 'emergency_stop', text, since, page: SAFEGUARDS_PAGE }]
+}
+
+async function quarantineItems(parts: InboxParts, principal: Principal): Promise<InboxItem[]> {
+  const { items, repositories } = await reviewQueue(parts, principal, { limit: MOST_QUARANTINED })
+  return repositories.map(({ key, total: count }) => {
+    const own = items.filter(({ repository }) => repository === key)
+    const [only] = count === 1 ? own : []
+    return {
+      kind: 'quarantine',
+      text: `${only ? `${only.label} waits` : `${counted(count, 'version')} ${count === 1 ? 'waits' : 'wait'}`} for a review in ${key}.`,
+      since: own.length === count ? (own.map(({ since }) => since).sort()[0] ?? null) : null,
+      page: repositoryPage(key, 'quarantine'),
+    }
+  })
+}

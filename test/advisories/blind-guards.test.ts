@@ -1,0 +1,215 @@
+/**
+ * A guard that cannot look never answers "clean". Every place that reports on advisories is asked about a version under every way of being
+ * blind, and must answer "unknown". The first row has no blindness, and shows that each place can answer "clean" at all.
+ */
+import assert from 'node:assert/strict'
+import { after, before, describe, it } from 'node:test'
+import { guardList } from '../../protocol/api/shapes/protection.js'
+import { cairn } from '../deploy/scripted.js'
+import { StagedFleet } from '../releases/staged-fleet.js'
+import { type ConsoleSession, consoleSession } from '../support/console-session.js'
+import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { tar } from '../support/tar-writer.js'
+import { zip } from '../support/zip-writer.js'
+import { affected, archiveOf, imported, type OsvDocument, osv, rated, wholeEcosystems } from './osv.js'
+
+type Answer = 'found' | 'clean' | 'unknown'
+
+interface Subject {
+  format: 'npm' | 'maven' | 'oci'
+  name: string
+  version: string
+}
+
+interface Blindness {
+  /** The only source of advisories. undefined: there is none. */
+  source: Buffer | OsvDocument | undefined
+  /** What an administrator has declared about the source. */
+  declared?: Record<string, string>
+  subject: Subject
+  places: readonly Place[]
+  answer?: Answer
+}
+
+const PLAIN: Subject = { format: 'npm', name: 'plain', version: '1.0.0' }
+const war = (name: string): Subject => ({ format: 'maven', name: `g:${name}`, version: '1.0' })
+const image = (name: string): Subject => ({ format: 'oci', name, version: 'v1' })
+const complete = (...more: OsvDocument[]): Buffer => archiveOf([...wholeEcosystems('npm', 'Maven'), ...more])
+const notice = (at: number): OsvDocument => osv(`MAL-0000-${at}`, affected('npm', `other-${at}`, 'introduced:0'))
+const npmLayer = (name: string): string =>
+  String(tar([{ name: `app/node_modules/${name}/package.json`, content: JSON.stringify({ name, version: '1.0.0' }) }]))
+
+const ABOUT_A_VERSION = ['cairn assess', 'promotion', 'release', "the version's page", 'search'] as const
+const ABOUT_SOURCES = [...ABOUT_A_VERSION, 'npm audit', 'the list of advisories', 'the overview'] as const
+const ABOUT_CONTENTS = [...ABOUT_A_VERSION, 'the SBOM', 'who-uses', 'the overview of contents'] as const
+type Place = (typeof ABOUT_SOURCES)[number] | (typeof ABOUT_CONTENTS)[number]
+
+const WAYS: Record<string, Blindness> = {
+  nothing: { source: complete(), subject: PLAIN, places: [...ABOUT_SOURCES, 'the SBOM'], answer: 'clean' },
+  'nothing, in a war': { source: complete(), subject: war('whole'), places: ABOUT_CONTENTS, answer: 'clean' },
+  'nothing, in an image': { source: complete(), subject: image('whole'), places: ABOUT_CONTENTS, answer: 'clean' },
+  'no source': { source: undefined, subject: PLAIN, places: ABOUT_SOURCES },
+  'a single notice about another package': { source: notice(1), subject: PLAIN, places: ABOUT_SOURCES },
+  'a small archive that was made by hand': {
+    source: archiveOf([notice(1), osv('TEST-1', affected('npm', 'other', 'introduced:0'), rated('HIGH'))]),
+    subject: PLAIN,
+    places: ABOUT_SOURCES,
+  },
+  'an archive of malware alone': {
+    source: archiveOf(Array.from({ length: 300 }, (_, at) => notice(at))),
+    subject: PLAIN,
+    places: ABOUT_SOURCES,
+  },
+  'the archive of another ecosystem': {
+    source: archiveOf(wholeEcosystems('Maven')),
+    subject: PLAIN,
+    places: ABOUT_SOURCES,
+  },
+  'an archive that an administrator has declared incomplete': {
+    source: complete(),
+    declared: { npm: 'none' },
+    subject: PLAIN,
+    places: ABOUT_SOURCES,
+  },
+  'an advisory without a rating': {
+    source: complete(osv('TEST-1', affected('npm', 'plain', 'introduced:0'))),
+    subject: PLAIN,
+    places: ['cairn assess', 'promotion', 'the list of advisories'],
+  },
+  'an advisory whose range cannot be evaluated': {
+    source: complete(osv('TEST-1', affected('npm', 'plain', 'introduced:yesterday'), rated('CRITICAL'))),
+    subject: PLAIN,
+    places: ABOUT_A_VERSION,
+  },
+  'a jar that does not tell its group': {
+    source: complete(osv('TEST-1', affected('Maven', 'org.acme:beans', 'introduced:0'), rated('CRITICAL'))),
+    subject: war('nameless'),
+    places: ABOUT_A_VERSION,
+  },
+  'an image of a distribution that no source covers': {
+    source: complete(),
+    subject: image('debian'),
+    places: ABOUT_A_VERSION,
+  },
+  'a damaged jar in a war': { source: complete(), subject: war('damaged'), places: ABOUT_CONTENTS },
+  'a layer that is no archive': { source: complete(), subject: image('damaged'), places: ABOUT_CONTENTS },
+}
+
+describe('a guard that cannot look', () => {
+  let staged: StagedFleet
+  let session: ConsoleSession
+
+  const keyOf = ({ format }: Subject): string => `${format}-s1`
+  const labelOf = (one: Subject): string => `${keyOf(one)}/${one.name}${one.format === 'oci' ? ':' : '@'}${one.version}`
+  const run = (...words: string[]) =>
+    cairn(words, {
+      folder: staged.fleet.dir,
+      environment: { CAIRN_URL: staged.fleet.primaryUrl, CAIRN_TOKEN: staged.admin.token },
+    })
+  const byExitCode = ({ code }: { code: number }): Answer | undefined =>
+    (({ 0: 'clean', 8: 'found', 9: 'unknown' }) as const)[code]
+  const onPage = async (path: string): Promise<Answer> => {
+    const { status, text } = await session.get(path)
+    assert.equal(status, 200, path)
+    return /none known/.test(text) ? 'clean' : 'unknown'
+  }
+  const inOverview = async (guard: string, subject: Subject): Promise<Answer> => {
+    const { items } = guardList.parse(await staged.fleet.api('GET', `/api/v1/protection?repository=${keyOf(subject)}`))
+    return items.find((one) => one.guard === guard)?.gaps.length === 0 ? 'clean' : 'unknown'
+  }
+  const releaseOf = (subject: Subject): string => `${subject.format}-${subject.name.replace(':', '-')}`
+
+  const PLACES: Record<Place, (subject: Subject) => Promise<Answer | undefined>> = {
+    'cairn assess': async (one) =>
+      byExitCode(await run('assess', keyOf(one), one.name, one.version, '--from', 'critical')),
+    promotion: async (one) => {
+      const { out } = await run('release', 'promote', releaseOf(one), '--dry-run', '--json')
+      const [condition] = (JSON.parse(out) as { conditions: { outcome: Answer }[] }).conditions
+      return condition?.outcome
+    },
+    release: async (one) => (await staged.admin.json(`release show ${releaseOf(one)}`)).versions[0].outcome,
+    "the version's page": (one) => onPage(`/browse/${keyOf(one)}/package/${one.name}?version=${one.version}`),
+    search: async (one) => {
+      const { text } = await session.get(
+        `/search?${new URLSearchParams({ q: one.name.replace('g:', ''), repository: keyOf(one) })}`,
+      )
+      assert.ok(text.includes(`/browse/${keyOf(one)}/package/`), 'the search finds the package')
+      return />unknown</.test(text) ? 'unknown' : 'clean'
+    },
+    'npm audit': async (one) => {
+      const url = `${staged.fleet.primaryUrl}/repository/${keyOf(one)}/-/npm/v1/security/advisories/bulk`
+      const reply = await fetch(url, { method: 'POST', body: JSON.stringify({ [one.name]: [one.version] }) })
+      const report = await reply.text()
+      return !reply.ok ? 'unknown' : report === '{}' ? 'clean' : 'found'
+    },
+    'the list of advisories': async (one) =>
+      byExitCode(await run('advisory', 'list', '--repository', keyOf(one), '--severity', 'critical', '--check')),
+    'the overview': (one) => inOverview('vulnerabilities', one),
+    'the overview of contents': (one) => inOverview('inventory', one),
+    'the SBOM': async (one) =>
+      (await run('sbom', 'get', keyOf(one), one.name, one.version)).code === 0 ? 'clean' : 'unknown',
+    'who-uses': async () => byExitCode(await run('who-uses', 'absent@1.0.0', '--format', 'npm')),
+  }
+
+  /** Who-uses and the overview speak about all versions, so each subject is stored when its row begins, the damaged ones last. */
+  const stored = new Set<string>()
+  async function store(subject: Subject): Promise<void> {
+    const label = labelOf(subject)
+    if (stored.has(label)) return
+    stored.add(label)
+    const name = subject.name.replace('g:', '')
+    if (subject.format === 'npm') await staged.npm(keyOf(subject), name, subject.version)
+    if (subject.format === 'maven') await staged.send('PUT', `maven-s1/g/${name}/1.0/${name}-1.0.war`, warOf(name))
+    if (subject.format === 'oci') await staged.image('oci-s1', name, [subject.version], layersOf(name))
+    await staged.admin.run(`release create ${releaseOf(subject)} ${label}`)
+    await until(
+      async () => !/not been read yet/.test((await run('assess', keyOf(subject), subject.name, subject.version)).out),
+    )
+  }
+
+  before(async () => {
+    staged = await StagedFleet.open({ nodes: 0, primary: { readImages: true } })
+    session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    await staged.stages('s', ['npm', 'maven', 'oci'], '--advisories-from critical')
+  })
+  after(() => staged?.fleet.close())
+
+  for (const [way, { source, declared, subject, places, answer = 'unknown' }] of Object.entries(WAYS))
+    it(`answers ${answer} everywhere when it is blinded by ${way}`, async () => {
+      await run('advisory', 'remove', 'only')
+      if (source) await imported(staged.fleet, 'only', source)
+      if (declared) await staged.fleet.api('PUT', '/api/v1/advisory-sources/only/coverage', { declared })
+      await store(subject)
+      const answers: [Place, Answer | undefined][] = []
+      for (const place of places) answers.push([place, await PLACES[place](subject)])
+      assert.deepEqual(Object.fromEntries(answers), Object.fromEntries(places.map((place) => [place, answer])))
+    })
+})
+
+function warOf(name: string): Buffer {
+  const properties = {
+    name: 'META-INF/maven/org.acme/logs/pom.properties',
+    content: 'groupId=org.acme\nartifactId=logs\nversion=1.0\n',
+  }
+  const libraries: Record<string, { name: string; content: string | Buffer }> = {
+    whole: { name: 'WEB-INF/lib/logs-1.0.jar', content: zip([properties]) },
+    nameless: {
+      name: 'WEB-INF/lib/beans-5.3.17.jar',
+      content: zip([{ name: 'org/acme/Bean.class', content: 'code' }]),
+    },
+    damaged: { name: 'WEB-INF/lib/logs-1.0.jar', content: zip([properties]).subarray(0, 60) },
+  }
+  return zip([libraries[name] ?? assert.fail(name)])
+}
+
+function layersOf(name: string): string[] {
+  const system = [
+    { name: 'etc/os-release', content: 'ID=debian\nVERSION_ID="12"\n' },
+    {
+      name: 'var/lib/dpkg/status',
+      content: 'Package: tool\nStatus: install ok installed\nVersion: 1.0-1\nArchitecture: all\n\n',
+    },
+  ]
+  const more: Record<string, string[]> = { whole: [], debian: [String(tar(system))], damaged: ['no archive'] }
+  return [npmLayer('leaf'), ...(more[name] ?? assert.fail(name))]
+}

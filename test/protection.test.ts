@@ -1,0 +1,141 @@
+/** The area Protection: the one-step start, the overview of the guards with their gaps, and the inbox, by command and in the console. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { after, before, describe, it } from 'node:test'
+import { type GuardRow, guardList, inboxList } from '../protocol/api/shapes/protection.js'
+import { affected, archiveOf, downloadNpm, imported, osv, wholeEcosystems } from './advisories/osv.js'
+import { type Commands, StagedFleet } from './releases/staged-fleet.js'
+import { type ConsoleSession, consoleSession } from './support/console-session.js'
+import { ADMIN_PASSWORD, until } from './support/fleet.js'
+import { zip } from './support/zip-writer.js'
+
+const DAMAGED_WAR = zip([{ name: 'WEB-INF/lib/broken.jar', content: 'PK\x03\x04 and nothing more' }])
+
+describe('the area Protection', () => {
+  let staged: StagedFleet
+  let admin: Commands
+  let session: ConsoleSession
+  let mirror: Server
+  let mirrorUrl: string
+
+  const create = (key: string, format: string, more: object = {}) =>
+    staged.fleet.api('POST', '/api/v1/repositories', { key, format, is_public: true, ...more })
+  const guard = async (name: GuardRow['guard'], options = ''): Promise<GuardRow> => {
+    const { items } = guardList.parse({ items: await admin.json(`protection${options}`) })
+    return items.find((one) => one.guard === name) ?? assert.fail(`There is no row ${name}`)
+  }
+  const gapsOf = async (name: GuardRow['guard'], options = ''): Promise<string> =>
+    (await guard(name, options)).gaps.map(({ reason }) => reason).join('\n')
+  const inboxOf = async (who: Commands): Promise<string[]> =>
+    inboxList.parse(await who.json('protection inbox')).items.map(({ text }) => text)
+
+  before(async () => {
+    // The mirror has only the archive of npm, so the sources of all other formats fail.
+    const archive = archiveOf([
+      ...wholeEcosystems('npm'),
+      osv('MAL-0000-1', affected('npm', 'worm', 'introduced:1.1.0')),
+    ])
+    mirror = createServer(({ url }, reply) =>
+      url === '/osv/npm/all.zip' ? reply.end(archive) : reply.writeHead(404).end(),
+    )
+    await once(mirror.listen(0, '127.0.0.1'), 'listening')
+    mirrorUrl = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`
+    staged = await StagedFleet.open({ nodes: 0, primary: { upstreamAllow: ['127.0.0.1'], readImages: true } })
+    admin = staged.admin
+    session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    await create('own', 'npm')
+    await create('jars', 'maven')
+    await create('public', 'npm', { repo_type: 'remote', upstream_url: mirrorUrl })
+    await create('hub', 'oci', { repo_type: 'remote', upstream_url: mirrorUrl })
+  })
+  after(async () => {
+    mirror?.close().closeAllConnections()
+    await staged?.fleet.close()
+  })
+
+  it('an empty registry shows the first steps, and says that nothing is on', async () => {
+    assert.match((await session.get('/')).text, /First steps.*href="\/admin\/protection\/start"/s)
+    assert.match(await admin.run('protection'), /^Malware: off\n.*Not covered: No source of advisories covers .*npm/s)
+    assert.equal((await guard('minimum_age')).state, 'off')
+    assert.equal(await admin.run('protection inbox'), 'Nothing waits for you\n')
+  })
+
+  it('the form of the start keeps what was typed after a mistake, and changes nothing', async () => {
+    const fields = { do: 'start', days: '3', own: '@acme/*', url: 'ftp://mirror.example' }
+    const { status, text } = await session.post('/admin/protection/start', fields)
+    assert.equal(status, 400)
+    assert.match(text, /must be an http or https URL.*value="@acme\/\*"/s)
+    assert.equal((await guard('minimum_age')).state, 'off')
+    assert.match(
+      await admin.refused(`protection start --distribution Slackware --advisories-url ${mirrorUrl}/osv`),
+      /choose from Debian/,
+    )
+  })
+
+  it('a start that only reports enforces no minimum age', async () => {
+    await admin.run(`protection start --only-report --advisories-url ${mirrorUrl}/osv`)
+    assert.equal((await guard('minimum_age')).state, 'reports')
+    assert.equal((await admin.json('safeguards show')).minimum_age_days, 0)
+  })
+
+  it('one step blocks malware and sets a minimum age, and a second one keeps both', async () => {
+    assert.match(await admin.run(`protection start --own @acme/* --advisories-url ${mirrorUrl}/osv`), /wait 3 days/)
+    await until(async () => (await guard('malware')).repositories.includes('public'))
+    const age = await guard('minimum_age')
+    assert.deepEqual([age.state, age.repositories], ['on', ['hub', 'public']])
+    assert.match(age.summary, /^New versions from other registries wait 3 days, except for @acme\/\*\.$/)
+    assert.match(await gapsOf('minimum_age'), /hub seldom give dates, and versions without a date do not wait/)
+    assert.equal((await guard('vulnerabilities')).state, 'reports')
+    assert.match(await gapsOf('malware'), /No source of advisories covers .*maven/)
+    assert.doesNotMatch(await gapsOf('malware', ' --repository public'), /No source/)
+    assert.match(
+      await admin.run(`protection start --minimum-age 9 --advisories-url ${mirrorUrl}/osv`),
+      /sources of advisories stay.*3 days stays/s,
+    )
+  })
+
+  it('malware that was downloaded before its notice is in the inbox, and later refusals are in the overview', async () => {
+    await staged.npm('own', 'leech', '1.0.0')
+    assert.equal(await downloadNpm(staged.fleet.primaryUrl, 'own', 'leech', '1.0.0'), '200')
+    await imported(staged.fleet, 'notices', osv('MAL-0000-2', affected('npm', 'leech', '', { versions: ['1.0.0'] })))
+    const item = 'The malware MAL-0000-2 was downloaded once as leech@1.0.0.'
+    await until(async () => (await inboxOf(admin)).includes(item))
+    assert.match(await downloadNpm(staged.fleet.primaryUrl, 'own', 'leech', '1.0.0'), /^403/)
+    await until(async () => (await guard('malware')).stopped.some(({ what }) => what === 'leech@1.0.0'))
+  })
+
+  it('the inbox shows each item only to those who can act on it', async () => {
+    await admin.run('safeguards set --nothing-newer-than 2026-01-01')
+    await admin.run('repo create reviewed --format npm --public --quarantine')
+    await staged.npm('reviewed', 'moss', '1.0.0')
+    await staged.stages('s', ['npm'], '--approvals 1')
+    await staged.npm('npm-s1', 'fern', '1.0.0')
+    await admin.run('release create spring npm-s1/fern@1.0.0')
+    const reviewer = await staged.user('rita', { reviewed: ['admin'] })
+    const approver = await staged.user('abel', { 'npm-s*': ['read', 'write'] })
+    assert.deepEqual(await inboxOf(reviewer), ['moss@1.0.0 waits for a review in reviewed.'])
+    assert.deepEqual(await inboxOf(approver), ['The release spring waits for your approval to enter s2.'])
+    assert.deepEqual(await inboxOf(await staged.user('nina', {})), [])
+    assert.match(
+      (await session.get('/')).text,
+      /Waiting for you.*MAL-0000-2.*emergency stop is still on.*moss@1\.0\.0/s,
+    )
+    assert.match(await reviewer.refused('protection'), /^4 /)
+  })
+
+  it('the overview names a stage that is not sealed, and leads to the versions that were not read whole', async () => {
+    assert.match(await gapsOf('stages'), /s2 is not sealed/)
+    await staged.send('PUT', 'jars/g/web/1.0/web-1.0.war', DAMAGED_WAR)
+    await until(async () => /jars: 1 version not read whole/.test(await gapsOf('inventory')))
+    assert.match((await session.get('/admin/protection/unread/jars')).text, /g:web.*WEB-INF\/lib\/broken\.jar/s)
+  })
+
+  it('every link of the overview leads to a page', async () => {
+    const { text } = await session.get('/admin/protection')
+    const links = text.slice(text.indexOf('<main')).matchAll(/href="(\/(?:admin|advisories|browse|docs)[^"]*)"/g)
+    for (const path of new Set([...links].map(([, href = '']) => href.replaceAll('&amp;', '&'))))
+      assert.equal((await session.get(path)).status, 200, path)
+  })
+})
