@@ -21,12 +21,12 @@ interface RulesFeatureParts extends ProcessParts, Pick<OpenRepositories, 'reposi
 }
 
 export const rulesFeature = feature({
-  open: async ({ storage, formats, knownAdvisories, admission, repositories, now }: RulesFeatureParts) => {
+  open: async ({ storage, formats, knownAdvisories, admission, repositories, now, nowMs }: RulesFeatureParts) => {
     const metadata = storage.state
     // An earlier version of Cairn, run in between, gives new repositories no copies of the registry's rules.
     await repositories.commitRules(() => [], 'cairn')
     return {
-      rulesInForce: new RulesInForce({ metadata, formats, knownAdvisories, admission }),
+      rulesInForce: new RulesInForce({ metadata, formats, knownAdvisories, admission, nowMs }),
       ruleBook: new RuleBook({ metadata, repositories, now }),
     }
   },

@@ -1,6 +1,6 @@
 /**
- * The rules in force for a repository, each with its origin and its gaps. The rows are read from the very lists that the guards enforce:
- * the repository's record with its inherited copies, `safeguardsFor`, the frozen rules of a snapshot, and the panel of validators. A page
+ * The rules in force for a repository, each with its origin and its gaps. The rows are read from what the guards enforce:
+ * the repository's record, the rules that `reaches` has copied into it, `safeguardsFor`, the frozen rules of a snapshot, and the panel of validators. A page
  * that shows them therefore cannot contradict a refusal. Access is the caller's concern.
  */
 import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
@@ -8,7 +8,6 @@ import { RULE_KINDS, type RuleInForce, type RuleOrigin } from '../../../protocol
 import { withNestedMembers } from '../../../protocol/kinds/nested.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/records/repositories.js'
-import type { RuleRecord } from '../../../protocol/records/rules.js'
 import type { SafeguardsRecord } from '../../../protocol/records/safeguards.js'
 import { byCreation, fingerprintOf, reaches, withoutInherited } from '../../../protocol/rules/inherited.js'
 import { enforcedBlocks, NO_RULES, ownBlocks } from '../../../protocol/rules/review.js'
@@ -20,10 +19,8 @@ import { exceptFor, idOfOwn, REGISTRY, row, rowOfRecord, rowOfTerms, someOf } fr
 export interface RulesInForceParts extends RuleGapParts {
   metadata: Pick<Metadata, 'access' | 'accessAll' | 'repository' | 'repositories' | 'scope'>
   admission: Pick<Admission, 'pluginsOf'>
+  nowMs: () => number
 }
-
-/** The kinds of rules that concern only what comes from upstreams. */
-const FOR_UPSTREAMS: ReadonlySet<RuleInForce['kind']> = new Set(['minimum_age', 'reserved_name'])
 
 export class RulesInForce {
   readonly #parts: RulesInForceParts
@@ -34,57 +31,68 @@ export class RulesInForce {
 
   /** The rules for what is read through a repository. `shows`: whether the rules of a member may be shown. Default: all may. */
   of(record: RepositoryRecord, shows: (member: RepositoryRecord) => boolean = () => true): RuleInForce[] {
-    const recorded = this.#recorded()
     const holders = this.#withMembers(record).filter((holder) => holder === record || shows(holder))
-    const rows = holders.flatMap((holder) => this.#rowsOf(holder, recorded, shows))
     const isMember = ({ kind, key }: RuleOrigin) => kind === 'repository' && key !== record.key
-    return merged(
-      rows.map((one) => (isMember(one.origin) ? { ...one, origin: { ...one.origin, kind: 'member' } } : one)),
-    )
+    return this.#rulesOf(holders)
+      .filter(({ repositories }) => repositories.length > 0)
+      .map((rule) => (isMember(rule.origin) ? { ...rule, origin: { ...rule.origin, kind: 'member' } } : rule))
   }
 
-  /** Every rule of the registry, of projects and of repositories, each once, with the repositories where it applies. */
+  /** Every rule of the registry, of projects and of repositories, each once, with the repositories where it applies, which may be none. */
   all(): RuleInForce[] {
-    const { metadata } = this.#parts
-    const recorded = this.#recorded()
-    // A rule of the registry is listed even while it reaches no repository.
-    const shared = recorded.filter(({ scope }) => scope === undefined).map((rule) => rowOfRecord(rule))
-    const safeguards = safeguardRows(metadata.access('safeguards', 'registry') ?? NO_SAFEGUARDS, NO_RULES)
-    const rows = metadata.repositories().flatMap((record) => this.#rowsOf(record, recorded, () => true))
-    return merged([...shared, ...safeguards, this.#advisoryRow(), ...rows])
-  }
-
-  #recorded(): RuleRecord[] {
-    return this.#parts.metadata.accessAll('rule').toSorted(byCreation)
+    return this.#rulesOf(this.#parts.metadata.repositories())
   }
 
   #withMembers(record: RepositoryRecord): RepositoryRecord[] {
     return withNestedMembers(record, (key) => this.#parts.metadata.repository(key))
   }
 
-  /** The rules that one repository applies. Those of a virtual repository act on the versions of its members. */
-  #rowsOf(
-    record: RepositoryRecord,
-    recorded: readonly RuleRecord[],
-    shows: (member: RepositoryRecord) => boolean,
-  ): RuleInForce[] {
+  /** The rules of these repositories and of the registry, sorted by kind. */
+  #rulesOf(holders: readonly RepositoryRecord[]): RuleInForce[] {
     const { metadata } = this.#parts
-    const { key, rules = NO_RULES } = record
-    const safeguards = safeguardsFor(record, metadata)
-    const rows = [
-      ...recorded
-        .filter((rule) => reaches(rule, record))
-        .map((rule) => rowOfRecord(rule, rule.scope === undefined ? undefined : key)),
+    const rules = new Map<string, { rule: RuleInForce; where: RepositoryRecord[] }>()
+    const add = (rule: RuleInForce, ...where: RepositoryRecord[]) => {
+      const identity = JSON.stringify([rule.id, rule.origin, rule.sentence, rule.block?.reason, rule.only_reports])
+      const known = rules.get(identity)
+      if (known) known.where.push(...where)
+      else rules.set(identity, { rule, where })
+    }
+    for (const rule of metadata.accessAll('rule').toSorted(byCreation))
+      add(rowOfRecord(rule, metadata.scope(rule.scope ?? '')?.key), ...holders.filter((one) => reaches(rule, one)))
+    for (const rule of safeguardRows(metadata.access('safeguards', 'registry') ?? NO_SAFEGUARDS, NO_RULES)) add(rule)
+    add(this.#advisoryRow(), ...holders.filter(({ type }) => type !== 'virtual'))
+    for (const holder of holders) for (const rule of this.#rowsOf(holder)) add(rule, holder)
+
+    const shown = new Set(holders)
+    const stores = new Map(
+      holders.map((holder) => [
+        holder,
+        this.#withMembers(holder).filter((one) => one.type !== 'virtual' && shown.has(one)),
+      ]),
+    )
+    return [...rules.values()]
+      .map(({ rule, where }) => ({
+        ...rule,
+        repositories: [...new Set(where.map(({ key }) => key))].sort(),
+        // The rules of a virtual repository act on the versions of its members.
+        gaps: gapsOf(
+          this.#parts,
+          rule,
+          where.flatMap((holder) => stores.get(holder) ?? []),
+        ),
+      }))
+      .sort((a, b) => RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind))
+  }
+
+  /** The rules that one repository applies, besides those that have records of their own and the advisories. */
+  #rowsOf(record: RepositoryRecord): RuleInForce[] {
+    const safeguards = safeguardsFor(record, this.#parts.metadata)
+    return [
       ...this.#ownRows(record),
-      ...(safeguards ? safeguardRows(safeguards, rules, key) : []),
+      ...(safeguards ? safeguardRows(safeguards, record.rules ?? NO_RULES, record.key) : []),
       ...frozenRows(record),
-      ...(record.type === 'virtual' ? [] : [this.#advisoryRow(), ...this.#admissionRows(record)]),
+      ...(record.type === 'virtual' ? [] : this.#admissionRows(record)),
     ]
-    const stores = this.#withMembers(record).filter((one) => one.type !== 'virtual' && (one === record || shows(one)))
-    return rows.map((one) => {
-      const judged = stores.filter(({ type }) => type === 'remote' || !FOR_UPSTREAMS.has(one.kind))
-      return { ...one, repositories: [key], gaps: judged.flatMap((store) => gapsOf(this.#parts, one, store)) }
-    })
   }
 
   #ownRows(record: RepositoryRecord): RuleInForce[] {
@@ -112,8 +120,13 @@ export class RulesInForce {
   }
 
   #advisoryRow(): RuleInForce {
-    const { blockFrom } = this.#parts.metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
-    return rowOfTerms({ kind: 'advisories', blockFrom }, REGISTRY)
+    const { metadata, nowMs } = this.#parts
+    const { blockFrom } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
+    const described = rowOfTerms({ kind: 'advisories', blockFrom }, REGISTRY)
+    const hasExceptions = metadata.accessAll('advisoryException').some(({ until }) => Date.parse(until) > nowMs())
+    return hasExceptions
+      ? { ...described, sentence: `${described.sentence} Some advisories have exceptions.` }
+      : described
   }
 
   /** The rules that only the primary applies, when a version arrives. */
@@ -168,19 +181,4 @@ function frozenRows({ snapshot }: RepositoryRecord): RuleInForce[] {
     ...(safeguards.frozenAt === undefined ? [] : [stays('minimum_age', 'the emergency stop refused')]),
     ...(advised ? [stays('block', 'advisories blocked')] : []),
   ]
-}
-
-/** Joins the rows of one rule, and sorts the rules by kind. */
-function merged(rows: readonly RuleInForce[]): RuleInForce[] {
-  const rules = new Map<string, RuleInForce>()
-  for (const one of rows) {
-    const identity = JSON.stringify([one.id, one.origin, one.sentence, one.block?.reason, one.only_reports])
-    const rule = rules.get(identity) ?? { ...one, repositories: [], gaps: [] }
-    rules.set(identity, rule)
-    rule.repositories.push(...one.repositories)
-    for (const gap of one.gaps) if (!rule.gaps.some(({ reason }) => reason === gap.reason)) rule.gaps.push(gap)
-  }
-  return [...rules.values()]
-    .map((rule) => ({ ...rule, repositories: [...new Set(rule.repositories)].sort() }))
-    .sort((a, b) => RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind))
 }

@@ -1,4 +1,4 @@
-/** Says what a rule in force cannot examine in a repository. */
+/** Says what a rule in force cannot examine. */
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
@@ -14,17 +14,28 @@ export interface RuleGapParts {
   knownAdvisories: KnownAdvisories
 }
 
-/** `record`: a local or remote repository. */
-export function gapsOf(parts: RuleGapParts, rule: RuleInForce, record: RepositoryRecord): Gap[] {
+/** The kinds of rules that concern only what comes from upstreams. */
+const FOR_UPSTREAMS: ReadonlySet<RuleInForce['kind']> = new Set(['minimum_age', 'reserved_name'])
+
+/** `stores`: the local and remote repositories whose versions the rule judges. */
+export function gapsOf(parts: RuleGapParts, rule: RuleInForce, stores: readonly RepositoryRecord[]): Gap[] {
+  // Repositories of one format and type have the same gaps.
+  const kinds = new Map<string, RepositoryRecord>()
+  for (const store of stores)
+    if (store.type === 'remote' || !FOR_UPSTREAMS.has(rule.kind)) kinds.set(`${store.format} ${store.type}`, store)
+  const gaps = [...kinds.values()].flatMap((store) => gapsIn(parts, rule, store))
+  return [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
+}
+
+function gapsIn(parts: RuleGapParts, rule: RuleInForce, record: RepositoryRecord): Gap[] {
   const format = parts.formats.find(({ name }) => name === record.format)
   if (!format) return []
   if (rule.kind === 'advisories') return advisoryGaps(parts, rule, record)
-  if (rule.kind === 'minimum_age' && !record.snapshot) return ageGaps(parts, format)
+  if (rule.kind === 'minimum_age') return ageGaps(parts, format)
   const unfit =
     (rule.block && whyUnfit(rule.block, format, record.type)) ??
     (rule.kind === 'reserved_name' ? whyUnfitName(rule.name ?? '', format) : undefined)
-  if (unfit !== undefined)
-    return [{ kind: 'cannot_match', reason: `The rule matches nothing in ${record.key}. ${unfit}.` }]
+  if (unfit !== undefined) return [{ kind: 'cannot_match', reason: `${unfit}.` }]
   if (rule.block?.licence === undefined) return []
   return [
     {
