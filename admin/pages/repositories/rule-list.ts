@@ -19,7 +19,7 @@ export async function rulesIn(rest: RestReader, key: string): Promise<RuleInForc
 export function ruleSentences(rules: readonly RuleInForce[], none: string, context: PageContext): Content {
   const all = rules.map((rule) => ({ text: textOf(rule, context), actions: actionsOf(rule, context) }))
   const isOff = rules.every((rule) => rule.only_reports)
-  return [isOff && html`<p class="empty">${none}</p>`, all.length > 0 && sentences(all, none)]
+  return [isOff && html`<p>${none}</p>`, all.length > 0 && sentences(all, none)]
 }
 
 export async function enforceRule(rest: RestClient, id: string, redirect: string): Promise<FormResult> {
@@ -42,12 +42,12 @@ function textOf(rule: RuleInForce, { path, audits }: PageContext): Html {
   const page = pageOf(rule)
   const from = page === path ? originInWords(origin) : html`<a href="${page}">${originInWords(origin)}</a>`
   const report =
-    onlyReports && id !== null && audits && html` <a href="${reportPath(id)}">What it would have refused</a>`
+    (onlyReports || block?.licence !== undefined) && id !== null && audits && html` <a href="${reportPath(id)}">${onlyReports ? 'What it would have refused' : 'What it could not examine'}</a>`
   const said = onlyReports
     ? html`<span class="tag wait">only reports</span> If it were enforced: ${sentence}`
     : html`<strong>${sentence}</strong>`
-  return html`${said} ${block?.reason} <small>From ${from}${format !== undefined && `, for ${format}`}.${report}</small>
-${gaps.map(({ reason }) => html` <small><span class="tag wait">gap</span> ${reason}</small>`)}`
+  return html`${said} ${block?.reason} <br><small>From ${from}${format !== undefined && `, for ${format}`}.${report}</small>
+${gaps.map(({ reason }) => html`<br><small><span class="tag wait">gap</span> ${reason}</small>`)}`
 }
 
 function pageOf({ kind, origin, name = '' }: RuleInForce): string {

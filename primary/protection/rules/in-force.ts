@@ -47,7 +47,7 @@ export class RulesInForce {
     return withNestedMembers(record, (key) => this.#parts.metadata.repository(key))
   }
 
-  /** The rules of these repositories and of the registry, sorted by kind. */
+  /** The rules of these repositories and of the registry, sorted by kind, the enforced ones first. */
   #rulesOf(holders: readonly RepositoryRecord[]): RuleInForce[] {
     const { metadata } = this.#parts
     const rules = new Map<string, { rule: RuleInForce; where: RepositoryRecord[] }>()
@@ -81,7 +81,7 @@ export class RulesInForce {
           where.flatMap((holder) => stores.get(holder) ?? []),
         ),
       }))
-      .sort((a, b) => RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind))
+      .sort((a, b) => RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind) || Number(a.only_reports) - Number(b.only_reports))
   }
 
   /** The rules that one repository applies, besides those that have records of their own and the advisories. */
