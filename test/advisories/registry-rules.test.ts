@@ -6,6 +6,7 @@ import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
+import { installing, pluginSource } from '../support/plugin.js'
 import { affected, downloadNpm, imported, osv, publishNpm, rated } from './osv.js'
 
 const PASSWORD = 'a password of the auditor, 2026'
@@ -127,6 +128,14 @@ describe('rules of the registry, of projects and of repositories', () => {
     assert.match(await words('/browse/all/rules'), /any version of holed\. Old From the member cache/)
     assert.match(await words('/browse/frozen/rules'), /blocked when the snapshot was taken\. Old From the source cache/)
     assert.match(await command('rule', 'list', 'cache'), /the registry +enforced .*wait 7 days[\s\S]*Gap: No source/)
+  })
+
+  it('a plugin is a rule in force, unless it only reports', async () => {
+    await api('POST', 'plugins', installing(pluginSource({ name: 'strict' }, 'export function validate() {}')))
+    assert.doesNotMatch(await words('/browse/own/rules'), /need no review/)
+    await api('PATCH', 'plugins/strict', { only_reports: true })
+    assert.match(await words('/browse/own/rules'), /need no review\. only reports .*The plugin strict/)
+    await api('DELETE', 'plugins/strict')
   })
 
   it('the auditor of a virtual repository does not learn the rules of its other members', async () => {

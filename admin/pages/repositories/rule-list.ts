@@ -42,7 +42,10 @@ function textOf(rule: RuleInForce, { path, audits }: PageContext): Html {
   const page = pageOf(rule)
   const from = page === path ? originInWords(origin) : html`<a href="${page}">${originInWords(origin)}</a>`
   const report =
-    (onlyReports || block?.licence !== undefined) && id !== null && audits && html` <a href="${reportPath(id)}">${onlyReports ? 'What it would have refused' : 'What it could not examine'}</a>`
+    (onlyReports || block?.licence !== undefined) &&
+    id !== null &&
+    audits &&
+    html` <a href="${reportPath(id)}">${onlyReports ? 'What it would have refused' : 'What it could not examine'}</a>`
   const said = onlyReports
     ? html`<span class="tag wait">only reports</span> If it were enforced: ${sentence}`
     : html`<strong>${sentence}</strong>`

@@ -74,6 +74,7 @@ export class PluginRuntime {
       .map(({ plugin }) => ({
         name: plugin.name,
         mustAgree: plugin.whenBroken !== 'pass' && !plugin.onlyReports,
+        onlyReports: plugin.onlyReports === true,
         readsFacts: true,
         appliesTo: ({ key }) => sees(plugin, key),
         // A request may hold on to this object while the plugin is replaced or disabled.

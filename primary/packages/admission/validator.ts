@@ -18,6 +18,8 @@ export interface Validator {
    * validators.
    */
   readonly mustAgree: boolean
+  /** True if it lets every version pass, and only notes its verdicts. */
+  readonly onlyReports?: boolean
   /** True if it needs the facts that only the files of an upstream tell. Reading them may fetch further files. */
   readonly readsFacts?: boolean
   /** Asked for local and remote repositories. The answer for a record stays the same until `setValidators` is called again. */

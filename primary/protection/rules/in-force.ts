@@ -81,7 +81,10 @@ export class RulesInForce {
           where.flatMap((holder) => stores.get(holder) ?? []),
         ),
       }))
-      .sort((a, b) => RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind) || Number(a.only_reports) - Number(b.only_reports))
+      .sort(
+        (a, b) =>
+          RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind) || Number(a.only_reports) - Number(b.only_reports),
+      )
   }
 
   /** The rules that one repository applies, besides those that have records of their own and the advisories. */
@@ -135,9 +138,10 @@ export class RulesInForce {
     if (snapshot && type === 'local') return []
     const origin: RuleOrigin = snapshot ? { kind: 'source', key: snapshot.source.key } : { kind: 'repository', key }
     const rows = this.#parts.admission.pluginsOf(record).map(
-      ({ name }): RuleInForce => ({
+      ({ name, onlyReports = false }): RuleInForce => ({
         ...row('plugin', REGISTRY, `The plugin ${name} may refuse or quarantine each new version.`),
         name,
+        only_reports: onlyReports,
       }),
     )
     if (rules?.holdsNew) rows.push(row('quarantine', origin, 'Every new version is quarantined until it is approved.'))
