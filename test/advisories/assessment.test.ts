@@ -119,6 +119,7 @@ describe('the assessment of a version', () => {
         }),
       ]
       await imported(staged.fleet, 'all', archiveOf([...wholeEcosystems('npm', 'Maven'), ...advisories]))
+      await allRead()
     })
 
     it('finds advisories in the version, inside it and in its pinned dependencies, whether it waits or not', async () => {
@@ -142,6 +143,20 @@ describe('the assessment of a version', () => {
       assert.match(await admin.run('assess images shop good'), /^Clean\. Examined shop@good.* Compared with/)
       assert.match(await admin.refused('assess jars g:web'), /^8 .*TEST-3 +critical +org.acme:logs@2.14.1 .*WEB-INF/s)
       assert.match(await admin.refused('assess own vague --from high'), /^9 .*TEST-2 is not rated/s)
+    })
+
+    it('a jar without a POM may be the package of an advisory, so its war is unknown and listed once', async () => {
+      const library = zip([{ name: 'org/acme/Logs.class', content: 'code' }])
+      await staged.send(
+        'PUT',
+        'jars/g/bare/1.0/bare-1.0.war',
+        zip([{ name: 'WEB-INF/lib/logs-2.14.0.jar', content: library }]),
+      )
+      assert.match(await admin.refused('assess jars g:bare'), /^9 .*TEST-3 \(critical\) may apply/s)
+      await allRead()
+      assert.match(JSON.stringify((await assessed('jars', 'g:bare', '1.0')).gaps), /TEST-3 \(critical\) may apply/)
+      const wars = (await uses('TEST-3')).containing_packages.map((one) => `${one.package} ${one.is_certain}`)
+      assert.deepEqual(wars, ['g:web true', 'g:bare false'])
     })
 
     it('a damaged archive is never clean', async () => {

@@ -39,7 +39,7 @@ export interface VersionComponents {
 }
 
 /** How long a page waits for the newest changes to be read. */
-const PATIENCE_MS = 1000
+const PATIENCE_MS = 2000
 
 export async function componentsOf(
   parts: ComponentParts,

@@ -81,7 +81,11 @@ export async function findContaining(
     findRows(pool, question, visibility, limit, 'contains', isAffected),
     findUnnamed(pool, question.packages, visibility, limit),
   ])
-  const all = [...named.found, ...unnamed.found]
+  // A file whose name is a guess has a row for each guess.
+  const placeOf = ({ scope, package: name, version, details, affected }: FoundUse) =>
+    JSON.stringify([scope, name, version, details.place, affected.key])
+  const listed = new Set(named.found.map(placeOf))
+  const all = [...named.found, ...unnamed.found.filter((use) => !listed.has(placeOf(use)))]
   return { containing: all.slice(0, limit), hasMore: named.hasMore || unnamed.hasMore || all.length > limit }
 }
 
