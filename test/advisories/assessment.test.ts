@@ -104,7 +104,7 @@ describe('the assessment of a version', () => {
       '/browse/own/package/vague?tab=versions',
       '/search?q=vague',
     ])
-      assert.doesNotMatch(await page(path), /Advisories none known|1\.0\.0 (?:latest )?none known/, path)
+      assert.doesNotMatch(await page(path), /(?<!Provenance) none known/, path)
     assert.match(await page('/search?q=vague'), /vague 1\.0\.0 unknown/)
   })
 
@@ -179,7 +179,7 @@ describe('the assessment of a version', () => {
       assert.match(await page('/browse/images/why/shop?version=bad'), /This version contains malware/)
       assert.match(await page('/browse/images/package/shop?version=good'), /Advisories none known .*may be used/)
       const tags = await page('/browse/images/package/shop?tab=versions')
-      for (const row of [/bad 1 malware/, /good none known/]) assert.match(tags, row)
+      for (const row of [/ bad linux.{0,80}B 1 malware/, / good .{0,80}B none known/]) assert.match(tags, row)
       const contents = await page('/browse/images/package/shop?version=bad&tab=contents')
       assert.match(contents, /2 packages .*debug 4\.3\.4 npm .*linux\/amd64 malware MAL-0000-1 debug 4\.3\.5/)
       const path = '/api/v1/repositories/images/version/inventory?package=shop&version=bad&limit=1&after=1'
@@ -244,7 +244,7 @@ describe('the assessment of a version', () => {
       )
       assert.match(
         await page('/browse/cache/package/leaky?version=2.0.0'),
-        /Advisories unknown.*Versions in use here .*1\.0\.0 1 critical .*by upstream/,
+        /Advisories unknown.*Versions in use here .*1\.0\.0 .{0,40}by upstream .{0,30}B 1 critical/,
       )
       const { items } = packageList.parse(await staged.fleet.api('GET', '/api/v1/repositories/cache/packages'))
       const { time } = JSON.parse((await staged.get('outside/leaky')).text)

@@ -110,11 +110,6 @@ function explanation(version: ListedVersion): Content {
 /** Nodes do not know downloads, and most packages have no platforms. */
 function columnsOf({ nowMs }: PageContext, shown: PackageVersion, { items }: VersionPage): VersionColumn[] {
   const columns: VersionColumn[] = []
-  if (items.some(({ details }) => details?.assessment))
-    columns.push({
-      column: 'Advisories',
-      cell: ({ details }) => (details?.assessment ? assessmentBadge(details.assessment) : '—'),
-    })
   if (items.some(({ platforms }) => platforms.length > 0))
     columns.push({ column: 'Platforms', cell: ({ platforms }) => clipped(platforms.join(', '), 120) || '—' })
   columns.push({
@@ -128,6 +123,11 @@ function columnsOf({ nowMs }: PageContext, shown: PackageVersion, { items }: Ver
       cell: ({ details }) => grouped(details?.downloads ?? 0),
     })
   columns.push({ column: numbers('Size'), cell: ({ bytes: size }) => (size === null ? '—' : bytes(size)) })
+  if (items.some(({ details }) => details?.assessment))
+    columns.push({
+      column: 'Advisories',
+      cell: ({ details }) => (details?.assessment ? assessmentBadge(details.assessment) : '—'),
+    })
   return columns
 }
 
