@@ -2,19 +2,21 @@
  * A screened repository for formats whose versions have parts (format/composition.ts). Rules judge what people call a version, and its
  * parts share that verdict (rules/whole-versions.ts).
  *
- * A client can ask a remote repository for a part before the version that names it is recorded. The missing versions of the package are
- * looked up then. A part that still belongs to none is judged as if it were a version of that package, by its own date.
+ * A part that belongs to no version, even after the missing ones were looked up (completed-verdicts.ts), is judged as if it were a version
+ * of its package, by its own date.
  */
 import type { Composition } from '../format/composition.js'
 import type { Grammar } from '../format/grammar.js'
+import { isPending, PENDING } from '../leases/lease.js'
 import type { PageRequest } from '../ports.js'
 import type { FileRecord, Package, VersionKey, VersionRecord } from '../records/packages.js'
 import type { SingleRepository, WithheldTag } from '../repository.js'
 import { atAnyAge, withPartsAsVersions } from '../rules/part-reasons.js'
 import { type JudgedVersion, labelOf, type ReasonSource, type VersionRefusal } from '../rules/reason.js'
-import type { WholeVerdict } from '../rules/whole-versions.js'
+import { isRefused, type WholeVerdict } from '../rules/whole-versions.js'
+import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
-import { ignoreOutage } from './checks.js'
+import { CompletedVerdicts } from './completed-verdicts.js'
 import { type JudgedPackage, PackageVerdicts, type PackageVerdictsParts } from './package-verdicts.js'
 import { UNKNOWN } from './recorded.js'
 import { errorOf, fill, ScreenedRepository } from './screened.js'
@@ -27,9 +29,7 @@ export interface ComposedParts extends Pick<PackageVerdictsParts, 'metadata' | '
   packageOf: (recorded: string) => string
 }
 
-/** How many missing versions one request looks up at a time, and at most. */
-const LOOKUPS_AT_ONCE = 8
-const MOST_LOOKUPS = 64
+const REMEMBERED_FILES = 10_000
 
 export class ComposedRepository extends ScreenedRepository {
   readonly #inner: SingleRepository
@@ -37,6 +37,8 @@ export class ComposedRepository extends ScreenedRepository {
   /** Refuses a record only for reasons of its own other than its age. */
   readonly #ageless: ScreenedRepository
   readonly #verdicts: PackageVerdicts
+  readonly #completed: CompletedVerdicts
+  readonly #allowedFiles = lru<{ file: FileRecord; stamp: string; sinceMs: number }>(REMEMBERED_FILES)
   #revalidating: ComposedRepository | undefined
 
   /** `verdicts`: those of another view of the same records and rules. */
@@ -54,6 +56,7 @@ export class ComposedRepository extends ScreenedRepository {
         judge: (version) => this.judge(version),
         judgeAtAnyAge: (version) => this.#ageless.judge(version),
       })
+    this.#completed = new CompletedVerdicts(inner, this.#verdicts, reasons)
   }
 
   override stamp(name: string, reference?: string): string | Promise<string> {
@@ -104,7 +107,22 @@ export class ComposedRepository extends ScreenedRepository {
     return version === undefined ? undefined : this.#withheld({ package: name, version }, tag)
   }
 
+  /** A file that was allowed is not judged again while its stamp stays the same, so rules do not slow down cached layers. */
   override async fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
+    const known = this.#allowedFiles.get(path)
+    const { metadata, reasons, nowMs } = this.#parts
+    if (known && this.fileStamp(known.file) === known.stamp && nowMs() >= known.sinceMs) return known.file
+    const [{ epoch, number }, { digest }] = [metadata.head, reasons]
+    const found = await this.#judgedFile(path)
+    // After a change, a stamp taken now may not belong to the verdict. A pending file can change without one.
+    const isUnchanged = metadata.head.epoch === epoch && metadata.head.number === number && reasons.digest === digest
+    if (!found || !('digest' in found) || !isUnchanged || (found.number ?? 0) >= PENDING) return found
+    const stamp = this.fileStamp(found)
+    if (stamp !== undefined && !isPending(stamp)) this.#allowedFiles.set(path, { file: found, stamp, sinceMs: nowMs() })
+    return found
+  }
+
+  async #judgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
     const owner = await this.#inner.owner(path)
     const name = owner && this.#parts.packageOf(owner.package)
     if (!owner || name === undefined || !this.#isJudged(name)) return this.#ageless.fileOrArrival(path)
@@ -113,7 +131,7 @@ export class ComposedRepository extends ScreenedRepository {
       if (found) await this.#requireAllowed(owner)
       return found
     }
-    const verdict = await this.#verdictOnPart(name, owner.version)
+    const verdict = await this.#completed.onPart(name, owner.version)
     if (isRefused(verdict)) throw errorOf(this.#refusalOf(owner, verdict), owner)
     if (verdict) return this.#ageless.fileOrArrival(path)
     const found = await super.fileOrArrival(path)
@@ -135,7 +153,7 @@ export class ComposedRepository extends ScreenedRepository {
   override fileStamp(file: FileRecord): string | undefined {
     const own = super.fileStamp(file)
     const whole = this.#parts.metadata.stamp(this.record.scope, this.#parts.packageOf(file.package))
-    return own !== undefined && typeof whole === 'number' ? `${own}~${whole}` : undefined
+    return own !== undefined && typeof whole === 'number' ? `${own}:${whole}` : undefined
   }
 
   override async blocks(file: FileRecord): Promise<boolean> {
@@ -194,12 +212,14 @@ export class ComposedRepository extends ScreenedRepository {
   async #requireAllowed(key: VersionKey): Promise<void> {
     const name = this.#parts.packageOf(key.package)
     if (!this.#isJudged(name)) return
-    const verdict = await (name === key.package ? this.#verdictOnVersion(key) : this.#verdictOnPart(name, key.version))
+    const verdict = await (name === key.package
+      ? this.#completed.onVersion(key)
+      : this.#completed.onPart(name, key.version))
     if (isRefused(verdict)) throw errorOf(this.#refusalOf(key, verdict), key)
   }
 
   async #withheld(key: VersionKey, tag: string): Promise<WithheldTag | undefined> {
-    const verdict = await this.#verdictOnVersion(key)
+    const verdict = await this.#completed.onVersion(key)
     if (!isRefused(verdict)) return undefined
     const staysWith = this.#lastAllowed(await this.#verdicts.of(key.package), tag)
     return { version: key.version, refusal: this.#refusalOf(key, verdict), staysWith }
@@ -208,49 +228,6 @@ export class ComposedRepository extends ScreenedRepository {
   /** Where a tag is the number of a version, as that of a chart is, other contents must not take its place. */
   #lastAllowed({ formerlyTagged }: JudgedPackage, tag: string): string | undefined {
     return this.#parts.grammar.version ? undefined : formerlyTagged.get(tag)
-  }
-
-  /** A client may ask for a signature without having asked for what is signed, and for a platform without its blocked index. */
-  async #verdictOnVersion({ package: name, version }: VersionKey): Promise<WholeVerdict | undefined> {
-    const judged = await this.#verdicts.of(name)
-    const verdict = judged.versions.get(version)
-    if (!this.#isRemote) return verdict
-    const mayBePart = verdict === 'allowed' && judged.loose.has(version)
-    const wholes = mayBePart ? this.#unrecordedBlocked(name, judged) : (judged.missingSubjects.get(version) ?? [])
-    if (wholes.length === 0) return verdict
-    await this.#lookUp(name, wholes.slice(0, LOOKUPS_AT_ONCE))
-    return (await this.#verdicts.of(name)).versions.get(version)
-  }
-
-  /** undefined: no version names the part. */
-  async #verdictOnPart(name: string, part: string): Promise<WholeVerdict | undefined> {
-    const [asked, answered] = [new Set<string>(), new Set<string>()]
-    for (;;) {
-      const judged = await this.#verdicts.of(name)
-      const verdict = judged.parts.get(part)
-      if (verdict === 'allowed' || !this.#isRemote) return verdict
-      // Only an allowed version can change the verdict on a part that is refused.
-      const open = [...judged.missing].filter(([one, passed]) => !answered.has(one) && !(verdict && isRefused(passed)))
-      const wanted = [...(verdict ? [] : this.#unrecordedBlocked(name, judged)), ...open.map(([version]) => version)]
-      const next = wanted.filter((version) => !asked.has(version)).slice(0, LOOKUPS_AT_ONCE)
-      // A refused version that could not be read may name the part.
-      if (next.length === 0 || asked.size >= MOST_LOOKUPS)
-        return verdict ?? open.map(([, passed]) => passed).find(isRefused)
-      for (const version of next) asked.add(version)
-      for (const version of await this.#lookUp(name, next)) answered.add(version)
-    }
-  }
-
-  /** The newest block comes first. */
-  #unrecordedBlocked(name: string, { versions }: JudgedPackage): string[] {
-    return (this.#parts.reasons.blockedDigests?.(name) ?? []).filter((digest) => !versions.has(digest)).reverse()
-  }
-
-  /** Returns the versions about which the origin has given an answer soon. */
-  async #lookUp(name: string, versions: readonly string[]): Promise<string[]> {
-    const ask = (version: string) =>
-      this.unlessAway(this.#inner.version(name, version).then(() => version, ignoreOutage))
-    return (await Promise.all(versions.map(ask))).filter((answer) => typeof answer === 'string')
   }
 
   async #refusalOfFile(file: FileRecord): Promise<VersionRefusal | undefined> {
@@ -277,8 +254,4 @@ export class ComposedRepository extends ScreenedRepository {
   get #isRemote(): boolean {
     return this.record.type === 'remote'
   }
-}
-
-function isRefused(verdict: WholeVerdict | undefined): verdict is Exclude<WholeVerdict, 'allowed'> {
-  return typeof verdict === 'object'
 }

@@ -29,6 +29,10 @@ export interface LinkedVersion
 /** `isInherited`: the refusal is about a version that the record belongs to. */
 export type WholeVerdict = 'allowed' | { refusal: VersionRefusal; isInherited: boolean }
 
+export function isRefused(verdict: WholeVerdict | undefined): verdict is Exclude<WholeVerdict, 'allowed'> {
+  return typeof verdict === 'object'
+}
+
 export interface WholeVerdicts {
   /** Has the recorded versions. */
   versions: ReadonlyMap<string, WholeVerdict>
