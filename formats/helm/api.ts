@@ -41,6 +41,8 @@ export async function listVersions(call: RouteCall<{ name: string }>): Promise<R
 export async function describeChart(call: RouteCall<ChartKey>): Promise<Reply> {
   const { repository, params } = call
   const { name, version } = params
+  // A version that is withheld throws its own reason.
+  await repository.version(name, version)
   const chart = mirroredLinks(call)(await listedCharts(repository.versions(name))).find(
     (each) => each.version === version,
   )

@@ -48,6 +48,8 @@ function latestOf(versions: readonly Pick<VersionRecord, 'version' | 'meta'>[], 
 async function render(call: RouteCall<unknown>, name: string, asked: string | undefined): Promise<RenderedIndex> {
   const { repository, base } = call
   const entry = await repository.package(name)
+  // A version that is withheld throws its own reason.
+  if (asked !== undefined) await repository.version(name, asked)
   const versions = await releases(call, name)
   const version = asked ?? latestOf([...versions.values()], (meta) => readEntry(meta).yanked !== undefined)
   const shown = version === undefined ? undefined : versions.get(version)

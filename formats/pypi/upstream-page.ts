@@ -120,7 +120,7 @@ function htmlLink({ attributes }: HtmlTag, base: URL): [PageLink] | undefined {
       url,
       promised: promisedBy(hashesIn(href?.slice(href.indexOf('#') + 1))),
       size: undefined,
-      uploaded: undefined,
+      uploaded: isoTime(attributes.get('data-upload-time')),
       requiresPython: specifier(attributes.get('data-requires-python')),
       yanked: yanked === undefined ? undefined : reason(yanked),
       metadata: core === 'true' ? true : core === undefined ? undefined : coreMetadata(hashesIn(core)),

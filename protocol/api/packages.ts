@@ -259,6 +259,7 @@ async function rowOf(
     id: record.version,
     tags: [...named],
     published_at: record.publishedAt || null,
+    ...(record.seenAt !== undefined && { first_seen_at: record.seenAt }),
     bytes: files.every(isRecorded) ? files.reduce((sum, { size }) => sum + size, 0) : null,
     deprecated,
     withdrawn,

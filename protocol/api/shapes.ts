@@ -102,6 +102,10 @@ export const artifactShape = z
     package: z.string(),
     version: z.string(),
     published_at: time,
+    upstream_date: time
+      .nullable()
+      .optional()
+      .meta({ description: 'For a file of an upstream: the date that its server gave. null: it gave none' }),
     download_url: z.string(),
   })
   .meta({ id: 'Artifact' })
@@ -271,6 +275,7 @@ export function artifactJson(key: string, file: FileRecord, origin: string): z.i
     package: file.package,
     version: file.version,
     published_at: file.publishedAt,
+    ...(file.upstreamAt !== undefined && { upstream_date: file.upstreamAt || null }),
     download_url: `${origin}/api/v1/repositories/${key}/download/${encodePath(file.path)}`,
   }
 }

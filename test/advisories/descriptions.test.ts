@@ -127,6 +127,17 @@ describe('descriptions of affected versions', () => {
     assert.deepEqual([reply.status, reply.headers.get('last-modified'), await reply.text()], [200, OLD, '{}'])
   })
 
+  it('REST tells the date of the upstream from a first sighting', async () => {
+    const list = '<metadata><versioning><versions><version>1</version></versions></versioning></metadata>'
+    upstream.answer('/org/bare/maven-metadata.xml', bytes(Buffer.from(list)))
+    upstream.answer('/org/bare/1/bare-1.pom', bytes(Buffer.from('pom')))
+    assert.match(await read('far-maven/org/bare/maven-metadata.xml'), /^403 .*first seen here/)
+    const shown = JSON.stringify(await api('GET', 'repositories/far-maven/package/versions?package=org:bare'))
+    assert.match(shown, /"first_seen_at"/)
+    const file = JSON.stringify(await api('GET', 'repositories/far-maven/artifacts/org/rope/1.0.0/rope-1.0.0.pom'))
+    assert.match(file, /"upstream_date":"2020-01-01T00:00:00.000Z"/)
+  })
+
   it('malware withholds the descriptions, too', async () => {
     await imported(fleet, 'worms', advisories('MAL', {}))
     await until(async () => /malware/.test(await read('own/example.com/rope/@v/v1.0.0.zip')))

@@ -25,7 +25,7 @@ export async function glance(
   { version, part }: OpenPackage,
   verdict: VerdictJson | undefined,
 ): Promise<Html> {
-  const { repository, package: name, id, facts, published_at } = version
+  const { repository, package: name, id, facts, published_at, first_seen_at } = version
   const [known, assessment] = await Promise.all([readAdvisories(context, name, id), readAssessment(context, name, id)])
   const state = stateOf(version)
   const allowed =
@@ -35,7 +35,7 @@ export async function glance(
   const ruled = state ? html`<span class="tag ${state.tone}">${state.word}</span>` : allowed
   return html`${malwareWarning(context, assessment)}<div class="glance">${properties(
     ['Advisories', assessment ? assessmentBadge(assessment) : ofItself(context, known)],
-    ['Published', ago(published_at, context.nowMs)],
+    [first_seen_at ? 'First seen here' : 'Published', ago(first_seen_at ?? published_at, context.nowMs)],
     ['Licence', clipped(facts.licence ?? part?.facts.licence ?? 'not stated', 100)],
     ['Provenance', verdict ? verdictTag(verdict) : provenanceOf(version)],
     ['Rules', html`<a href="${address.why(repository, name, version.version)}">${ruled}</a>`],

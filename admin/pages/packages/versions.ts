@@ -114,8 +114,8 @@ function columnsOf({ nowMs }: PageContext, shown: PackageVersion, { items }: Ver
     columns.push({ column: 'Platforms', cell: ({ platforms }) => clipped(platforms.join(', '), 120) || '—' })
   columns.push({
     column: isImage(shown) ? 'Pushed' : 'Published',
-    cell: ({ published_at, details }) =>
-      html`${ago(published_at, nowMs)}${details?.published_by ? ` by ${details.published_by}` : undefined}`,
+    cell: ({ published_at, first_seen_at, details }) =>
+      html`${first_seen_at && 'first seen here '}${ago(first_seen_at ?? published_at, nowMs)}${details?.published_by ? ` by ${details.published_by}` : undefined}`,
   })
   if (items.some(({ details }) => typeof details?.downloads === 'number'))
     columns.push({

@@ -128,7 +128,10 @@ async function showFile(context: PageContext, file: File): Promise<PageView> {
 ${properties(
   ['Size', html`<span title="${count(file.size, 'byte')}">${bytes(file.size)}</span>`],
   ...(hasPage(key, file) ? [owner] : []),
-  ['Published', ago(file.published_at, context.nowMs)],
+  [
+    file.upstream_date === null ? 'First seen here' : 'Published',
+    ago(file.upstream_date ?? file.published_at, context.nowMs),
+  ],
   ['Downloads', downloadsOf(file, downloads)],
 )}
 <section><h2>Checksums</h2>${Object.entries(file.checksums).map(([name, sum]) => sum !== undefined && html`<h3>${NAMES[name] ?? name}</h3>${copyable(sum, NAMES[name] ?? name)}`)}</section>

@@ -51,7 +51,7 @@ async function search(
   const grammar = formats.find(({ name }) => name === record.format)?.grammar
   const endMs = performance.now() + SEARCH_MS
   const items: Withheld[] = []
-  // Only recorded packages are listed; no upstream is asked.
+  // Only recorded packages are listed. An upstream is asked for nothing but dates that a refusal depends on.
   const all = catalogue.recorded(record)
   if (query.package !== undefined) return { items: await refusedIn(query.package), next: null }
   for (let from = query.after; ; ) {
@@ -76,12 +76,15 @@ async function search(
     return listing === undefined || repository.concerns(name, nowMs() - Date.parse(listing.at))
   }
 
-  async function refusedIn(name: string): Promise<Withheld[]> {
+  async function refusedIn(name: string, mayAsk = true): Promise<Withheld[]> {
     const refused: Withheld[] = []
     const judge = await judgeOf(repository, name)
     for await (const version of all.versions(name)) {
       const refusal = judge(version)
       if (!refusal) continue
+      const lacksDate = refusal.rule === 'cooldown' && version.seenAt !== undefined && version.dateLookup === undefined
+      const asking = mayAsk && lacksDate && repository?.askDates?.(name)
+      if (asking) return asking.then(() => refusedIn(name, false))
       const label = grammar?.version?.(version.meta) ?? version.version
       const published_at = version.publishedAt || null
       // An exception helps only if waiting would, and rules name a revision by the version that it belongs to.

@@ -95,6 +95,9 @@ export const versionRowShape = z
     id: z.string().meta({ description: 'The version as it is recorded. For images, this is the digest' }),
     tags,
     published_at: time.nullable(),
+    first_seen_at: time
+      .optional()
+      .meta({ description: 'Set if the upstream has told no date: when the version was first seen here' }),
     bytes,
     deprecated: z.string().nullable(),
     withdrawn: z.string().nullable(),

@@ -325,6 +325,7 @@ describe('a wheel that joins an old release', () => {
         'upload-time': time,
       })),
     },
+    'data-upload-time': `<a href="/${FIRST}" data-upload-time="${OLD}">a</a><a href="/${LATE}" data-upload-time="${YOUNG}">b</a>`,
     'Last-Modified': `<a href="/${FIRST}">${FIRST}</a><a href="/${LATE}">${LATE}</a>`,
   }
   for (const [source, page] of Object.entries(PAGES))
@@ -333,8 +334,8 @@ describe('a wheel that joins an old release', () => {
       await fleet.repository('all', 'pypi', { type: 'virtual', members: ['remote'] })
       serve('simple/rope/', page)
       // The date in an index wins over that of the file.
-      serve(FIRST, 'first', source === 'upload-time' ? YOUNG : OLD)
-      serve(LATE, 'late', source === 'upload-time' ? OLD : YOUNG)
+      serve(FIRST, 'first', source === 'Last-Modified' ? OLD : YOUNG)
+      serve(LATE, 'late', source === 'Last-Modified' ? YOUNG : OLD)
       for (const rule of [{ minimumAgeDays: 0, frozenAt: '2025-01-01T00:00:00.000Z' }, {}]) {
         await guard(rule)
         for (const key of ['remote', 'all']) assert.deepEqual(await listed(key), { [FIRST]: OLD })
@@ -346,6 +347,19 @@ describe('a wheel that joins an old release', () => {
       for (const key of ['remote', 'all']) assert.deepEqual(await listed(key), { [FIRST]: OLD, [LATE]: YOUNG })
       await assertServed(`rope/1.0/${LATE}`, YOUNG)
     })
+})
+
+it('a Python or Helm version that is asked for by name gets its own reason', async () => {
+  const blocked = [{ name: 'rope', versions: '1.0.0', reason: 'it frays' }]
+  const rules = { cooldownDays: 0, cooldownExceptions: [], blocked, reservedNames: [], mergedNames: [] }
+  for (const format of ['pypi', 'helm'])
+    await fleet.repository(format, format, { type: 'remote', upstream: upstream.url, rules })
+  const versions = ['1.0.0', '1.1.0']
+  serve('simple/rope/', versions.map((version) => `<a href="/rope-${version}.tar.gz">a</a>`).join(''))
+  const entries = versions.map((version) => `  - name: rope\n    version: ${version}\n    urls: [${version}.tgz]\n`)
+  serve('index.yaml', `apiVersion: v1\nentries:\n  rope:\n${entries.join('')}`)
+  assert.match((await get('pypi/rope/1.0.0/json', {}, 'pypi')).text, /it frays/)
+  assert.match((await get('api/charts/rope/1.0.0', {}, 'helm')).text, /it frays/)
 })
 
 it('a Conan binary that joins an old revision is left out and refused', async () => {
