@@ -110,10 +110,10 @@ export interface SingleRepository extends Repository {
   /** A version as recorded here, regardless of rules. Does not ask the origin. */
   recorded(name: string, version: string): Promise<VersionRecord | undefined>
   /**
-   * The dates of an upstream's file, from records alone. `file` is absent before the file is requested. undefined: they are those of its
-   * version. Remote repositories only.
+   * The dates of an upstream's file, from records alone. `version` is the result of `recorded`. `file` is absent before the file is
+   * requested. Remote repositories only.
    */
-  datesOf?(version: VersionKey, path: string, file?: DatedFile): Promise<FileDates | undefined>
+  datesOf?(version: JudgedVersion, path: string, file?: DatedFile): Promise<FileDates>
   /** Like `judge`, where the verdict on a record depends on the other versions of its package. Absent: it does not. */
   judgeOf?(name: string): Promise<(version: JudgedVersion) => VersionRefusal | undefined>
   /** Says why `tag` does not give the version that the tag is recorded with; undefined: it does. */

@@ -4,18 +4,20 @@
  * follows from records alone, so it is the same on every machine.
  */
 import type { UpstreamProtocol } from '../format/upstream.js'
-import type { RecordedFile } from '../records/files.js'
-import type { FileRecord, UpstreamDates, VersionRecord } from '../records/packages.js'
+import type { PackageFile, RecordedFile } from '../records/files.js'
+import type { FileRecord, UpstreamDates } from '../records/packages.js'
 
 /** A recorded file, or one that is still arriving and has no `publishedAt` yet. */
 export type DatedFile = Pick<RecordedFile, 'upstreamAt' | 'declaredAt'> & Partial<Pick<FileRecord, 'publishedAt'>>
 
-export interface FileDateSources {
+export type ListedDates = UpstreamDates & { files: readonly PackageFile[] }
+
+interface FileDateSources {
   path: string
   /** Absent until the upstream has been asked for the file. */
   file: DatedFile | undefined
   /** The version in the upstream's listing, if one is recorded. */
-  listed: VersionRecord | undefined
+  listed: ListedDates | undefined
   /** The records of the files that date the version (`datedBy`). */
   leading: readonly FileRecord[]
 }
@@ -30,7 +32,7 @@ const NOT_KNOWN: UpstreamDates = { publishedAt: '' }
 /** The date that the upstream's index gives for a file, if that date is final. */
 export function indexDateOf(
   upstream: UpstreamProtocol,
-  listed: VersionRecord | undefined,
+  listed: ListedDates | undefined,
   path: string,
 ): string | undefined {
   if (!listed || !isDatedByIndex(upstream, listed)) return undefined
@@ -70,7 +72,7 @@ export function fileDatesOf(upstream: UpstreamProtocol, { path, file, listed, le
 }
 
 /** Listings that earlier versions of Cairn recorded do not say which of their dates are first sightings, but the format does. */
-function isDatedByIndex({ listing }: UpstreamProtocol, { seenAt, dateLookup }: VersionRecord): boolean {
+function isDatedByIndex({ listing }: UpstreamProtocol, { seenAt, dateLookup }: ListedDates): boolean {
   return seenAt === undefined && dateLookup === undefined && listing?.datedBy === undefined
 }
 

@@ -20,7 +20,7 @@ import type { Absences } from './absences.js'
 import type { Arrival } from './arrival.js'
 import { AWAY, OriginChecks, type OriginInquiry, RETRY_MS, type StoredState, unlessLate } from './checks.js'
 import { DateQuestions } from './date-questions.js'
-import { type DatedFile, type FileDates, fileDatesOf, indexDateOf } from './dates.js'
+import { type DatedFile, type FileDates, fileDatesOf, indexDateOf, type ListedDates } from './dates.js'
 import { frozenOrigin } from './frozen-origin.js'
 import { ALL_PACKAGES, type ReadableListing } from './listing.js'
 import type { ListingCache } from './listings.js'
@@ -236,10 +236,15 @@ export class RemoteRepository extends RecordedRepository {
     return listed ? withReviewOf(listed, own) : own
   }
 
-  async datesOf(owner: VersionKey, path: string, file?: DatedFile): Promise<FileDates | undefined> {
+  async datesOf(version: VersionKey & ListedDates, path: string, file?: DatedFile): Promise<FileDates> {
     const { upstream = {} } = this.#parts ?? {}
-    const listed = this.#lists ? await (await this.#held(owner.package))?.listing.version(owner.version) : undefined
-    const paths = (file && !file.upstreamAt && upstream.listing?.datedBy?.(owner)) || []
+    const given = this.#lists && version.publishedAt !== '' ? version : undefined
+    // A version that no listing names may still have a record for its review, with the time of its arrival.
+    const listed =
+      given && hasReviews(this.record)
+        ? await (await this.#held(version.package))?.listing.version(version.version)
+        : given
+    const paths = (file && !file.upstreamAt && upstream.listing?.datedBy?.(version)) || []
     const leading = (await Promise.all(paths.map((one) => super.file(one)))).filter((one) => one !== undefined)
     return fileDatesOf(upstream, { path, file, listed, leading })
   }

@@ -367,8 +367,8 @@ export class ScreenedRepository implements SingleRepository {
   }
 
   async #judgedOf(file: FileRecord): Promise<JudgedVersion> {
-    const judged = await this.#judged(file.package, file.version)
-    return this.#forFile({ ...judged, files: [...judged.files, file] }, file.path, file)
+    const judged = await this.#forFile(await this.#judged(file.package, file.version), file.path, file)
+    return { ...judged, files: [...judged.files, file] }
   }
 
   /**

@@ -134,7 +134,7 @@ describe('descriptions of affected versions', () => {
     assert.match(await read('far-maven/org/bare/maven-metadata.xml'), /^403 .*first seen here/)
     const shown = JSON.stringify(await api('GET', 'repositories/far-maven/package/versions?package=org:bare'))
     assert.match(shown, /"first_seen_at"/)
-    const file = JSON.stringify(await api('GET', 'repositories/far-maven/artifacts/org/rope/1.0.0/rope-1.0.0.pom'))
+    const file = JSON.stringify(await api('GET', 'repositories/far-maven/artifacts?prefix=org/rope/'))
     assert.match(file, /"upstream_date":"2020-01-01T00:00:00.000Z"/)
   })
 

@@ -353,7 +353,7 @@ it('a Python or Helm version that is asked for by name gets its own reason', asy
   const blocked = [{ name: 'rope', versions: '1.0.0', reason: 'it frays' }]
   const rules = { cooldownDays: 0, cooldownExceptions: [], blocked, reservedNames: [], mergedNames: [] }
   for (const format of ['pypi', 'helm'])
-    await fleet.repository(format, format, { type: 'remote', upstream: upstream.url, rules })
+    await fleet.repository(format, format, { type: 'remote', upstream: upstream.url, rules: { ...rules } })
   const versions = ['1.0.0', '1.1.0']
   serve('simple/rope/', versions.map((version) => `<a href="/rope-${version}.tar.gz">a</a>`).join(''))
   const entries = versions.map((version) => `  - name: rope\n    version: ${version}\n    urls: [${version}.tgz]\n`)
