@@ -56,6 +56,11 @@ function listing(format: string, name: string, ...samples: (string | object)[]):
   )
 }
 
+function dating(format: string, path: string, sample: object): FuzzTarget {
+  const { read } = formatOf(format).upstream?.dateBeside?.(path) ?? assert.fail(format)
+  return ofBytes(`${format} dates`, read, JSON.stringify(sample))
+}
+
 const NPM = {
   name: 'leaf',
   version: '1.0.0',
@@ -123,6 +128,10 @@ const OSV = {
 }
 
 export const UPSTREAMS: FuzzTarget[] = [
+  dating('go', 'example.com/leaf/@v/v1.0.0.zip', { Version: 'v1.0.0', Time: AT }),
+  dating('conan', 'leaf/1.0/_/_/revisions/a/packages/b/revisions/c/files/conan_package.tgz', {
+    revisions: [{ revision: 'c', time: AT }],
+  }),
   listing('npm', 'leaf', {
     name: 'leaf',
     'dist-tags': { latest: '1.0.0' },
