@@ -1,6 +1,7 @@
 /** Who-uses and SBOMs read one inventory, of packages as well as images. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { goProgram } from '../support/installed-files.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
@@ -68,6 +69,12 @@ describe('the inventory of packages', () => {
     assert.match(await get(SHOP), /pkg:maven\/org\.hidden\/beans@5\.3/)
     assert.doesNotMatch(await get(SHOP, DORA), /hidden/)
     await until(async () => (await holders('maven org.hidden:beans')).length === 1)
+    const certainties = async (name: string, as?: string) => {
+      const uses = whoUsesShape.parse(JSON.parse(await get(`who-uses?q=${name}@5.3`, as)))
+      return uses.containing_packages.map(({ is_certain }) => is_certain)
+    }
+    assert.deepEqual([await certainties('org.hidden:beans'), await certainties('org.other:beans')], [[true], []])
+    for (const name of ['org.hidden:beans', 'org.other:beans']) assert.deepEqual(await certainties(name, DORA), [false])
   })
 
   it('takes an SBOM in UTF-16, and says where one stops being JSON', async () => {

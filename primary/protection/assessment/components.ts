@@ -120,10 +120,7 @@ async function recordedContents(
       if (!ecosystem) continue
       const details = JSON.parse(text) as DependencyRowDetails
       const { releases, binary, place: path, isUnadvised, isUncertain = false } = details
-      if (!holdsFor(details, access)) {
-        found.gaps.push({ kind: 'uncertain', reason: `The file ${path} does not tell which package it is` })
-        continue
-      }
+      if (!holdsFor(details, access)) continue
       const known = { package: key.slice(format.length + 1), version: wanted }
       const own = binary ?? known
       const place = `${format} ${labelOf(own)} ${path}`

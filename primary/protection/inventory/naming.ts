@@ -19,6 +19,8 @@ export interface PackageNaming {
   mayBe?: readonly string[]
   /** The stored file with the same bytes, from which the name is taken. */
   namedBy?: { scope: string; path: string }
+  /** What the package's own file tells, for readers who may not see `namedBy`. Only one name of a package has it. */
+  guessed?: PackageInImage
 }
 
 export interface NamingParts {
@@ -62,15 +64,16 @@ export async function withNames(
     )
     const { isUnidentified: _, isUnpublished: __, aliases = [], ...rest } = one
     const names = new Map(same.toReversed().map((copy) => [`${copy.file.package} ${copy.file.version}`, copy]))
-    for (const { repository, file } of names.values()) {
-      const namedBy = { scope: repository.scope, path: file.path }
-      named.push({ ...rest, package: file.package, version: file.version, isCertain: true, namedBy })
-    }
     // People upload the jars of others under names of their own, which must not hide the real one.
-    const isNamed = same.some(
+    const telling = [...names.values()].findLast(
       ({ repository, file }) => repository.type === 'remote' || lastPartOf(file.package) === lastPartOf(one.package),
     )
-    if (isNamed) continue
+    for (const copy of names.values()) {
+      const { package: name, version, path } = copy.file
+      const naming = { namedBy: { scope: copy.repository.scope, path }, ...(copy === telling && { guessed: one }) }
+      named.push({ ...rest, package: name, version, isCertain: true, ...naming })
+    }
+    if (telling) continue
     if (one.isUnidentified || one.digest !== undefined) {
       const guesses = [one.package, ...aliases].map((name) => namesEndingLike(parts, { ...one, package: name }))
       const mayBe = [...new Set((await Promise.all(guesses)).flat())]

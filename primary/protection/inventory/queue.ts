@@ -9,7 +9,13 @@ import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
 import type { Follower } from '../../events/follower.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
-import { addDependencies, type DependencyRow, type DependentVersion, namesOf } from '../who-uses/dependency-table.js'
+import {
+  addDependencies,
+  type DependencyRow,
+  type DependencyRowDetails,
+  type DependentVersion,
+  namesOf,
+} from '../who-uses/dependency-table.js'
 import { TOO_SLOW } from './layer-store.js'
 import { lastPartOf } from './naming.js'
 import { digestKey, followVersions, forgetContents, PRIORITY, type QueueingParts } from './queueing.js'
@@ -114,8 +120,8 @@ export class InventoryQueue {
     this.#parts.onAdded(added)
   }
 
-  #rowsOf(key: SubjectKey, owner: DependentVersion, found: InventoryPackage): DependencyRow[] {
-    const { place, releases, digest, namedBy, isCertain } = found
+  #rowsOf(key: SubjectKey, owner: DependencyRowDetails, found: InventoryPackage): DependencyRow[] {
+    const { place, releases, digest, namedBy, guessed, isCertain } = found
     const format = this.#parts.formats.find(({ name }) => name === found.format)
     if (!format) return []
     const details = {
@@ -135,8 +141,15 @@ export class InventoryQueue {
       ),
     ]
     const rows = names.map((row): DependencyRow => ({ kind: 'contains', ...key, ...row }))
+    // Readers who may not see the file that gives the name get what the jar itself tells.
+    if (namedBy && guessed && !guessed.isUnpublished)
+      return [
+        ...rows,
+        ...this.#rowsOf(key, { ...owner, unlessSeen: [namedBy.scope] }, { ...guessed, isCertain: false }),
+      ]
     if (digest === undefined) return rows
-    return [...rows, { kind: 'contains', ...key, key: digestKey(digest), wanted: '', details: owner }]
+    const { shown, path } = owner
+    return [...rows, { kind: 'contains', ...key, key: digestKey(digest), wanted: '', details: { shown, path } }]
   }
 }
 
