@@ -3,6 +3,7 @@
  * metadata stored next to its files.
  */
 
+import { RegistryError } from '../../protocol/errors.js'
 import type { RenderedIndex, RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { clientOf } from '../../protocol/reading/reader.js'
@@ -48,8 +49,12 @@ function latestOf(versions: readonly Pick<VersionRecord, 'version' | 'meta'>[], 
 async function render(call: RouteCall<unknown>, name: string, asked: string | undefined): Promise<RenderedIndex> {
   const { repository, base } = call
   const entry = await repository.package(name)
-  // A version that is withheld throws its own reason.
-  if (asked !== undefined) await repository.version(name, asked)
+  if (asked !== undefined)
+    await repository.version(name, asked).catch((error: unknown) => {
+      // A withheld version is told with its own reason. Beside allowed ones it stays a 404, which tools skip instead of ending.
+      if (!(error instanceof RegistryError) || error.kind !== 'forbidden' || entry?.versions === 0) throw error
+      throw new RegistryError('missing', error.message)
+    })
   const versions = await releases(call, name)
   const version = asked ?? latestOf([...versions.values()], (meta) => readEntry(meta).yanked !== undefined)
   const shown = version === undefined ? undefined : versions.get(version)
