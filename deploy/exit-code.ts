@@ -28,7 +28,6 @@ export function usageError(sentence: string, cause?: unknown): RegistryError {
 export function exitCodeOf(error: unknown): number {
   if (!(error instanceof RegistryError)) return EXIT.failed
   if (error.code === 'usage') return EXIT.usage
-  if (error.code === 'conditions_unknown') return EXIT.unknown
   switch (error.kind) {
     // A server answers 400, not 404, when the request's body names something that does not exist.
     case 'invalid':

@@ -29,7 +29,7 @@ export const REFUSAL_PAGES: Readonly<Record<string, readonly string[]>> = {
   'repositories/repositories': ['version_taken', 'path_taken', 'revision_taken', 'tag_immutable'],
   'repositories/quotas': ['quota_exceeded'],
   'repositories/promotion': ['release_conflict', 'stage_skipped'],
-  'repositories/stages': ['conditions_unmet', 'conditions_unknown', 'stage_sealed'],
+  'repositories/stages': ['conditions_unmet', 'stage_sealed'],
   'repositories/snapshots': ['snapshot_read_only'],
   'people/rights': ['forbidden'],
   'people/paths': ['access'],

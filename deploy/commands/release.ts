@@ -112,10 +112,7 @@ function promoteCommand(terminal: Terminal): Command {
       const { release, stage, outcome } = reply
       if (outcome === 'refused') {
         print(terminal, flags, reply, () => lines(checkLines(reply)))
-        const isUnmet =
-          texts(reply.problems).length > 0 || records(reply.conditions).some(({ state }) => state === 'unmet')
         throw new RegistryError('conflict', `${release} cannot enter ${stage}`, {
-          code: isUnmet ? 'conditions_unmet' : 'conditions_unknown',
           manualUrl: client.url + manualPath('repositories/stages'),
         })
       }

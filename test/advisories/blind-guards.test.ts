@@ -9,6 +9,7 @@ import { cairn } from '../deploy/scripted.js'
 import { StagedFleet } from '../releases/staged-fleet.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { installing, pluginSource } from '../support/plugin.js'
 import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { affected, archiveOf, imported, type OsvDocument, osv, rated, wholeEcosystems } from './osv.js'
@@ -111,7 +112,7 @@ describe('a guard that cannot look', () => {
   const onPage = async (path: string): Promise<Answer> => {
     const { status, text } = await session.get(path)
     assert.equal(status, 200, path)
-    return /none known/.test(text) ? 'clean' : 'unknown'
+    return /"tag good"[^<>]*>none known/.test(text) ? 'clean' : 'unknown'
   }
   const inOverview = async (guard: string, subject: Subject): Promise<Answer> => {
     const { items } = guardList.parse(await staged.fleet.api('GET', `/api/v1/protection?repository=${keyOf(subject)}`))
@@ -148,7 +149,7 @@ describe('a guard that cannot look', () => {
     'the overview of contents': (one) => inOverview('inventory', one),
     'the SBOM': async (one) =>
       (await run('sbom', 'get', keyOf(one), one.name, one.version)).code === 0 ? 'clean' : 'unknown',
-    'who-uses': async () => byExitCode(await run('who-uses', 'absent@1.0.0', '--format', 'npm')),
+    'who-uses': async () => byExitCode(await run('who-uses', 'absent@1.0.0', '--format', 'npm', '--exit-code')),
   }
 
   /** Who-uses and the overview speak about all versions, so each subject is stored when its row begins, the damaged ones last. */
@@ -183,6 +184,40 @@ describe('a guard that cannot look', () => {
       const answers: [Place, Answer | undefined][] = []
       for (const place of places) answers.push([place, await PLACES[place](subject)])
       assert.deepEqual(Object.fromEntries(answers), Object.fromEntries(places.map((place) => [place, answer])))
+    })
+
+  const THROWS = `throw new Error('broken')`
+  const CONDITIONS: Record<string, { option: string; plugin?: { code: string; choices: object } }> = {
+    'provenance without a signature policy': { option: '--provenance' },
+    'a signature without a signature policy': { option: '--signed' },
+    'a plugin that throws': { option: '--validators', plugin: { code: THROWS, choices: {} } },
+    'a plugin that throws, and lets publishes pass when it does': {
+      option: '--validators',
+      plugin: { code: THROWS, choices: { when_broken: 'pass' } },
+    },
+    'a plugin that would refuse, but only reports': {
+      option: '--validators',
+      plugin: { code: `return { refuse: 'no' }`, choices: { only_reports: true } },
+    },
+  }
+
+  for (const [at, [way, { option, plugin }]] of Object.entries(CONDITIONS).entries())
+    it(`a stage's condition is not met by ${way}`, async () => {
+      const name = `c${at}x`
+      if (plugin) {
+        const source = pluginSource({ name }, `export function validate() { ${plugin.code} }`)
+        await staged.fleet.api(
+          'POST',
+          '/api/v1/plugins',
+          installing(source, { repositories: ['other'], ...plugin.choices }),
+        )
+      }
+      await staged.stages(name, ['npm'], plugin ? `${option} ${name}` : option)
+      await staged.npm(`npm-${name}1`, 'plain', '1.0.0')
+      const { code, out } = await run('release', 'promote', `npm-${name}1/plain@1.0.0`, '--json')
+      const [condition] = (JSON.parse(out) as { conditions: { state: string }[] }).conditions
+      assert.match(condition?.state ?? '', /^(?:unknown|unmet)$/)
+      assert.notEqual(code, 0)
     })
 })
 

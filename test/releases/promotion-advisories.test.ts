@@ -43,7 +43,7 @@ describe('advisories about a release', () => {
     const jar = zip([{ name: 'META-INF/maven/org.example/logger/pom.properties', content }])
     for (const [version, library, refusal] of [
       ['1.0', jar, /^5 .*org.example:logger@2.14.1 in .*TEST-LOGGER/s],
-      ['2.0', jar.subarray(0, 60), /^9 .*It is not known.*library.jar/s],
+      ['2.0', jar.subarray(0, 60), /^5 .*It is not known.*library.jar/s],
     ] as const) {
       const war = zip([{ name: 'WEB-INF/lib/library.jar', content: library }])
       await staged.send('PUT', `maven-w1/org/example/shop/${version}/shop-${version}.war`, war)
@@ -71,9 +71,9 @@ describe('advisories about a release', () => {
     }
     assert.match(
       await writer.refused('release promote agent-1.0'),
-      /^9 .*No source of advisories covers.*--accept-gaps/,
+      /^5 .*No source of advisories covers.*--accept-gaps/,
     )
-    assert.match(await writer.refused('release promote agent-1.0 --dry-run'), /^9 +unknown/)
+    assert.match(await writer.refused('release promote agent-1.0 --dry-run'), /^5 +unknown/)
     assert.match(await writer.refused('release promote agent-1.0 --accept-gaps hurry'), /^4 .*Only an administrator/)
     assert.match(await admin.run('release promote agent-1.0 --accept-gaps scanned'), /The gaps are accepted/)
     assert.match(await writer.run('release show agent-1.0'), /admin +promoted, accepting gaps: scanned +g2/)
@@ -81,7 +81,7 @@ describe('advisories about a release', () => {
     assert.match(JSON.stringify(trail), /"accepted_gaps":"[^"]*No source of advisories covers/)
 
     await admin.run('stage update g2 --tolerated-gaps uncertain')
-    assert.match(await writer.refused('release promote agent-2.0'), /^9 /)
+    assert.match(await writer.refused('release promote agent-2.0'), /^5 /)
     await admin.run('stage update g2 --tolerated-gaps no_source,unread')
     assert.match(
       await writer.run('release promote agent-2.0'),

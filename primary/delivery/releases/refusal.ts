@@ -20,8 +20,7 @@ export function refusalOf(
   const open = conditions.filter(({ state, accepted }) => state !== 'met' && !accepted)
   const reasons = [...open.map(reasonOf), ...problems]
   if (reasons.length === 0) return undefined
-  const isUnknown = open.every(({ state }) => state === 'unknown')
-  const code = problems.length > 0 ? 'release_conflict' : isUnknown ? 'conditions_unknown' : 'conditions_unmet'
+  const code = problems.length > 0 ? 'release_conflict' : 'conditions_unmet'
   const advice = open.some(hasAcceptableGaps)
     ? '. An administrator can accept these gaps with --accept-gaps REASON'
     : ''
