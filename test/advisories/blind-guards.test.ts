@@ -163,9 +163,9 @@ describe('a guard that cannot look', () => {
     if (subject.format === 'maven') await staged.send('PUT', `maven-s1/g/${name}/1.0/${name}-1.0.war`, warOf(name))
     if (subject.format === 'oci') await staged.image('oci-s1', name, [subject.version], layersOf(name))
     await staged.admin.run(`release create ${releaseOf(subject)} ${label}`)
-    await until(
-      async () => !/not been read yet/.test((await run('assess', keyOf(subject), subject.name, subject.version)).out),
-    )
+    // Pages show what has been read in the background.
+    const isWaiting = async () => /not been read yet|being read/.test((await run('who-uses', 'absent@1.0.0')).out)
+    await until(async () => !(await isWaiting()))
   }
 
   before(async () => {
@@ -209,12 +209,12 @@ describe('a guard that cannot look', () => {
         await staged.fleet.api(
           'POST',
           '/api/v1/plugins',
-          installing(source, { repositories: ['other'], ...plugin.choices }),
+          installing(source, { repositories: ['maven-s2'], ...plugin.choices }),
         )
       }
       await staged.stages(name, ['npm'], plugin ? `${option} ${name}` : option)
       await staged.npm(`npm-${name}1`, 'plain', '1.0.0')
-      const { code, out } = await run('release', 'promote', `npm-${name}1/plain@1.0.0`, '--json')
+      const { code, out } = await run('release', 'promote', `npm-${name}1/plain@1.0.0`, '--dry-run', '--json')
       const [condition] = (JSON.parse(out) as { conditions: { state: string }[] }).conditions
       assert.match(condition?.state ?? '', /^(?:unknown|unmet)$/)
       assert.notEqual(code, 0)
