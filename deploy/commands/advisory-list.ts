@@ -10,22 +10,17 @@ interface ListFlags extends ClientFlags {
   repository?: string
   severity?: string
   unrated?: true
-  check?: true
+  exitCode?: true
 }
-
-const EXIT_CODES = `
-The command ends with 9 if it lists nothing for certain although something could not be checked, and otherwise with 0. With --check, it
-ends with 8 if it finds an advisory.`
 
 export function advisoryListCommand(terminal: Terminal, ended: (code: number) => void): Command {
   return clientCommand('list', 'list the advisories that affect versions stored here')
     .option('--repository <key>', 'only in this repository')
     .addOption(new Option('--severity <lowest>', 'only from this severity').choices(SEVERITIES))
     .addOption(new Option('--unrated', 'only those without a severity').conflicts('severity'))
-    .option('--check', 'fail if an advisory is found')
-    .addHelpText('after', EXIT_CODES)
+    .option('--exit-code', 'end with 8 if an advisory is found, and with 9 if that is not known')
     .action(async (flags: ListFlags) => {
-      const { repository, severity, unrated, check } = flags
+      const { repository, severity, unrated, exitCode } = flags
       const filter = {
         ...(repository && { repository }),
         ...(severity && { severity }),
@@ -40,8 +35,9 @@ export function advisoryListCommand(terminal: Terminal, ended: (code: number) =>
       const notes = records(first.gaps).map(({ reason }) => `Gap: ${reason}.`)
       for (const note of first.examined ? [`Clean. ${first.examined}.`] : notes)
         terminal.err.write(`${printable(note)}\n`)
-      if (first.outcome === 'unknown') ended(EXIT.unknown)
-      else if (check && items.length > 0) ended(EXIT.found)
+      // A primary of the previous version gives no outcome.
+      const isFound = first.outcome === 'found' || (first.outcome === undefined && items.length > 0)
+      if (exitCode) ended(isFound ? EXIT.found : first.outcome === 'clean' ? EXIT.ok : EXIT.unknown)
     })
 }
 

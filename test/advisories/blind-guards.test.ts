@@ -144,7 +144,7 @@ describe('a guard that cannot look', () => {
       return !reply.ok ? 'unknown' : report === '{}' ? 'clean' : 'found'
     },
     'the list of advisories': async (one) =>
-      byExitCode(await run('advisory', 'list', '--repository', keyOf(one), '--severity', 'critical', '--check')),
+      byExitCode(await run('advisory', 'list', '--repository', keyOf(one), '--severity', 'critical', '--exit-code')),
     'the overview': (one) => inOverview('vulnerabilities', one),
     'the overview of contents': (one) => inOverview('inventory', one),
     'the SBOM': async (one) =>

@@ -171,13 +171,13 @@ describe('what a registry says about its advisories', () => {
       (await imported(fleet, 'few', osv('TEST-far', affected('npm', 'far', 'introduced:0')))).coverage,
       [],
     )
-    const unknown = await command('list')
+    const unknown = await command('list --exit-code')
     assert.deepEqual([unknown.code, unknown.err], [9, 'Gap: No source of advisories covers npm.\n'])
     assert.match(
       (await command('cover few NPM=all almalinux=malware')).out,
       /covers AlmaLinux \(only malware, declared\), npm \(declared\)/,
     )
-    const clean = await command('list --check')
+    const clean = await command('list --exit-code')
     assert.match(`${clean.code} ${clean.err}`, /^0 Clean.*Compared with the advisories about npm/)
     assert.match((await command('cover few hex=all')).err, /no ecosystem named hex; choose from .*npm/)
     assert.equal((await command('cover few npm=most')).code, 2)
@@ -197,7 +197,12 @@ describe('what a registry says about its advisories', () => {
     assert.match(`${report.unrated} ${report.problems}`, /^1 The severity .severe. is not known/)
     const { outcome, unrated, gaps, total } = await list('severity=critical')
     assert.deepEqual([outcome, unrated, gaps.map(({ kind }) => kind), total], ['unknown', 1, ['unrated'], 0])
-    const codes = ['list --severity high', 'list --severity malware', 'list --unrated', 'list --check'].map(command)
+    const codes = [
+      '--severity high --exit-code',
+      '--severity malware --exit-code',
+      '--severity high',
+      '--exit-code',
+    ].map((options) => command(`list ${options}`))
     assert.deepEqual(
       (await Promise.all(codes)).map(({ code }) => code),
       [9, 0, 0, 8],

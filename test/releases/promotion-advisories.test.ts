@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
+import { imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD } from '../support/fleet.js'
 import { zip } from '../support/zip-writer.js'
@@ -102,5 +103,14 @@ describe('advisories about a release', () => {
     assert.doesNotMatch((await session.get('/admin/releases/r-2.0.0')).text, /Findings and gaps/)
     for (const version of ['1.0.0', '2.0.0']) await admin.run(`release promote r-${version}`)
     assert.match(await admin.run('release rollback r2 --dry-run'), /Warning: .* returns to leaky@1.0.0.*TEST-CRITICAL/)
+  })
+
+  it('a platform of a blocked index cannot be promoted by its own digest', async () => {
+    await staged.stages('p', ['oci'])
+    const platform = await staged.image('oci-p1', 'shop', [], ['layer'])
+    const index = await staged.image('oci-p1', 'shop', ['v1'], [], indexOf(imageOf(['layer'])))
+    const blocked = [{ name: 'shop', versions: index, reason: 'steals tokens' }]
+    await staged.fleet.api('PATCH', '/api/v1/repositories/oci-p1', { blocked })
+    assert.match(await admin.refused(`release promote oci-p1/shop@${platform}`), /^5 .*steals tokens/s)
   })
 })

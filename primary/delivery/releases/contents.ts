@@ -74,7 +74,7 @@ export async function sourceVersion(
     const changed =
       changedFile(wanted, record) ?? (entries.hasChanged(released.format, record) ? OTHER_ENTRY : undefined)
     if (changed) problems.add(`${label} has changed in ${key} since the release was created: ${changed}`)
-    const refusal = source.refusalOf(record)
+    const refusal = await source.whyWithheld(record)
     if (refusal) problems.add(refusal)
     records.push({ record: entries.asReleased(released.format, record), tags: wanted.tags })
   }

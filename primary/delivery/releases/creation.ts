@@ -48,7 +48,7 @@ export async function prepareRelease(
         })
       const released = await releasedVersion(repository, record)
       rights.require(principal, 'read', repository.record, pathsOf([released], released.format))
-      const refusal = repository.refusalOf(record)
+      const refusal = await repository.whyWithheld(record)
       if (refusal) throw new RegistryError('conflict', refusal)
       return released
     }),

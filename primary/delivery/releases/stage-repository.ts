@@ -1,4 +1,5 @@
 /** A repository of a stage, as one request reads it. What a package says about its records is read once. */
+import { judgeOf } from '../../../protocol/catalogue/refused.js'
 import type { RecordRelations } from '../../../protocol/format/promotion.js'
 import type { Format } from '../../../protocol/format.js'
 import { usableVersions } from '../../../protocol/kinds/usable.js'
@@ -55,6 +56,11 @@ export class StageRepository {
   /** Why the repository would refuse the version to clients, for example because it is blocked or quarantined. */
   refusalOf(version: VersionRecord): string | undefined {
     return this.#screened?.judge?.(version)?.reason
+  }
+
+  /** Like `refusalOf`, for a record that is stored here. It may also be refused as a part of another one, such as a blocked index. */
+  async whyWithheld(version: VersionRecord): Promise<string | undefined> {
+    return (await judgeOf(this.#screened, version.package))(version)?.reason
   }
 
   async relationsOf({ package: name, version }: VersionKey): Promise<RecordRelations> {

@@ -11,6 +11,9 @@ export interface PluginRuntimeParts {
   setValidators: (validators: readonly Validator[]) => void
 }
 
+const STRICT = { whenBroken: 'hold', onlyReports: false } as const
+const DISABLED = { verdict: 'hold', reason: 'The plugin was disabled during the check' } as const
+
 export class PluginRuntime {
   readonly #parts: PluginRuntimeParts
   readonly #enabled = new Map<string, EnabledPlugin>()
@@ -80,6 +83,8 @@ export class PluginRuntime {
         // A request may hold on to this object while the plugin is replaced or disabled.
         validate: async (candidate) =>
           (await this.#enabled.get(plugin.name)?.validator?.validate(candidate)) ?? { verdict: 'pass' },
+        validateStrictly: async (candidate) =>
+          (await this.#enabled.get(plugin.name)?.validator?.validate(candidate, STRICT)) ?? DISABLED,
       }))
   }
 }

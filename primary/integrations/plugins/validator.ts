@@ -37,8 +37,11 @@ export class PluginValidator {
     this.#runner.close()
   }
 
-  async validate(candidate: AdmissionCandidate): Promise<ValidatorVerdict> {
-    const { name, deadlineMs, whenBroken, onlyReports } = this.#plugin
+  async validate(
+    candidate: AdmissionCandidate,
+    { whenBroken, onlyReports }: Pick<InstalledPlugin, 'whenBroken' | 'onlyReports'> = this.#plugin,
+  ): Promise<ValidatorVerdict> {
+    const { name, deadlineMs } = this.#plugin
     const run = this.#runner.validate(subjectOf(candidate), deadline(deadlineMs))
     this.#running.add(run)
     const outcome = await run

@@ -40,10 +40,11 @@ export class ValidatorPanel {
     return applying
   }
 
-  /** A panel of one validator, which is asked about all repositories. undefined: there is none with this name. */
+  /** A panel of one validator, which is asked strictly and about all repositories. undefined: there is none with this name. */
   only(name: string): ValidatorPanel | undefined {
     const found = this.#validators.find((one) => one.name === name)
-    return found && new ValidatorPanel([{ ...found, appliesTo: () => true }], this.#parts, this.#signal)
+    const strict = found && { ...found, appliesTo: () => true, validate: found.validateStrictly ?? found.validate }
+    return strict && new ValidatorPanel([strict], this.#parts, this.#signal)
   }
 
   async ask(draft: CandidateDraft): Promise<PanelVerdict> {

@@ -26,6 +26,8 @@ export interface Validator {
   appliesTo(repository: JudgedRepository): boolean
   /** If it throws, the request fails, nothing is recorded, and the next request asks again. */
   validate(candidate: AdmissionCandidate, signal: AbortSignal): Promise<ValidatorVerdict>
+  /** Like `validate`, for a stage's condition: no version passes because the validator failed or only reports. Default: `validate`. */
+  validateStrictly?: Validator['validate']
   /** Why a version that is admitted already may not get the candidate's tags. Default: it may. */
   refusesTags?(candidate: AdmissionCandidate): Promise<string | undefined>
   /** Runs before the client gets its reply, and may end quarantines (second-look.ts). If it throws, the commit stands. */

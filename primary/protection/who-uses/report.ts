@@ -11,6 +11,7 @@ import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import { refusalJson } from '../../../protocol/api/refusal.js'
 import type { usingBuildShape } from '../../../protocol/api/shapes/builds.js'
 import type { containersShape, lockFileShape, whoUsesShape } from '../../../protocol/api/shapes/who-uses.js'
+import { judgeOf } from '../../../protocol/catalogue/refused.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
@@ -211,7 +212,9 @@ async function refusalOf({ registry }: UseReportParts, { repository, package: na
   const screened = registry.members(repository)[0]?.repository
   if (!screened?.concerns?.(name)) return null
   const recorded = await registry.recorded(repository).held().recorded(name, version).catch(ignoreRefusal)
-  const refusal = screened.judge?.(recorded ?? { package: name, version, publishedAt: '', files: [], meta: '' })
+  const refusal = (await judgeOf(screened, name))(
+    recorded ?? { package: name, version, publishedAt: '', files: [], meta: '' },
+  )
   return refusal ? refusalJson(refusal) : null
 }
 
