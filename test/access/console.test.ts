@@ -244,6 +244,7 @@ const READ: Record<string, object> = {
   },
   'edge_nodes.get': NODE,
   'withheld.list': { items: [], next: null },
+  'formats.list': { items: [] },
   'rules.in_force': {
     items: [
       {

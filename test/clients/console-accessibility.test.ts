@@ -86,6 +86,7 @@ describe('every page of the console', missing(CHROMIUM), () => {
       inputs: [{ ...gate, version: '1.0.0' }],
       outputs: [{ ...gate, version: '1.1.0' }],
     })
+    await api('POST', '/api/v1/rules/blocks', { repository: 'web', name: 'gate', reason: 'Old', only_reports: true })
     await api('POST', '/api/v1/jobs', { kind: 'garbage' })
     await api('POST', '/api/v1/webhooks', { name: 'chat', url: receiver.url })
     await api('POST', '/api/v1/webhooks/chat/test')
@@ -120,7 +121,15 @@ describe('every page of the console', missing(CHROMIUM), () => {
     }
     const known = new Set<string | undefined>([undefined])
     const file = '/browse/web/files/gate/-/gate-1.1.0.tgz'
-    const waiting = ['/admin/login', '/', '/search?q=gate', '/admin/account', file, ...MANUAL]
+    const waiting = [
+      '/admin/login',
+      '/',
+      '/search?q=gate',
+      '/admin/account',
+      file,
+      '/admin/protection/unread/web',
+      ...MANUAL,
+    ]
     const add = (url: string) => {
       const pattern = patternOf(url)
       if (known.has(pattern)) return

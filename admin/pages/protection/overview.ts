@@ -24,10 +24,8 @@ export const protectionPages: readonly AdminPage[] = [
     link: { text: 'Overview', for: 'auditor' },
     show: async ({ rest, query, nowMs, administers }) => {
       const repository = query.get('repository') || undefined
-      const [{ items }, inbox] = await Promise.all([
-        rest.get(api`/protection`, guardList, { repository }),
-        inboxSection(rest),
-      ])
+      const { items } = await rest.get(api`/protection`, guardList, { repository })
+      const inbox = await inboxSection(rest)
       const isUnstarted = items.some(({ guard, state }) => state === 'off' && STARTED.includes(guard))
       return {
         title: repository === undefined ? 'Protection' : `Protection of ${repository}`,
