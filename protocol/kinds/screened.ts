@@ -21,7 +21,9 @@ import {
   type VersionJudge,
   type VersionRefusal,
 } from '../rules/reason.js'
+import { remembering } from '../rules/remembering.js'
 import { lru } from '../runtime/lru.js'
+import { AllowedFiles } from './allowed-files.js'
 import type { Arrival } from './arrival.js'
 import type { AWAY } from './checks.js'
 import type { DatedFile, FileDates } from './dates.js'
@@ -58,15 +60,17 @@ export class ScreenedRepository implements SingleRepository {
   readonly #grammar: Grammar
   readonly #nowMs: () => number
   readonly #tallies = lru<VersionCounts>(REMEMBERED)
+  readonly #allowed: AllowedFiles
   #revalidating: ScreenedRepository | undefined
 
   constructor(inner: SingleRepository, reasons: ReasonSource, grammar: Grammar, nowMs: () => number) {
     this.key = inner.key
     this.record = inner.record
     this.#inner = inner
-    this.#reasons = reasons
+    this.#reasons = remembering(reasons)
     this.#grammar = grammar
     this.#nowMs = nowMs
+    this.#allowed = new AllowedFiles({ stampOf: (file) => this.fileStamp(file), nowMs })
   }
 
   get target(): PublishTarget | undefined {
@@ -152,9 +156,21 @@ export class ScreenedRepository implements SingleRepository {
     return found && ('digest' in found ? found : found.done)
   }
 
-  async fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
+  fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
+    return this.#allowed.find(
+      path,
+      () => this.#judgedFile(path),
+      () => this.#unjudgedFile(path),
+    )
+  }
+
+  #unjudgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
+    return this.#inner.fileOrArrival?.(path) ?? this.#inner.file(path)
+  }
+
+  async #judgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
     const expected = await this.#admit(path)
-    const found = expected && (await (this.#inner.fileOrArrival?.(path) ?? this.#inner.file(path)))
+    const found = expected && (await this.#unjudgedFile(path))
     const version = found && (await this.#judgedAs(expected, found))
     if (!version || this.reserves(version.package)) return undefined
     if (!('digest' in found)) {

@@ -68,9 +68,15 @@ export interface ReasonSource {
 export function joinReasons(sources: readonly ReasonSource[]): ReasonSource {
   const [first, ...others] = sources
   if (first && others.length === 0) return first
+  let parts: string[] = []
+  let joined = ''
   return {
+    // The same string is returned while nothing changes, so that comparing it costs nothing.
     get digest() {
-      return sources.map(({ digest }) => digest).join('~')
+      if (sources.every(({ digest }, at) => digest === parts[at])) return joined
+      parts = sources.map(({ digest }) => digest)
+      joined = parts.join('~')
+      return joined
     },
     about: (name, ageMs) => firstOf(sources.flatMap((source) => source.about(name, ageMs) ?? [])),
     blockedDigests: (name) => sources.flatMap((source) => source.blockedDigests?.(name) ?? []),

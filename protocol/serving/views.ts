@@ -63,10 +63,15 @@ interface Opened {
   record: RepositoryRecord
   repository: SingleRepository
   /** Wrappers, by the digests of the reasons. */
-  screened: LRUCache<string, SingleRepository>
+  screened: LRUCache<string, ScreenedView>
 }
 
-/** Number of wrappers that one repository keeps. Those for outdated reasons count too. */
+interface ScreenedView {
+  repository: SingleRepository
+  reasons: ReasonSource
+}
+
+/** Number of wrappers that one repository keeps. Those for outdated safeguards count too. */
 const VIEWS = 64
 
 export class RepositoryViews {
@@ -218,10 +223,12 @@ export class RepositoryViews {
     const joined = allowsUndated ? withUndated(joinReasons(sources), 'allow') : joinReasons(sources)
     const digests = isForWriter ? `${joined.digest} for writers` : joined.digest
     const known = screened.get(digests)
-    if (known) return known
+    if (known) return known.repository
+    // Each update of the advisories leaves wrappers behind, with all the verdicts that they remember.
+    for (const [key, view] of [...screened.entries()]) if (!key.startsWith(view.reasons.digest)) screened.delete(key)
     const rules = { reasons: joined, grammar: grammar(record) ?? {}, nowMs }
     const made = screen(repository, { ...rules, metadata, parts: parts?.(record), isForWriter })
-    screened.set(digests, made)
+    screened.set(digests, { repository: made, reasons: joined })
     return made
   }
 
@@ -231,7 +238,7 @@ export class RepositoryViews {
     const opened = {
       record,
       repository: this.#options.open(record),
-      screened: new LRUCache<string, SingleRepository>({ max: VIEWS }),
+      screened: new LRUCache<string, ScreenedView>({ max: VIEWS }),
     }
     this.#opened.set(record.scope, opened)
     return opened
