@@ -86,7 +86,7 @@ describe('the area Protection', () => {
     const age = await guard('minimum_age')
     assert.deepEqual([age.state, age.repositories], ['on', ['hub', 'public']])
     assert.match(age.summary, /^New versions from other registries wait 3 days, except for @acme\/\*\.$/)
-    assert.match(await gapsOf('minimum_age'), /hub seldom give dates, and versions without a date do not wait/)
+    assert.match(await gapsOf('minimum_age'), /Most oci upstreams tell no dates/)
     assert.equal((await guard('vulnerabilities')).state, 'reports')
     assert.match(await gapsOf('malware'), /No source of advisories covers .*maven/)
     assert.doesNotMatch(await gapsOf('malware', ' --repository public'), /No source/)

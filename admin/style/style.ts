@@ -253,8 +253,9 @@ ul.shortcuts { display: none; position: absolute; top: 100%; left: 0; z-index: 3
   .menu { display: none; }
   .top { padding: .5rem max(1.5rem, calc((100% - 92rem) / 2 + 1.5rem)); }
   .areas[popover] { display: block; position: static; inset: auto; width: auto; height: auto; margin: 0; padding: 0; border: 0; background: none; overflow: visible; }
-  .areas > ul { display: flex; gap: .15rem; }
-  .find { flex-basis: 10rem; }
+  .areas > ul { display: flex; }
+  .areas > ul > li > a { padding-inline: .5rem; }
+  .find { flex-basis: 8rem; }
   main { padding: 1.5rem 1.5rem 3rem; }
 }
 ${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}${PROTECTION}${MANUAL}`

@@ -131,11 +131,10 @@ describe('a guard that cannot look', () => {
     release: async (one) => (await staged.admin.json(`release show ${releaseOf(one)}`)).versions[0].outcome,
     "the version's page": (one) => onPage(`/browse/${keyOf(one)}/package/${one.name}?version=${one.version}`),
     search: async (one) => {
-      const { text } = await session.get(
-        `/search?${new URLSearchParams({ q: one.name.replace('g:', ''), repository: keyOf(one) })}`,
-      )
-      assert.ok(text.includes(`/browse/${keyOf(one)}/package/`), 'the search finds the package')
-      return />unknown</.test(text) ? 'unknown' : 'clean'
+      const query = new URLSearchParams({ q: one.name.replace('g:', ''), repository: keyOf(one) })
+      const results = async () => (await session.get(`/search?${query}`)).text
+      await until(async () => (await results()).includes(`/browse/${keyOf(one)}/package/`))
+      return />unknown</.test(await results()) ? 'unknown' : 'clean'
     },
     'npm audit': async (one) => {
       const url = `${staged.fleet.primaryUrl}/repository/${keyOf(one)}/-/npm/v1/security/advisories/bulk`

@@ -101,8 +101,10 @@ export const rpmScript: Script = {
       isIndexed: true,
       run: async (place) => {
         // The indexes of a remote repository are read only when those of its upstream are complete.
-        for (const from of ['writeTo', 'readFrom'] as const)
+        for (const from of ['writeTo', 'readFrom'] as const) {
           await until(async () => (await listed(place, from)).length === 2)
+          await until(async () => (await indexText(place, 'repomd.xml', from)).includes('<data type="group">'))
+        }
       },
     },
     {

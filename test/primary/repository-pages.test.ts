@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { plant } from '../access/flowers.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import type { Send } from '../support/memory-fleet.js'
 import { digestOf, IMAGE, INDEX } from '../support/oci-registry.js'
 
@@ -80,8 +80,10 @@ describe('the pages about repositories', () => {
     const image = { headers: { 'content-type': shown.headers.get('content-type') ?? '' }, body: await shown.text() }
     for (const tag of ['pr-7', '1.9', '1.10'])
       assert.ok((await client(`${path}/${tag}`, { method: 'PUT', ...image })).ok)
-    const { items } = (await known('images/packages?tags=true')) as { items: { tags: string[] }[] }
-    assert.deepEqual(items[0]?.tags, ['latest', '1.10', '1.9', 'pr-7'])
+    const listed = async () => ((await known('images/packages?tags=true')) as { items: { tags: string[] }[] }).items
+    // The catalogue follows the log in the background.
+    await until(async () => (await listed()).length > 0)
+    assert.deepEqual((await listed())[0]?.tags, ['latest', '1.10', '1.9', 'pr-7'])
     assert.match(await words('/browse/images'), /violet .*1\.9 pr-7/)
   })
 

@@ -68,14 +68,16 @@ function ageGaps(
   const isUndated = ({ format }: RepositoryRecord) => formats.some((one) => one.name === format && !tellsDates(one))
   const open = guarded.size === 0 ? [] : remotes.filter(({ key }) => !guarded.has(key))
   const undated = remotes.filter((one) => guarded.has(one.key) && isUndated(one))
+  // Where undated versions are allowed, the rule itself has that gap.
   const isAllowed = metadata.access('safeguards', 'registry')?.undated === 'allow'
   const keys = (records: readonly RepositoryRecord[]) => records.map(({ key }) => key)
   return [
     ...gapAbout(keys(open), page, (names) => `Clients that read ${names} directly get new versions at once.`),
-    ...gapAbout(keys(undated), page, (names) =>
-      isAllowed
-        ? `Upstreams like those of ${names} seldom give dates, and versions without a date do not wait.`
-        : `Upstreams like those of ${names} seldom give dates, so even old versions wait when they are first asked for.`,
+    ...gapAbout(
+      isAllowed ? [] : keys(undated),
+      page,
+      (names) =>
+        `Upstreams like those of ${names} seldom give dates, so even old versions wait when they are first asked for.`,
     ),
   ]
 }
