@@ -146,6 +146,27 @@ describe('plugins of a registry', () => {
     assert.deepEqual(await factsOf('npm-far', 'far'), [{ plugin: 'gate', label: 'MIT', value: '1', url: null }])
   })
 
+  it("only a plugin that asks for it gets the licence in an upstream's POM", async () => {
+    server.answer = (response, { path }) => {
+      const [name, version] = path.split('/').slice(-3)
+      const named = `<groupId>org.example</groupId><artifactId>${name}</artifactId><version>${version}</version>`
+      const pom = `<project>${named}<licenses><license><name>MIT License</name></license></licenses></project>`
+      if (/\.(?:pom|jar)$/.test(path)) response.end(path.endsWith('.pom') ? pom : 'a jar')
+      else response.writeHead(404).end()
+    }
+    const remote = { key: 'maven-far', name: 'maven-far', format: 'maven', repo_type: 'remote', is_public: true }
+    await fleet.api('POST', '/api/v1/repositories', { ...remote, upstream_url: server.url })
+    const code = 'export const validate = ({ facts, isComplete }) => ({ refuse: [facts.licence, isComplete].join() })'
+    const refusalOf = async (name: string) =>
+      (await fetch(`${fleet.primaryUrl}/repository/maven-far/org/example/${name}/1/${name}-1.jar`)).text()
+    await install(pluginSource({ name: 'earlier' }, code))
+    assert.match(await refusalOf('left'), /earlier: ,false/)
+    await install(pluginSource({ name: 'asking', upstreamFacts: true }, code))
+    const both = await refusalOf('right')
+    assert.match(both, /asking: MIT License,true/)
+    assert.match(both, /earlier: ,false/)
+  })
+
   it("an upstream's version is judged again when its validator changes, unless a person has rejected it", async () => {
     const keys = ['npm-freed', 'npm-rejected']
     for (const key of keys) {

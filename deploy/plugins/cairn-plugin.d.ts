@@ -17,6 +17,8 @@ export interface Manifest {
   events?: string[]
   /** `onEvent` receives no events about the parts of an image, which have `data.part`. */
   versionsOnly?: boolean
+  /** `validate` also gets the facts that only the files of an upstream tell, such as the licence of a wheel, crate, gem or jar. */
+  upstreamFacts?: boolean
   /** Where `host.fetch` may go: `api.example`, `api.example:8443`, `*.tools.example`. Private addresses also need CAIRN_UPSTREAM_ALLOW. */
   hosts?: string[]
   may?: ('read-files' | 'store' | 'release')[]

@@ -11,6 +11,7 @@ export const manifest = {
   name: 'licence-gate',
   version: '2.0.0',
   description: 'Refuses versions whose licence is not allowed, and quarantines those whose licence is unknown',
+  upstreamFacts: true,
   settings: {
     allowed: { type: 'list', about: 'SPDX identifiers, or whole texts as packages write them', default: PERMISSIVE },
     except: { type: 'list', about: 'Packages that may have any licence', default: [] },

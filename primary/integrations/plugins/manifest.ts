@@ -46,6 +46,7 @@ const manifestShape = z.strictObject({
     .max(50)
     .default([]),
   versionsOnly: z.boolean().optional(),
+  upstreamFacts: z.boolean().optional(),
   hosts: z
     .array(
       z

@@ -33,6 +33,7 @@ const KEPT_VERSIONS = 500
 const MOST_RUNNING = 16
 
 export class PageFacts {
+  readonly #manifest: InstalledPlugin['manifest']
   readonly #parts: PageFactsParts
   readonly #report: RunReport
   readonly #runner: PluginRunner
@@ -43,6 +44,7 @@ export class PageFacts {
   #isOpen = true
 
   constructor(plugin: InstalledPlugin, parts: PageFactsParts, report: RunReport) {
+    this.#manifest = plugin.manifest
     this.#parts = parts
     this.#report = report
     this.#runner = new PluginRunner(plugin, parts, { mostThreads: THREADS, staysReady: true, nowMs: parts.nowMs })
@@ -80,7 +82,7 @@ export class PageFacts {
   async #ask({ repository, package: name, version }: ShownOnPage): Promise<PluginFact[]> {
     const stored = await this.#parts.findVersion(repository, name, version)
     if (!stored) return []
-    const outcome = await this.#runner.facts(subjectOf(stored), deadline(RUN_MS))
+    const outcome = await this.#runner.facts(subjectOf(stored, this.#manifest), deadline(RUN_MS))
     this.#isFailing = 'failure' in outcome
     if (this.#isOpen) this.#report('facts', `${name} ${stored.version} in ${repository}`, outcome)
     return 'value' in outcome ? outcome.value : []

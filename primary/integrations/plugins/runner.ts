@@ -5,7 +5,7 @@ import { normalLicence } from '../../../protocol/licences/normal.js'
 import type { AdmissionCandidate, ValidatorVerdict } from '../../packages/admission/validator.js'
 import { censor } from './censor.js'
 import { type GapListener, type HostParts, hostCalls, type VersionFiles } from './host.js'
-import type { PluginFunction } from './manifest.js'
+import type { PluginFunction, PluginManifest } from './manifest.js'
 import type { InstalledPlugin } from './plugin.js'
 import { Sandbox, type SandboxOptions } from './sandbox/sandbox.js'
 import type { RunOutcome } from './sandbox/thread.js'
@@ -130,11 +130,15 @@ function verdictIn(returned: NonNullable<z.output<typeof verdictShape>>): ['refu
   return 'hold' in returned ? ['hold', returned.hold] : ['wait', returned.wait]
 }
 
-/** The fields are listed explicitly, because they are part of the plugin API. */
-export function subjectOf(candidate: AdmissionCandidate): RunSubject {
+/**
+ * The fields are listed explicitly, because they are part of the plugin API. A plugin gets the facts from an upstream's files only if it
+ * asks for them, since they would change the verdicts of one that was written without them.
+ */
+export function subjectOf(candidate: AdmissionCandidate, { upstreamFacts }: PluginManifest): RunSubject {
   const { repository, format, package: name, version, tags, publisher } = candidate
-  const { isFromUpstream, isComplete, provenance, files } = candidate
-  const facts = withSpdxLicence(candidate.facts)
+  const { isFromUpstream, provenance, files } = candidate
+  const { isComplete, facts: known } = upstreamFacts ? candidate : candidate.listed
+  const facts = withSpdxLicence(known)
   const named = { repository: repository.key, format, package: name, version, tags, publisher }
   return { input: { ...named, isFromUpstream, isComplete, facts, provenance, files }, files: async () => candidate }
 }

@@ -78,7 +78,7 @@ export class PluginRuntime {
         name: plugin.name,
         mustAgree: plugin.whenBroken !== 'pass' && !plugin.onlyReports,
         onlyReports: plugin.onlyReports === true,
-        readsFacts: true,
+        readsFacts: plugin.manifest.upstreamFacts === true,
         appliesTo: ({ key }) => sees(plugin, key),
         // A request may hold on to this object while the plugin is replaced or disabled.
         validate: async (candidate) =>

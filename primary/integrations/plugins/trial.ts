@@ -91,7 +91,10 @@ async function tryPlugin(
       for await (const candidate of parts.storedCandidates(repository)) {
         job.signal.throwIfAborted()
         if (failuresInRow === MOST_FAILURES) return result(false)
-        const outcome = await runner.validate(subjectOf(candidate), deadline(plugin.deadlineMs, job.signal))
+        const outcome = await runner.validate(
+          subjectOf(candidate, plugin.manifest),
+          deadline(plugin.deadlineMs, job.signal),
+        )
         const found = 'value' in outcome ? outcome.value : ({ verdict: 'fail', reason: outcome.failure } as const)
         counts[found.verdict === 'wait' ? 'hold' : found.verdict]++
         failuresInRow = found.verdict === 'fail' ? failuresInRow + 1 : 0

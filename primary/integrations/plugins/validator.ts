@@ -41,8 +41,8 @@ export class PluginValidator {
     candidate: AdmissionCandidate,
     { whenBroken, onlyReports }: Pick<InstalledPlugin, 'whenBroken' | 'onlyReports'> = this.#plugin,
   ): Promise<ValidatorVerdict> {
-    const { name, deadlineMs } = this.#plugin
-    const run = this.#runner.validate(subjectOf(candidate), deadline(deadlineMs))
+    const { name, manifest, deadlineMs } = this.#plugin
+    const run = this.#runner.validate(subjectOf(candidate, manifest), deadline(deadlineMs))
     this.#running.add(run)
     const outcome = await run
     this.#running.delete(run)

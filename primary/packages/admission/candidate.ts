@@ -41,6 +41,7 @@ export async function candidateOf(draft: CandidateDraft, parts: CandidateParts):
   const { repository, format, manifest, notes, arrived, tags, publisher } = draft
   const files = storedFiles(manifest.files)
   const readsFiles = repository.type === 'remote' && format.upstream?.factsIn !== undefined
+  const listed = { isComplete: format.isComplete?.(manifest) ?? true, facts: format.facts?.(manifest, notes) ?? {} }
   const fileAt = (path: string) => files.find((file) => file.path === path)
   const open = (file: RecordedFile) => parts.blobs.open(file, repository.scope)
   return {
@@ -50,8 +51,9 @@ export async function candidateOf(draft: CandidateDraft, parts: CandidateParts):
     tags,
     publisher,
     isFromUpstream: repository.type === 'remote',
-    isComplete: readsFiles ? draft.factsInFile !== undefined : (format.isComplete?.(manifest) ?? true),
-    facts: { ...format.facts?.(manifest, notes), ...draft.factsInFile },
+    isComplete: readsFiles ? draft.factsInFile !== undefined : listed.isComplete,
+    facts: { ...listed.facts, ...draft.factsInFile },
+    listed,
     provenance: await provenanceOf(draft, parts),
     files: files.map((file) => ({
       path: file.path,

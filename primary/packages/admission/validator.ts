@@ -61,6 +61,8 @@ export interface AdmissionCandidate {
   /** False while a version that arrives file by file lacks a main file, as a Maven jar without its POM. Its facts may be unknown then. */
   isComplete: boolean
   facts: VersionFacts
+  /** These two fields as the records alone tell them, without what was read from the files of an upstream. */
+  listed: { isComplete: boolean; facts: VersionFacts }
   /** What attestations say about the files. `path`: the file that one is about. */
   provenance: readonly (Provenance & { path: string })[]
   /** The artifact first. For a version of an upstream: the files that have been fetched so far. */
