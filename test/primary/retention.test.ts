@@ -98,6 +98,7 @@ describe('retention', () => {
   let jobs: Jobs
   let nowMs = Date.now()
   let nodes: Partial<NodeView>[] = []
+  const withheld = new Set<string>()
   const now = () => new Date(nowMs).toISOString()
 
   before(async () => {
@@ -125,6 +126,7 @@ describe('retention', () => {
       blobs,
       formats,
       open: (record) => new HostedRepository(record, state, parts),
+      refuses: (_, { version }) => withheld.has(version),
       uses,
       restoreDays: 30,
       restoreMs: 30 * DAY_MS,
@@ -303,6 +305,26 @@ describe('retention', () => {
     nowMs = Date.now() + 100 * DAY_MS
     assert.equal((await victims(record)).length, 1)
     nowMs = later
+  })
+
+  it('keeps the untagged image that a tag stays with while its newest image is withheld', async () => {
+    const record = await create('staying', [{ untagged: true, days: 14 }], { format: 'oci' })
+    const images: string[] = []
+    for (const text of ['first', 'second', 'third']) {
+      const stored = await blobs.write(once(text), { limit: 99 })
+      const version = `sha256:${stored.digest}`
+      const files = [{ path: `app/manifests/${version}`, ...stored }]
+      const meta = JSON.stringify({ mediaType: 'x', size: stored.size, references: [] })
+      const manifest = { package: 'app', version, files, meta, publishedAt: now() }
+      const tag = { kind: 'tag', package: 'app', tag: 'stable', version } as const
+      await ledger.commit({ scope: record.scope, steps: [{ kind: 'publish', manifest }, tag], by: 'ann' })
+      images.push(version)
+    }
+    nowMs += 20 * DAY_MS
+    const going = async () => (await victims(record)).map(([label]) => label)
+    assert.deepEqual(await going(), images.slice(0, 2))
+    withheld.add(images[2] ?? '')
+    assert.deepEqual(await going(), images.slice(0, 1))
   })
 
   it('brings back the binaries of a Conan recipe with it', async () => {

@@ -3,7 +3,6 @@
 import type pg from 'pg'
 import type { LabelledVersion } from '../../../protocol/format/retainable.js'
 import type { Format } from '../../../protocol/format.js'
-import type { VersionOrder } from '../../../protocol/newest-versions.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { Step } from '../../../protocol/records/changes.js'
@@ -15,6 +14,7 @@ import { withholds } from '../../../protocol/rules/review.js'
 import { type FreedBytesParts, freedBytes } from '../../storage/usage/freed-bytes.js'
 import { lastTags } from './last-tags.js'
 import type { Removals } from './removals.js'
+import { standInsAmong } from './stand-ins.js'
 import type { Uses } from './uses.js'
 
 export interface VictimsParts {
@@ -129,12 +129,15 @@ export class Victims {
     const { pool, nowMs, removals } = this.#parts
     // A version that nobody can use yet must not displace one that is in use.
     const unheld = found.versions.filter(({ record }) => !withholds(record.review))
+    const { unusable, places } = await this.#standing(unheld, entry)
     const chosen = await this.#retention.victims(name, unheld, {
       lastUses: (versions) => this.#lastUses(versions),
       lastTags: () => lastTags(pool, this.#record.scope, name),
       nowMs: nowMs(),
-      ...(await this.#standing(unheld, entry)),
+      unusable,
+      places,
     })
+    if (this.#format.parts) for (const one of standInsAmong(unheld, unusable)) chosen.delete(one)
     if (chosen.size === 0) return nothing
     // What somebody restored stays: the rules would choose it again every day.
     const removed = await removals.of(this.#record.scope, name)
@@ -169,7 +172,7 @@ export class Victims {
   async #standing(
     versions: readonly LabelledVersion[],
     entry: Package | undefined,
-  ): Promise<Pick<VersionOrder, 'unusable' | 'places'>> {
+  ): Promise<{ unusable: Set<LabelledVersion>; places: Map<LabelledVersion, readonly string[]> }> {
     const format = this.#format
     const isRetracted = format.retractions?.(versions.map(({ record }) => record))
     const unusable = new Set<LabelledVersion>()
