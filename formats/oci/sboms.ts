@@ -15,16 +15,19 @@ import type { Repository } from '../../protocol/repository.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
+import { isFileSystem, mayHoldPackages } from '../text/layer-types.js'
 import { withoutAnnotations } from './annotations.js'
 import { digestOf } from './digest.js'
 import { readEntry } from './entry.js'
-import { MANIFEST_LIMIT, MANIFESTS, parseManifest } from './manifest.js'
+import { IMAGE_CONFIG, MANIFEST_LIMIT, MANIFESTS, parseManifest } from './manifest.js'
 import { blobPath, manifestPath } from './name.js'
 
 const IMAGE = 'application/vnd.oci.image.manifest.v1+json'
 const MEDIA_TYPES = { cyclonedx: 'application/vnd.cyclonedx+json', spdx: 'application/spdx+json' }
 /** The annotations in which BuildKit and cosign say what a statement is about. */
 const PREDICATE = ['in-toto.io/predicate-type', 'predicateType', 'dev.sigstore.bundle.predicateType']
+const TITLE = 'org.opencontainers.image.title'
+const LONGEST_TITLE = 255
 /** Manifests that are read for one image. */
 const MOST_REFERRERS = 200
 /** Enough for the certificates of a bundle and the beginning of its statement. */
@@ -33,20 +36,31 @@ const BUNDLE_BYTES = 64 * 1024
 export const images: ImageSupport = { partsOf, billsOf: sbomsOf, attach }
 
 async function partsOf(repository: Repository, image: VersionRecord): Promise<ImageParts> {
-  const { blobs, foreign, manifests } = parseManifest(
-    await manifestOf(repository, image.package, image.version),
-    undefined,
-  )
+  const manifest = await manifestOf(repository, image.package, image.version)
+  const { blobs, foreign, manifests } = parseManifest(manifest, undefined)
+  const titles = IMAGE_CONFIG.test(blobs[0]?.mediaType ?? '') ? undefined : titlesIn(manifest)
   const attestations = manifests.length === 0 ? [] : await attestationsIn(repository, image)
   const attesting = new Set(attestations.map(({ referrer }) => referrer))
   return {
-    layers: [...foreign, ...blobs.slice(1)]
-      .filter(({ mediaType }) => /[./]tar\b/.test(mediaType))
-      .map(({ digest }) => ({ digest, path: blobPath(image.package, digest) })),
+    layers: [...foreign, ...blobs.slice(1)].filter(mayHoldPackages).map((layer) => {
+      const { digest } = layer
+      const name = titles?.get(digest) ?? (isFileSystem(layer) ? undefined : digest)
+      return { digest, path: blobPath(image.package, digest), name }
+    }),
     images: manifests
       .filter(({ mediaType, digest }) => MANIFESTS.includes(mediaType) && !attesting.has(digest))
       .map(({ digest, platform }) => ({ version: digest, platform })),
   }
+}
+
+/** The names of the files that an artifact has as layers, by digest. A folder that oras has packed is no file. */
+function titlesIn(manifest: Buffer): Map<unknown, string> {
+  const titles = new Map<unknown, string>()
+  for (const layer of objectsIn(fieldsIn(String(manifest)).layers)) {
+    const { [TITLE]: title, 'io.deis.oras.content.unpack': isFolder } = annotationsOf(layer)
+    if (typeof title === 'string' && title !== '' && !isFolder) titles.set(layer.digest, title.slice(-LONGEST_TITLE))
+  }
+  return titles
 }
 
 async function manifestOf(repository: Repository, name: string, digest: string): Promise<Buffer> {
@@ -133,7 +147,7 @@ function attach(image: VersionRecord, document: Uint8Array, kind: SbomKind): Cli
     digest: digestOf(bytes),
     size: bytes.length,
   })
-  const title = { 'org.opencontainers.image.title': `sbom.${kind === 'spdx' ? 'spdx' : 'cdx'}.json` }
+  const title = { [TITLE]: `sbom.${kind === 'spdx' ? 'spdx' : 'cdx'}.json` }
   const manifest = Buffer.from(
     JSON.stringify({
       schemaVersion: 2,

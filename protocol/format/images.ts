@@ -14,8 +14,8 @@ export interface ImageSupport {
 }
 
 export interface ImageParts {
-  /** The layers that are file systems, the lowest first. */
-  layers: { digest: string; path: string }[]
+  /** The layers that may hold packages, the lowest first. One with a `name` is a single file, and the others are file systems. */
+  layers: { digest: string; path: string; name?: string | undefined }[]
   /** The images of an index, as versions of the same package. */
   images: { version: string; platform: string | undefined }[]
 }

@@ -1,12 +1,34 @@
 /** What a promotion, a release and a rollback say about advisories: found, clean or unknown, and the ways past a lasting gap. */
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from '../advisories/osv.js'
-import { imageOf, indexOf } from '../formats/oci/images.js'
+import { CONFIG, digestOf, IMAGE, imageOf, indexOf } from '../formats/oci/images.js'
 import { consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD } from '../support/fleet.js'
+import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { type Commands, StagedFleet } from './staged-fleet.js'
+
+interface PushedFile {
+  title?: string
+  mediaType: string
+  bytes: Buffer
+}
+
+const ORAS_DEFAULT = 'application/vnd.oci.image.layer.v1.tar'
+const NOTES: PushedFile = { title: 'NOTES', mediaType: ORAS_DEFAULT, bytes: Buffer.from('Tested by hand') }
+const LOGGER = zip([
+  {
+    name: 'META-INF/maven/org.example/logger/pom.properties',
+    content: 'groupId=org.example\nartifactId=logger\nversion=2.14.1\n',
+  },
+])
+
+function npmTar(name: string): Buffer {
+  return tar([{ name: 'package/package.json', content: JSON.stringify({ name, version: '1.0.0' }) }])
+}
 
 describe('advisories about a release', () => {
   let staged: StagedFleet
@@ -40,16 +62,61 @@ describe('advisories about a release', () => {
 
   it('a library inside a war stops it, and a library that cannot be read makes the condition unknown', async () => {
     await staged.stages('w', ['maven'], '--advisories-from critical')
-    const content = 'groupId=org.example\nartifactId=logger\nversion=2.14.1\n'
-    const jar = zip([{ name: 'META-INF/maven/org.example/logger/pom.properties', content }])
     for (const [version, library, refusal] of [
-      ['1.0', jar, /^5 .*org.example:logger@2.14.1 in .*TEST-LOGGER/s],
-      ['2.0', jar.subarray(0, 60), /^5 .*It is not known.*library.jar/s],
+      ['1.0', LOGGER, /^5 .*org.example:logger@2.14.1 in .*TEST-LOGGER/s],
+      ['2.0', LOGGER.subarray(0, 60), /^5 .*It is not known.*library.jar/s],
     ] as const) {
       const war = zip([{ name: 'WEB-INF/lib/library.jar', content: library }])
       await staged.send('PUT', `maven-w1/org/example/shop/${version}/shop-${version}.war`, war)
       assert.match(await admin.refused(`release promote maven-w1/org.example:shop@${version} --dry-run`), refusal)
     }
+  })
+
+  /** Pushes one file as oras does, with tags or as an attachment of the manifest `subject`. */
+  async function pushFile(key: string, tags: string[], file: PushedFile, subject?: string): Promise<void> {
+    const { title, mediaType, bytes } = file
+    const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`
+    await staged.send('POST', `${key}/v2/files/blobs/uploads/?digest=${digest}`, bytes)
+    const annotations = title && { 'org.opencontainers.image.title': title }
+    const manifest = JSON.stringify({
+      schemaVersion: 2,
+      mediaType: IMAGE,
+      artifactType: 'application/vnd.unknown.artifact.v1',
+      config: { mediaType: 'application/vnd.oci.empty.v1+json', digest: digestOf(CONFIG), size: CONFIG.length },
+      layers: [{ mediaType, digest, size: bytes.length, annotations }],
+      subject: subject && { mediaType: IMAGE, digest: digestOf(subject), size: subject.length },
+    })
+    await staged.image(key, 'files', tags, [], manifest)
+  }
+
+  it('a file that is pushed as an OCI artifact is examined, whatever the media type of its layer', async () => {
+    await staged.stages('f', ['oci'], '--advisories-from critical')
+    const nameless = zip([{ name: 'org/example/Logger.class', content: 'code' }])
+    const rows: [PushedFile, RegExp][] = [
+      [{ title: 'leaky.tgz', mediaType: 'application/gzip', bytes: gzipSync(npmTar('leaky')) }, /^5 .*TEST-CRITICAL/s],
+      [{ mediaType: 'application/octet-stream', bytes: LOGGER }, /^5 .*TEST-LOGGER \(critical\)/s],
+      [{ title: 'a.jar', mediaType: 'application/java-archive', bytes: LOGGER.subarray(0, 60) }, /^5 +unknown/],
+      [{ title: 'logger-2.14.1.jar', mediaType: ORAS_DEFAULT, bytes: nameless }, /^5 +unknown.*TEST-LOGGER/s],
+    ]
+    for (const [at, [file, refusal]] of rows.entries()) {
+      await pushFile('oci-f1', [`v${at}`], file)
+      assert.match(await admin.refused(`release promote oci-f1/files:v${at} --dry-run`), refusal)
+    }
+    assert.match(await admin.run('sbom get oci-f1 files v0'), /pkg:npm\/leaky@1\.0\.0/)
+    await until(async () => /files:v0/.test(await admin.run('who-uses leaky@1.0.0')))
+    await pushFile('oci-f1', ['notes'], NOTES)
+    assert.match(await admin.run('release promote oci-f1/files:notes'), /has nothing that advisories name/)
+  })
+
+  it('a package that is attached to an image stops its release, and attached notes change nothing', async () => {
+    await staged.stages('t', ['oci'], '--advisories-from critical')
+    const layers = [String(npmTar('harmless'))]
+    await staged.image('oci-t1', 'files', ['v1'], layers)
+    await admin.run('release create attached oci-t1/files:v1')
+    await pushFile('oci-t1', [], NOTES, imageOf(layers))
+    assert.equal((await conditionOf('attached')).outcome, 'clean')
+    await pushFile('oci-t1', [], { title: 'logger.jar', mediaType: ORAS_DEFAULT, bytes: LOGGER }, imageOf(layers))
+    assert.match(await admin.refused('release promote attached'), /^5 .*TEST-LOGGER \(critical\)/s)
   })
 
   it('unrated advisories are counted and listed, and stop a release only where the stage refuses them', async () => {

@@ -3,10 +3,12 @@
  * Exceptions count as they do for blocks in the target. A gap makes it unknown, unless the stage tolerates its kind or no source could close
  * it. Every gap is listed, also when the condition is met.
  */
+import { mayHoldPackages } from '../../../formats/text/layer-types.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import { recordsOf } from '../../../protocol/resources/release-records.js'
 import type { StageConditions } from '../../../protocol/resources/stage.js'
-import type { Assess, AssessedVersion, VersionFinding } from '../../protection/assessment/assessment.js'
+import type { Assess, AssessedVersion, Assessment, VersionFinding } from '../../protection/assessment/assessment.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
 
 export interface AdvisoryConditionParts {
@@ -27,7 +29,9 @@ export async function advisoryCondition(
   demand: AdvisoryDemand,
   versions: readonly CheckedVersion[],
 ): Promise<CheckedCondition> {
-  const assessments = await parts.assess(versions.map(assessedVersion), demand.least, { readWithinMs: PATIENCE_MS })
+  const asked = [...versions.map(assessedVersion), ...versions.flatMap(attachedArtifacts)]
+  const answers = await parts.assess(asked, demand.least, { readWithinMs: PATIENCE_MS })
+  const assessments = answers.filter((one, at) => at < versions.length || !isWithoutPackages(one))
   const affected = [...new Set(assessments.flatMap((one) => (one.outcome === 'found' ? one.findings.map(lineOf) : [])))]
   const found = [...assessments.flatMap((one) => (one.outcome === 'clean' ? [] : one.gaps)), ...listGaps(parts.lists)]
   const gaps = [...new Map(found.map((gap) => [gap.reason, gap])).values()]
@@ -88,6 +92,24 @@ function summaryOf(examined: readonly string[]): string | null {
 function assessedVersion({ released, records, source, target = source }: CheckedVersion): AssessedVersion {
   const record = records[0]?.record ?? { package: released.package, version: released.version, meta: '' }
   return { repository: source.record, record, shown: released.shown, exceptionsOf: target.record }
+}
+
+/** Artifacts that refer to an image enter the stage with it, and can hold any file. */
+function attachedArtifacts(version: CheckedVersion): AssessedVersion[] {
+  const { released, records, source } = version
+  return records
+    .slice(recordsOf(released).length)
+    .filter(({ record }) => source.format.facts?.(record, undefined).layers?.some(mayHoldPackages))
+    .map(({ record }) => ({
+      ...assessedVersion(version),
+      record,
+      shown: { ...released.shown, version: record.version },
+    }))
+}
+
+/** Everything was read, and no package was found. */
+function isWithoutPackages({ components, unsupported }: Assessment): boolean {
+  return components.length === 0 && unsupported.length > 0
 }
 
 export function lineOf({ label, advisory }: VersionFinding): string {

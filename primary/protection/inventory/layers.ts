@@ -33,7 +33,7 @@ export interface LayerContents {
 
 /** How a blob is read. With neither field, it is a whole layer. */
 export interface BlobRole {
-  /** The blob is a package's file with this name. */
+  /** The blob is a file of a package or of an artifact, with this name. */
   name?: string | undefined
   /** Only the targets of these links of upper layers are read, under the paths of the links. */
   links?: readonly LayerLink[] | undefined
@@ -76,6 +76,11 @@ export async function readLayer(
 
 async function walkBlob(walk: ArchiveWalk, bytes: Bytes, role: BlobRole, signal: AbortSignal): Promise<void> {
   const span = spanOf(bytes)
+  if (role.name !== undefined && role.links) {
+    // A single file is no file system, so it has none of the targets.
+    walk.unresolved = [...role.links]
+    return
+  }
   if (role.name === undefined) {
     const sample = await sampleOf(span, signal)
     const kind = containerIn(sample)

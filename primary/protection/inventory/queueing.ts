@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import { KEPT_LAYERS } from '../../../formats/text/facts.js'
+import { mayHoldPackages } from '../../../formats/text/layer-types.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -16,7 +17,6 @@ import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
 import { columnsOf, type StoredSubject, type SubjectKey } from '../advisories/subject-table.js'
 import { readersOf } from './layers.js'
-import { isFileSystem } from './version-inventory.js'
 
 export interface QueueingParts extends Pick<HoldingsParts, 'recorded'> {
   pool: pg.Pool
@@ -153,7 +153,7 @@ async function entriesOf(
     }
     const image = await recorded(record).held().recorded(key.package, key.version).catch(ignoreRefusal)
     const { layers = [] } = (image && format.facts?.(image, undefined)) ?? {}
-    const archives = layers.filter(isFileSystem)
+    const archives = layers.filter(mayHoldPackages)
     if (archives.length === 0) continue
     entries.push({
       ...entry,

@@ -3,6 +3,7 @@
  * of a package. Nothing is fetched from upstreams, and only blobs that the version's own repository has are looked at.
  */
 import { KEPT_LAYERS } from '../../../formats/text/facts.js'
+import { isFileSystem, mayHoldPackages } from '../../../formats/text/layer-types.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -100,11 +101,11 @@ class VersionReader {
     const record = await this.#held.recorded(key.package, key.version).catch(ignoreRefusal)
     const parts = record && ((await images.partsOf(this.#held, record).catch(ignoreRefusal)) ?? this.#layersIn(record))
     if (!parts) return this.#addGap(`${what} is not here, or its manifest cannot be read`)
-    const paths = new Map(parts.layers.map(({ digest, path }) => [digest, path]))
+    const layers = new Map(parts.layers.map((layer) => [layer.digest, layer]))
     const layerOf = async (digest: string, links?: BlobRole['links']): Promise<LayerContents | undefined> => {
-      const file =
-        (await this.#held.file(paths.get(digest) ?? '').catch(ignoreRefusal)) ?? (await this.#fileWith(digest))
-      if (file) return this.#contentsOf(`The layer ${digest}`, file, { links })
+      const { path = '', name } = layers.get(digest) ?? {}
+      const file = (await this.#held.file(path).catch(ignoreRefusal)) ?? (await this.#fileWith(digest))
+      if (file) return this.#contentsOf(`The layer ${digest}`, file, { name, links })
       if (!links) this.#addGap(`The layer ${digest} is not here`)
       return undefined
     }
@@ -135,7 +136,10 @@ class VersionReader {
   #layersIn(image: VersionRecord): ImageParts | undefined {
     const { layers = [] } = this.#format.facts?.(image, undefined) ?? {}
     if (layers.length === 0 || layers.length >= KEPT_LAYERS) return undefined
-    return { layers: layers.filter(isFileSystem).map(({ digest }) => ({ digest, path: '' })), images: [] }
+    const named = layers
+      .filter(mayHoldPackages)
+      .map((layer) => ({ digest: layer.digest, path: '', name: isFileSystem(layer) ? undefined : layer.digest }))
+    return { layers: named, images: [] }
   }
 
   /** A client that has a layer from another image does not download it again under this image's name. */
@@ -204,10 +208,6 @@ class VersionReader {
   #addGap(reason: string): void {
     this.found.gaps.push({ kind: 'unread', reason: reason.replaceAll('\0', '') })
   }
-}
-
-export function isFileSystem({ mediaType }: { mediaType: string }): boolean {
-  return /[./]tar\b/.test(mediaType)
 }
 
 /** undefined: the signal came first. The work goes on. */

@@ -69,9 +69,11 @@ export class ImageContents {
 
   async #installed(named: ImageParts['layers']): Promise<SbomComponent[]> {
     const { gaps } = this.#parts
-    const paths = new Map(named.map(({ digest, path }) => [digest, path]))
-    const layerOf = (digest: string, links?: BlobRole['links']) =>
-      orGap(this.#parts.gaps, `The layer ${digest}`, this.#layerInTurn(paths.get(digest) ?? '', links))
+    const layers = new Map(named.map((layer) => [layer.digest, layer]))
+    const layerOf = (digest: string, links?: BlobRole['links']) => {
+      const { path = '', name } = layers.get(digest) ?? {}
+      return orGap(gaps, `The layer ${digest}`, this.#layerInTurn(path, { name, links }))
+    }
     const { system, ...found } = await inventoryOf(
       named.map(({ digest }) => digest),
       layerOf,
@@ -87,24 +89,24 @@ export class ImageContents {
   }
 
   /** The layer that makes the SBOM large is dropped and loaded again, so that a request uses little memory while it waits for its turn. */
-  async #layerInTurn(path: string, links: BlobRole['links']): Promise<LayerContents> {
-    if (this.#characters > LARGE) return this.#layer(path, links)
-    const small = await this.#layer(path, links).then((layer) => {
+  async #layerInTurn(path: string, role: BlobRole): Promise<LayerContents> {
+    if (this.#characters > LARGE) return this.#layer(path, role)
+    const small = await this.#layer(path, role).then((layer) => {
       this.#characters += layer.costs?.[TEXT] ?? 0
       return this.#characters > LARGE ? undefined : layer
     })
     if (small) return small
     await this.#parts.turn.wait()
-    return this.#layer(path, links)
+    return this.#layer(path, role)
   }
 
   /** A manifest can name any digest, so the store is asked only about a layer that this repository has and shows. */
-  async #layer(path: string, links: BlobRole['links']): Promise<LayerContents> {
+  async #layer(path: string, role: BlobRole): Promise<LayerContents> {
     const { view, inventory, signal } = this.#parts
     signal.throwIfAborted()
     const file = view.maySeeMetadata(path) ? await this.#held.file(path).catch(ignoreRefusal) : undefined
     if (!file) throw new RegistryError('missing', 'It is not here')
-    return inventory.layers.contentsOf(file.digest, () => this.#held.open(file), { links })
+    return inventory.layers.contentsOf(file.digest, () => this.#held.open(file), role)
   }
 }
 
