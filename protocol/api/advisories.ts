@@ -1,11 +1,12 @@
 /**
  * One advisory, and the advisories of one version. Nodes answer these too, also for versions that are blocked. A company's own advisories may
- * name private packages, so an advisory is shown only with the packages that the principal could see in some repository.
+ * name private packages, so an advisory is shown only with the packages that the principal could see in some repository, or that
+ * a version which the principal may see contains or needs.
  */
 
 import { z } from 'zod'
 import { refuseStale } from '../access/refusal.js'
-import { type Advisory, type AffectedPackage, idKey } from '../advisories/advisory.js'
+import { type Advisory, type AffectedPackage, idKey, packageKey } from '../advisories/advisory.js'
 import { subjectOf } from '../advisories/affects.js'
 import { advisoryJson, findingJson, rangeText } from '../advisories/json.js'
 import type { KnownAdvisories } from '../advisories/known.js'
@@ -16,11 +17,14 @@ import type { Metadata, Principal } from '../ports.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { type ApiEndpoint, endpoint } from './endpoint.js'
 import { noPackage } from './packages.js'
+import type { FindUsedPackages } from './read-options.js'
 import { advisoryShape, versionAdvisoryList } from './shapes/advisories.js'
 
 export interface AdvisoryReadParts extends Pick<ViewParts, 'gate' | 'formats'> {
   metadata: Pick<Metadata, 'repositories'>
   knownAdvisories?: KnownAdvisories
+  /** Only at the primary. */
+  findUsedPackages?: FindUsedPackages
 }
 
 export function advisoryReads(parts: AdvisoryReadParts & ViewParts): ApiEndpoint[] {
@@ -28,13 +32,28 @@ export function advisoryReads(parts: AdvisoryReadParts & ViewParts): ApiEndpoint
 }
 
 /** The advisories with an id or alias, and those that refer to it. Throws `missing`. */
-export function visibleAdvisories(
+export async function visibleAdvisories(
   parts: AdvisoryReadParts,
   principal: Principal,
   id: string,
-): [Advisory, ...Advisory[]] {
-  const { gate, metadata, formats, knownAdvisories } = parts
-  const all = knownAdvisories?.lists.withAnyId(id) ?? []
+): Promise<[Advisory, ...Advisory[]]> {
+  const [first, ...others] = await narrowedAdvisories(
+    parts,
+    principal,
+    parts.knownAdvisories?.lists.withAnyId(id) ?? [],
+  )
+  if (!first) throw new RegistryError('missing', `There is no advisory ${id} that you may see`)
+  return [first, ...others]
+}
+
+/** Leaves out the packages whose names the principal may not learn, and the advisories that have no others. */
+export async function narrowedAdvisories(
+  parts: AdvisoryReadParts,
+  principal: Principal,
+  all: Advisory[],
+): Promise<Advisory[]> {
+  const { gate, metadata, formats } = parts
+  if (gate.mayAudit(principal)) return all
   const repositories = metadata.repositories()
   const seesImages = () =>
     repositories.some(
@@ -45,13 +64,14 @@ export function visibleAdvisories(
     formats.some((one) => one.name === format)
       ? repositories.some((record) => record.format === format && seesPackage(parts, principal, record, name) === true)
       : seesImages()
-  const seen = (advisory: Advisory) => {
-    const affected = advisory.affected.filter(sees)
-    return affected.length > 0 ? { ...advisory, affected } : []
-  }
-  const [first, ...others] = gate.mayAudit(principal) ? all : all.flatMap(seen)
-  if (!first) throw new RegistryError('missing', `There is no advisory ${id} that you may see`)
-  return [first, ...others]
+  const narrowed = (keeps: (one: AffectedPackage) => boolean) =>
+    all.flatMap((advisory) => {
+      const affected = advisory.affected.filter(keeps)
+      return affected.length > 0 ? { ...advisory, affected } : []
+    })
+  const hidden = narrowed((one) => !sees(one))
+  const used = hidden.length > 0 ? await parts.findUsedPackages?.(principal, hidden) : undefined
+  return narrowed((one) => used?.has(packageKey(one.format, one.name)) || sees(one))
 }
 
 /** undefined: that depends on the file. */
@@ -74,7 +94,7 @@ function advisoryEndpoint(parts: AdvisoryReadParts): ApiEndpoint {
     access: 'anyone',
     reply: advisoryShape,
     handle: async ({ principal, params }) => {
-      const [advisory, ...others] = visibleAdvisories(parts, principal, params.id)
+      const [advisory, ...others] = await visibleAdvisories(parts, principal, params.id)
       const isSame = ({ id, aliases }: Advisory) => [id, ...aliases].some((one) => idKey(one) === idKey(params.id))
       return {
         ...advisoryJson(advisory),

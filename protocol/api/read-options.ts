@@ -1,5 +1,6 @@
 /** What the primary and a node give to the endpoints that they answer in the same way (reads.ts). */
 import type { Gate } from '../access/gate.js'
+import type { Advisory } from '../advisories/advisory.js'
 import type { KnownAdvisories } from '../advisories/known.js'
 import type { Blobs } from '../blobs/store.js'
 import type { CatalogueParts } from '../catalogue/candidates.js'
@@ -16,6 +17,9 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 import type { ExplainContext } from './explain.js'
 import type { FindHolders } from './search.js'
+
+/** Finds the packages of these advisories that a version which the principal may see contains or needs. Returns their `packageKey`s. */
+export type FindUsedPackages = (principal: Principal, advisories: Advisory[]) => Promise<ReadonlySet<string>>
 
 export interface ReadOptions extends ExplainContext {
   metadata: Metadata
@@ -38,6 +42,8 @@ export interface ReadOptions extends ExplainContext {
   packageUses?: PackageUses
   /** Only at the primary. */
   listedFindings?: ListedFindings
+  /** Only at the primary. */
+  findUsedPackages?: FindUsedPackages
   /** Finds out who made the change with a log number. */
   authorOf?: Prover['authorOf']
   /** Only at the primary. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { assessmentShape, inventoryList } from '../../protocol/api/shapes/assessment.js'
 import { packageList } from '../../protocol/api/shapes/packages.js'
-import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { containerList, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { digestOf, IMAGE, indexOf } from '../formats/oci/images.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
@@ -262,6 +262,48 @@ describe('the assessment of a version', () => {
         await fetch(`${staged.fleet.primaryUrl}/api/v1/advisories/MAL-0000-1/containers`)
       ).text()
       assert.deepEqual([/"shop"/.test(containers), /payroll/.test(containers)], [true, false])
+    })
+
+    it('an advisory about a private package is shown only to readers of a version that contains or needs it', async () => {
+      const { fleet } = staged
+      await create('tools', 'oci', { is_public: false })
+      const metadata = { name: 'lib/ledger-1.0.dist-info/METADATA', content: 'Name: ledger\nVersion: 1.0\n' }
+      await staged.image('tools', 'report', ['1'], [String(tar([metadata]))])
+      const entries = ['ledger', 'salaries'].map((name) => affected('PyPI', name, 'introduced:0'))
+      await imported(fleet, 'company', osv('OWN-2026-1', entries, { summary: 'Leaks wages' }))
+      await allRead()
+      const [ines, otto] = [await staged.user('ines', { tools: ['read'] }), await staged.user('otto', {})]
+
+      const shown = await (await consoleSession(fleet.primaryUrl, 'ines', ADMIN_PASSWORD)).get('/advisories/OWN-2026-1')
+      assert.equal(shown.status, 200)
+      assert.match(shown.text, /Leaks wages.*Images that contain it.*report.*ledger/s)
+      assert.doesNotMatch(shown.text, /salaries/)
+      assert.match(await otto.refused('advisory show OWN-2026-1'), /^3 /)
+
+      const told = async (user: Commands) => {
+        const answer = whoUsesShape.parse(await user.json('who-uses OWN-2026-1'))
+        return [answer.advisories[0]?.summary, answer.block_reach?.every_version_of]
+      }
+      assert.deepEqual(await told(admin), ['Leaks wages', ['ledger', 'salaries']])
+      assert.deepEqual(await told(ines), ['Leaks wages', ['ledger']])
+      assert.deepEqual(await told(otto), ['', []])
+    })
+
+    it('an image counts as a gap from the moment of its push', async () => {
+      const api = (path: string) => staged.fleet.api('GET', `/api/v1/${path}`)
+      const counted = async () => containerList.parse(await api('advisories/MAL-0000-1/containers')).unread
+      const before = await counted()
+      // The damaged jar keeps the image a gap after it was read, so the answers do not depend on who is faster.
+      const push = async (key: string) => {
+        await create(key, 'oci')
+        await staged.image(key, 'app', ['1'], [String(tar([{ name: 'lib/broken.jar', content: `PK\x03\x04${key}` }]))])
+      }
+      await push('first')
+      assert.equal(await counted(), before + 1)
+      await push('second')
+      assert.match(JSON.stringify(await api('protection?repository=second')), /second: 1 image not read/)
+      await push('third')
+      assert.match(JSON.stringify(await api('protection/unread?repository=third')), /"package":"app"/)
     })
 
     it('an exception makes a finding no longer count, and the page still shows it', async () => {

@@ -10,6 +10,7 @@ import { advisoryJson, findingJson } from '../../../protocol/advisories/json.js'
 import { seesPackage, visibleAdvisories } from '../../../protocol/api/advisories.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { pageFrom, pageQuery } from '../../../protocol/api/page.js'
+import type { FindUsedPackages } from '../../../protocol/api/read-options.js'
 import { API } from '../../../protocol/api/reads.js'
 import {
   affectedVersionList,
@@ -31,6 +32,7 @@ export interface AdvisoryParts {
   gate: Gate
   formats: readonly Format[]
   members: (record: RepositoryRecord) => RepositoryMember[]
+  findUsedPackages?: FindUsedPackages
 }
 
 const PATH = `${API}/advisories` as const
@@ -90,7 +92,7 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
       query: pageQuery,
       reply: affectedVersionList,
       handle: async ({ principal, params, query }) => {
-        const of = visibleAdvisories({ ...parts, knownAdvisories: parts.advisories.known }, principal, params.id)
+        const of = await visibleAdvisories({ ...parts, knownAdvisories: parts.advisories.known }, principal, params.id)
         const all: z.input<typeof affectedVersionShape>[] = []
         const repositories = visibleRepositories(parts, principal, undefined)
         for await (const one of visibleVersions(parts, principal, repositories, of)) all.push(...versionJson(one))

@@ -2,6 +2,7 @@
  * The inventory: what is inside the stored versions, images and packages alike, and what could not be examined. Who-uses, advisories,
  * promotions and SBOMs all ask here. It decides no access to versions: callers pass only those that their reader may see.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { Principal } from '../../../protocol/ports.js'
@@ -45,6 +46,8 @@ export interface InventoryParts extends Omit<InventoryQueueParts, 'onAdded'> {
 
 const NOT_YET = 'The contents have not been read yet'
 const OFF = 'The contents are not read, because CAIRN_READ_IMAGES is off'
+
+const BRIEF_WAIT_MS = 2_000
 
 export class Inventory {
   readonly queue: InventoryQueue
@@ -114,6 +117,15 @@ export class Inventory {
   /** Queues everything that was stored so far. `backlog`, `incomplete` and the rows of who-uses are then up to date. */
   catchUp(): Promise<void> {
     return this.queue.follower.catchUp()
+  }
+
+  /** Like `catchUp`, for a request that cannot wait long. Returns false if the newest versions may still be missing from the backlog. */
+  catchUpBriefly(): Promise<boolean> {
+    const caughtUp = this.catchUp().then(
+      () => true,
+      () => false,
+    )
+    return Promise.race([caughtUp, delay(BRIEF_WAIT_MS, false, { ref: false })])
   }
 
   /** Also reads all that waits, which can take hours. `of` reads single versions. */

@@ -26,6 +26,7 @@ interface TopicCoverage {
 }
 
 const SOURCES_PAGE = '/admin/advisories'
+const BEHIND: GuardGap = { reason: 'The newest versions are not counted yet.', page: '/admin/who-uses' }
 
 export async function advisoryGuards(parts: AdvisoryGuardParts, guarded: GuardedRepositories): Promise<GuardRow[]> {
   const stores = guarded.repositories.filter(({ type }) => type !== 'virtual')
@@ -132,6 +133,7 @@ function exceptionGaps({ metadata, nowMs }: AdvisoryGuardParts): GuardGap[] {
 async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): Promise<GuardRow> {
   const { inventory } = parts
   const byScope = new Map(stores.map((record) => [record.scope, record]))
+  const isCurrent = !inventory.isOn || (await inventory.catchUpBriefly())
   const backlog = inventory.isOn ? await inventory.backlog() : []
   const gaps = backlog.flatMap(({ scope, waiting, notWhole }) => {
     const record = byScope.get(scope)
@@ -153,7 +155,7 @@ async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly Reposito
       : 'CAIRN_READ_IMAGES is off, so nothing is known about the packages inside images and other packages.',
     repositories: [],
     stopped: [],
-    gaps,
+    gaps: isCurrent ? gaps : [...gaps, BEHIND],
   }
 }
 

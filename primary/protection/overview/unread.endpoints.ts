@@ -25,9 +25,10 @@ export function unreadEndpoint({ metadata, inventory }: UnreadParts): ApiEndpoin
     handle: async ({ query }) => {
       const record = metadata.repository(query.repository)
       if (!record) throw noRepository(query.repository)
+      const isCurrent = await inventory.catchUpBriefly()
       const found = await inventory.incomplete([record.scope], query.limit + 1)
       const items = found.slice(0, query.limit).map(({ shown, gaps }) => ({ ...shown, gaps }))
-      return { items, has_more: found.length > items.length }
+      return { items, has_more: !isCurrent || found.length > items.length }
     },
   })
 }

@@ -2,6 +2,7 @@
 
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
+import { usedPackagesIn } from './advisory-rights.js'
 import type { WhoUsesParts } from './open.js'
 import { openWhoUses } from './open.js'
 import { whoUsesEndpoints } from './who-uses.endpoints.js'
@@ -9,7 +10,10 @@ import { whoUsesEndpoints } from './who-uses.endpoints.js'
 const LOCK_FILES = { is: 'lost', as: 'saved lock files' } as const
 
 export const whoUsesFeature = feature({
-  open: (parts: ProcessParts & WhoUsesParts) => ({ whoUses: openWhoUses(parts.settings, parts) }),
+  open: (parts: ProcessParts & WhoUsesParts) => {
+    const whoUses = openWhoUses(parts.settings, parts)
+    return { whoUses, findUsedPackages: usedPackagesIn(whoUses) }
+  },
   endpoints: [whoUsesEndpoints],
   state: {
     tables: {

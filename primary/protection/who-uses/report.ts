@@ -55,7 +55,7 @@ export interface UseReportParts extends UseGapParts {
   findUsingBuilds: FindUsingBuilds
 }
 
-type UseReport = z.input<typeof whoUsesShape>
+export type UseReport = z.input<typeof whoUsesShape>
 
 /** How long a question waits for the newest changes to be read. */
 const CATCH_UP_TIMEOUT_MS = 2_000

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import { isRestricted, scopesOf } from '../../../protocol/access/ownership.js'
 import { accessRefused } from '../../../protocol/access/refusal.js'
-import { visibleAdvisories } from '../../../protocol/api/advisories.js'
+import { narrowedAdvisories, visibleAdvisories } from '../../../protocol/api/advisories.js'
 import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { limit, pageFrom, pageQuery } from '../../../protocol/api/page.js'
 import { API } from '../../../protocol/api/reads.js'
@@ -21,6 +21,7 @@ import type { Principal } from '../../../protocol/ports.js'
 import { clientOf } from '../../../protocol/reading/reader.js'
 import { lockFileQuery, readLockFile } from '../../fleet/lock-file.reader.js'
 import type { Advisories } from '../advisories/advisories.js'
+import { usedPackagesIn, withoutHiddenAdvisories } from './advisory-rights.js'
 import { packagesAffectedBy, parseQuestion, type UseQuestion } from './affected-packages.js'
 import { block, unblock } from './blocks.js'
 import { unreadContents } from './gaps.js'
@@ -51,6 +52,11 @@ const asked = z.strictObject({
 
 export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
   const { whoUses } = parts
+  const advisoryParts = () => ({
+    ...whoUses,
+    knownAdvisories: parts.advisories.known,
+    findUsedPackages: usedPackagesIn(whoUses),
+  })
   return [
     endpoint({
       name: 'who_uses.get',
@@ -61,8 +67,15 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       access: 'authenticated',
       query: asked.extend({ limit: z.coerce.number().int().min(1).max(MOST).default(200) }),
       reply: whoUsesShape,
-      handle: async ({ query, principal }) =>
-        reportUses(whoUses, principal, await questionOf(parts, query, principal), query.limit),
+      handle: async ({ query, principal }) => {
+        const question = await questionOf(parts, query, principal)
+        const report = await reportUses(whoUses, principal, question, query.limit)
+        if (question.advisories.length === 0) return report
+        return withoutHiddenAdvisories(
+          report,
+          await narrowedAdvisories(advisoryParts(), principal, question.advisories),
+        )
+      },
     }),
     endpoint({
       name: 'who_uses.containers',
@@ -74,18 +87,15 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts): ApiEndpoint[] {
       query: z.strictObject({ limit }),
       reply: containerList,
       handle: async ({ params, query, principal }) => {
-        const advisories = visibleAdvisories(
-          { ...whoUses, knownAdvisories: parts.advisories.known },
-          principal,
-          params.id,
-        )
+        const isCurrent = await whoUses.inventory.catchUpBriefly()
+        const advisories = await visibleAdvisories(advisoryParts(), principal, params.id)
         const question = { packages: packagesAffectedBy(advisories, whoUses.formats), advisories }
         const visibility = visibleTo(whoUses, principal)
         const { containing, hasMore } = await findContaining(whoUses.pool, question, visibility, query.limit)
         const { unread } = await unreadContents(whoUses, visibility)
         return {
           ...(await containersJson(whoUses, containing)),
-          has_more: hasMore,
+          has_more: hasMore || !isCurrent,
           unread: unread.images + unread.packages,
         }
       },
