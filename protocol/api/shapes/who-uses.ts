@@ -123,12 +123,10 @@ export const whoUsesShape = z
       .optional()
       .meta({ description: 'What a block of this question would reach' }),
     has_more: z.boolean().meta({ description: 'A list is longer than `limit`' }),
-    is_complete: z
-      .boolean()
-      .meta({
-        description:
-          'False while the newest changes are still being read, and if the dependencies of a stored version are not known. `gaps` has everything that the answer may lack',
-      }),
+    is_complete: z.boolean().meta({
+      description:
+        'False while the newest changes are still being read, and if the dependencies of a stored version are not known. `gaps` has everything that the answer may lack',
+    }),
   })
   .meta({ id: 'WhoUses' })
 
