@@ -140,7 +140,7 @@ export function csrfField({ session }: Visitor): Html {
 }
 
 function searchBox(): Html {
-  return html`<form class="find" role="search" action="/search"><input type="search" name="q" aria-label="Search packages" placeholder="Search packages" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="400"><kbd aria-hidden="true">/</kbd></form>`
+  return html`<form class="find" role="search" action="/search"><input type="search" name="q" aria-label="Search packages" placeholder="Search" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="400"><kbd aria-hidden="true">/</kbd></form>`
 }
 
 function helpLink(path: string): Content {
