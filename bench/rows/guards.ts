@@ -1,4 +1,10 @@
-/** What the guards cost a cached download: a node with all of them on, beside a node with none. Both mirror the same old packages. */
+/**
+ * What the guards cost a cached download: a node with them on, beside a node with none. Both mirror the same old packages. Signature
+ * policies and the quarantine are off, because they would withhold these unsigned packages.
+ *
+ * The aim is missed for npm, which is read through a virtual repository with a remote member, as clients usually do. Such a request is not
+ * answered from the table of repeatable replies (protocol/serving/hot.ts), so it collects the rules of each member again.
+ */
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
