@@ -34,6 +34,8 @@ const ABSENT = [
   '/admin/trust-rules/{name}',
   // Only a list that is too long for the tab Rules leads there.
   '/browse/{repository}/withheld',
+  // Only a version that was not read whole leads there, so the test opens it by its address.
+  '/admin/protection/unread/{key}',
 ]
 
 /** The contents, the search, and pages with code, tables and long lists. */
