@@ -1,0 +1,29 @@
+/** What a machine gives to a remote repository: the origin, the upstream's protocol, caches, a clock and limits. */
+
+import type { UpstreamProtocol } from '../format/upstream.js'
+import type { RepositoryRecord } from '../records/repositories.js'
+import type { Absences } from './absences.js'
+import type { ListingCache } from './listings.js'
+import type { RepositoryOrigin } from './origin.js'
+
+export interface RemoteParts {
+  origin: RepositoryOrigin
+  upstream: UpstreamProtocol
+  listings: Pick<ListingCache, 'read'>
+  /** Default: the origin's "absent" is forgotten after `absentMs`. */
+  absences?: Pick<Absences, 'has' | 'note'> | undefined
+  nowMs: () => number
+  /** How long an answer that something does not exist is cached. */
+  absentMs?: number
+  /** How long a client waits for the origin if it could be served from the cache. */
+  patienceMs?: number
+  /** Maximum number of package names to remember. */
+  remembered?: number
+  /** Called with the reason when recorded data could not be refreshed. */
+  onFault?: (error: unknown, repository: RepositoryRecord, name: string) => void
+}
+
+/** The default of `remembered`. */
+export const REMEMBERED = 100_000
+/** The default of `absentMs`. */
+export const ABSENT_MS = 60_000
