@@ -42,6 +42,8 @@ export interface Metadata {
   /** The blobs that snapshots of repositories keep. Their packages are read like all others. */
   readonly snapshots: SnapshotRows
 
+  /** A counter of this process that grows whenever a package in the scope changes. */
+  revision(scope: string): number
   /** Log number of the newest change to the package, 0 if there is none. Synchronous when the number is in memory. */
   stamp(scope: string, name: string): number | Promise<number>
   package(scope: string, name: string): Promise<Package | undefined>

@@ -89,6 +89,10 @@ export interface Repository {
   ready?(file: RecordedFile): Bytes | undefined
   /** While this value stays the same, `file` returns the same record. undefined: call `file` to find out. Synchronous. */
   fileStamp?(file: FileRecord): string | undefined
+  /** A counter of this process that grows whenever a package changes. Hosted and remote repositories only. */
+  readonly revision?: number | undefined
+  /** Whether an answer has depended on more than `stamp` and `fileStamp` cover, so that it must not be repeated. Virtual repositories only. */
+  readonly isBeyondStamps?: boolean
   /**
    * The same repository, limited to data on this machine: it asks no upstream, primary or peer. Data that would have to be requested
    * throws `unavailable`.

@@ -2,8 +2,8 @@
  * What the guards cost a cached download: a node with them on, beside a node with none. Both mirror the same old packages. Signature
  * policies and the quarantine are off, because they would withhold these unsigned packages.
  *
- * The aim is missed for npm, which is read through a virtual repository with a remote member, as clients usually do. Such a request is not
- * answered from the table of repeatable replies (protocol/serving/hot.ts), so it collects the rules of each member again.
+ * npm is read through a virtual repository, as clients usually do. Most replies are repeated (protocol/serving/hot.ts). A request with a
+ * proxy's headers never is, so those rows measure the full way through the rules.
  */
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -15,7 +15,7 @@ import { affected, archiveOf, osv, rated } from '../../test/advisories/osv.js'
 import { installing } from '../../test/support/plugin.js'
 import type { Bench, Context, Row } from '../bench.js'
 import { tgz } from '../load/tar.js'
-import { CpuCost, rate, SHARING } from '../rate.js'
+import { CpuCost, type MeasureOptions, rate, SHARING } from '../rate.js'
 import { type Cairn, startCairn } from '../rig/cairn.js'
 import { startImageRegistry } from '../rig/image-registry.js'
 import { get } from '../rig/rest.js'
@@ -32,6 +32,12 @@ const NAME = 'harmless'
 const TARBALL = `/${NAME}/-/${NAME}-1.0.0.tgz`
 const OLD = '2020-01-01T00:00:00.000Z'
 const BLOCKS = 200
+const PROXIED = { 'x-forwarded-proto': 'http' }
+
+interface Download extends MeasureOptions {
+  what: string
+  path: string
+}
 
 async function run(context: Context): Promise<Row[]> {
   const skipped = await wrkMissing()
@@ -40,25 +46,29 @@ async function run(context: Context): Promise<Row[]> {
   const [guarded, plain] = [await mirror(context, upstreams), await mirror(context, upstreams)]
   await switchOn(guarded)
   const [layer] = [await firstLayer(guarded), await firstLayer(plain)]
-  const paths = {
-    'an npm tarball': `/repository/npm-both${TARBALL}`,
-    'an npm document': `/repository/npm-both/${NAME}`,
-    'a layer of an image': `/v2/oci-mirror/base/blobs/${layer}`,
-  }
+  const [tarball, document] = [`/repository/npm-both${TARBALL}`, `/repository/npm-both/${NAME}`]
+  const downloads: Download[] = [
+    { what: 'an npm tarball', path: tarball },
+    { what: 'an npm document', path: document },
+    { what: 'a layer of an image', path: `/v2/oci-mirror/base/blobs/${layer}` },
+    { what: 'an npm tarball for a proxy', path: tarball, headers: PROXIED },
+    { what: 'an npm document for a proxy', path: document, headers: PROXIED },
+  ]
   const rows: Row[] = []
-  for (const [what, path] of Object.entries(paths)) rows.push(await compare(context, what, path, [guarded, plain]))
+  for (const download of downloads) rows.push(await compare(context, download, [guarded, plain]))
   return rows
 }
 
-async function compare(context: Context, what: string, path: string, [guarded, plain]: [Cairn, Cairn]): Promise<Row> {
+async function compare(context: Context, download: Download, [guarded, plain]: [Cairn, Cairn]): Promise<Row> {
+  const { what, path } = download
   const [ours, theirs] = [guarded.edges[0] + path, plain.edges[0] + path]
   for (const url of [ours, theirs]) await get(url)
-  for (const url of [ours, theirs]) await rate(url, context)
+  for (const url of [ours, theirs]) await rate(url, context, download)
   const [withGuards, without] = [new CpuCost(await guarded.nodePid(0)), new CpuCost(await plain.nodePid(0))]
   const measured = await pairs(
     context.quick ? 3 : 10,
-    () => withGuards.of(() => rate(ours, context)),
-    () => without.of(() => rate(theirs, context)),
+    () => withGuards.of(() => rate(ours, context, download)),
+    () => without.of(() => rate(theirs, context, download)),
   )
   return {
     what: `${what} from a node's cache, with all guards ÷ with none`,

@@ -4,21 +4,23 @@
  */
 import { isPending, PENDING } from '../leases/lease.js'
 import type { FileRecord } from '../records/packages.js'
+import type { Repository } from '../repository.js'
+import type { ReasonSource } from '../rules/reason.js'
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 
 type FoundAtPath = FileRecord | Arrival | undefined
 
 export interface AllowedFilesParts {
-  /** undefined: the file can change without a new stamp. */
-  stampOf: (file: FileRecord) => string | undefined
+  /** The repository behind its rules. */
+  repository: Pick<Repository, 'fileStamp' | 'revision'>
+  reasons: Pick<ReasonSource, 'digest'>
   nowMs: () => number
 }
 
 interface AllowedFile {
   file: FileRecord
-  /** The stamp that the file had both before and after it was judged. */
-  stamp: string | undefined
+  stamp: string
   sinceMs: number
 }
 
@@ -32,45 +34,23 @@ export class AllowedFiles {
     this.#parts = parts
   }
 
-  /**
-   * `judged` finds the file and applies the rules, and `unjudged` only finds it. The stamp from before a verdict needs the file's record,
-   * so a file is remembered from its second request on.
-   */
-  async find(
-    path: string,
-    judged: () => Promise<FoundAtPath>,
-    unjudged: () => Promise<FoundAtPath>,
-  ): Promise<FoundAtPath> {
-    const { nowMs } = this.#parts
+  /** `judged` finds the file and applies the rules. */
+  async find(path: string, judged: () => Promise<FoundAtPath>): Promise<FoundAtPath> {
+    const { repository, reasons, nowMs } = this.#parts
     const known = this.#known.get(path)
-    const stamp = known && this.#stampOf(known.file)
-    const isUnchanged = (found: FoundAtPath) =>
-      known !== undefined &&
-      stamp !== undefined &&
-      isRecord(found) &&
-      isSameFile(found, known.file) &&
-      this.#stampOf(found) === stamp
-    if (known && stamp !== undefined && stamp === known.stamp && nowMs() >= known.sinceMs) {
-      const found = await unjudged()
-      if (isUnchanged(found)) return found
-    }
+    if (known && repository.fileStamp?.(known.file) === known.stamp && nowMs() >= known.sinceMs) return known.file
+    const [{ revision }, { digest }] = [repository, reasons]
     const found = await judged()
-    if (isRecord(found))
-      this.#known.set(path, { file: found, stamp: isUnchanged(found) ? stamp : undefined, sinceMs: nowMs() })
+    // After a change, a stamp taken now may not belong to the verdict.
+    if (!found || !('digest' in found) || repository.revision !== revision || reasons.digest !== digest) return found
+    const stamp = lastingStamp(repository, found)
+    if (stamp !== undefined) this.#known.set(path, { file: found, stamp, sinceMs: nowMs() })
     return found
   }
-
-  /** A file that a node has accepted while it is cut off can change without a change in the log. */
-  #stampOf(file: FileRecord): string | undefined {
-    const stamp = this.#parts.stampOf(file)
-    return stamp === undefined || isPending(stamp) || (file.number ?? 0) >= PENDING ? undefined : stamp
-  }
 }
 
-function isRecord(found: FoundAtPath): found is FileRecord {
-  return found !== undefined && 'digest' in found
-}
-
-function isSameFile(a: FileRecord, b: FileRecord): boolean {
-  return a.digest === b.digest && a.number === b.number && a.package === b.package && a.version === b.version
+/** undefined also for a file that a node has accepted while it is cut off, since that can change without a change in the log. */
+export function lastingStamp(repository: Pick<Repository, 'fileStamp'>, file: FileRecord): string | undefined {
+  const stamp = repository.fileStamp?.(file)
+  return stamp === undefined || isPending(stamp) || (file.number ?? 0) >= PENDING ? undefined : stamp
 }

@@ -7,14 +7,12 @@
  */
 import type { Composition } from '../format/composition.js'
 import type { Grammar } from '../format/grammar.js'
-import { isPending, PENDING } from '../leases/lease.js'
 import type { PageRequest } from '../ports.js'
 import type { FileRecord, Package, VersionKey, VersionRecord } from '../records/packages.js'
 import type { SingleRepository, WithheldTag } from '../repository.js'
 import { atAnyAge, withPartsAsVersions } from '../rules/part-reasons.js'
 import { type JudgedVersion, labelOf, type ReasonSource, type VersionRefusal } from '../rules/reason.js'
 import { isRefused, type WholeVerdict } from '../rules/whole-versions.js'
-import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
 import { CompletedVerdicts } from './completed-verdicts.js'
 import { type JudgedPackage, PackageVerdicts, type PackageVerdictsParts } from './package-verdicts.js'
@@ -29,8 +27,6 @@ export interface ComposedParts extends Pick<PackageVerdictsParts, 'metadata' | '
   packageOf: (recorded: string) => string
 }
 
-const REMEMBERED_FILES = 10_000
-
 export class ComposedRepository extends ScreenedRepository {
   readonly #inner: SingleRepository
   readonly #parts: ComposedParts
@@ -38,7 +34,6 @@ export class ComposedRepository extends ScreenedRepository {
   readonly #ageless: ScreenedRepository
   readonly #verdicts: PackageVerdicts
   readonly #completed: CompletedVerdicts
-  readonly #allowedFiles = lru<{ file: FileRecord; stamp: string; sinceMs: number }>(REMEMBERED_FILES)
   #revalidating: ComposedRepository | undefined
 
   /** `verdicts`: those of another view of the same records and rules. */
@@ -107,22 +102,7 @@ export class ComposedRepository extends ScreenedRepository {
     return version === undefined ? undefined : this.#withheld({ package: name, version }, tag)
   }
 
-  /** A file that was allowed is not judged again while its stamp stays the same, so rules do not slow down cached layers. */
-  override async fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
-    const known = this.#allowedFiles.get(path)
-    const { metadata, reasons, nowMs } = this.#parts
-    if (known && this.fileStamp(known.file) === known.stamp && nowMs() >= known.sinceMs) return known.file
-    const [{ epoch, number }, { digest }] = [metadata.head, reasons]
-    const found = await this.#judgedFile(path)
-    // After a change, a stamp taken now may not belong to the verdict. A pending file can change without one.
-    const isUnchanged = metadata.head.epoch === epoch && metadata.head.number === number && reasons.digest === digest
-    if (!found || !('digest' in found) || !isUnchanged || (found.number ?? 0) >= PENDING) return found
-    const stamp = this.fileStamp(found)
-    if (stamp !== undefined && !isPending(stamp)) this.#allowedFiles.set(path, { file: found, stamp, sinceMs: nowMs() })
-    return found
-  }
-
-  async #judgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
+  protected override async judgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
     const owner = await this.#inner.owner(path)
     const name = owner && this.#parts.packageOf(owner.package)
     if (!owner || name === undefined || !this.#isJudged(name)) return this.#ageless.fileOrArrival(path)
@@ -134,7 +114,7 @@ export class ComposedRepository extends ScreenedRepository {
     const verdict = await this.#completed.onPart(name, owner.version)
     if (isRefused(verdict)) throw errorOf(this.#refusalOf(owner, verdict), owner)
     if (verdict) return this.#ageless.fileOrArrival(path)
-    const found = await super.fileOrArrival(path)
+    const found = await super.judgedFile(path)
     const refusal = found && this.#unreviewed(owner)
     if (refusal) throw errorOf(refusal, owner)
     return found

@@ -40,15 +40,19 @@ export class RecordedRepository implements SingleRepository {
     return undefined
   }
 
+  get revision(): number {
+    return this.metadata.revision(this.record.scope)
+  }
+
   stamp(name: string): string | Promise<string> {
     const last = this.metadata.stamp(this.record.scope, this.#nameOf(name))
     return typeof last === 'number' ? this.#stamped(last) : last.then((number) => this.#stamped(number))
   }
 
-  /** Log numbers are unique only within an epoch. */
+  /** Log numbers are unique only within an epoch. A name without records is `UNKNOWN` in every epoch. */
   #stamped(last: number): string {
     const { epoch } = this.metadata.head
-    return epoch === 1 ? String(last) : `${epoch}.${last}`
+    return epoch === 1 || last === 0 ? String(last) : `${epoch}.${last}`
   }
 
   package(name: string): Promise<Package | undefined> {

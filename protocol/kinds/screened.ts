@@ -70,11 +70,15 @@ export class ScreenedRepository implements SingleRepository {
     this.#reasons = remembering(reasons)
     this.#grammar = grammar
     this.#nowMs = nowMs
-    this.#allowed = new AllowedFiles({ stampOf: (file) => this.fileStamp(file), nowMs })
+    this.#allowed = new AllowedFiles({ repository: this, reasons, nowMs })
   }
 
   get target(): PublishTarget | undefined {
     return this.#inner.target
+  }
+
+  get revision(): number | undefined {
+    return this.#inner.revision
   }
 
   /** Equal wherever the same versions are hidden: it includes the digests of the reasons, and the number of versions hidden by them. */
@@ -157,20 +161,12 @@ export class ScreenedRepository implements SingleRepository {
   }
 
   fileOrArrival(path: string): Promise<FileRecord | Arrival | undefined> {
-    return this.#allowed.find(
-      path,
-      () => this.#judgedFile(path),
-      () => this.#unjudgedFile(path),
-    )
+    return this.#allowed.find(path, () => this.judgedFile(path))
   }
 
-  #unjudgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
-    return this.#inner.fileOrArrival?.(path) ?? this.#inner.file(path)
-  }
-
-  async #judgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
+  protected async judgedFile(path: string): Promise<FileRecord | Arrival | undefined> {
     const expected = await this.#admit(path)
-    const found = expected && (await this.#unjudgedFile(path))
+    const found = expected && (await (this.#inner.fileOrArrival?.(path) ?? this.#inner.file(path)))
     const version = found && (await this.#judgedAs(expected, found))
     if (!version || this.reserves(version.package)) return undefined
     if (!('digest' in found)) {

@@ -15,8 +15,10 @@ import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 import type { Arrival } from './arrival.js'
+import { atOnce } from './at-once.js'
 import { AWAY, isOutage } from './checks.js'
 import { guardingNames, isKnownUpstream } from './enclosing.js'
+import { FileSources, type FoundFile } from './file-sources.js'
 import { ALL_PACKAGES } from './listing.js'
 import { leftOutWarning, MergedSets, type MergedSetsParts } from './merged-sets.js'
 import type { UpstreamFreshness } from './origin.js'
@@ -24,11 +26,6 @@ import { UNKNOWN } from './recorded.js'
 import { isSilence, unlessSilent } from './silence.js'
 
 type Find<T> = (member: Repository) => Promise<T | undefined>
-
-interface FoundFile<T> {
-  member: Repository
-  file: T
-}
 
 export interface VirtualParts {
   /** In order of priority. None of them is virtual. */
@@ -55,17 +52,18 @@ export class VirtualRepository implements Repository {
   readonly #sets: MergedSets | undefined
   /** The remote members that `packages` has left out. They are not asked about the packages that it has listed either. */
   #leftOut: readonly Repository[] = []
-  /** The member that returned a file, so that the file is opened there. */
-  readonly #found = new WeakMap<object, Repository>()
+  readonly #sources: FileSources
+  isBeyondStamps = false
 
   constructor(record: RepositoryRecord, parts: VirtualParts) {
     this.key = record.key
     this.record = record
     this.#parts = parts
-    const { members, indexes, merging } = parts
+    const { members, hidden, indexes, merging } = parts
     this.#local = members.filter((member) => member.record.type === 'local')
     this.#remote = members.filter((member) => member.record.type !== 'local')
     this.#sets = indexes && merging && new MergedSets(merging, indexes, this.#remote)
+    this.#sources = new FileSources([...(indexes ? [indexes] : []), ...this.#local, ...hidden])
   }
 
   get hasRemoteMember(): boolean {
@@ -76,9 +74,29 @@ export class VirtualRepository implements Repository {
     if (this.#parts.merges(name)) return this.#stampOfAll(name, reference)
     const stamps = this.#local.map((member) => member.stamp(name, reference))
     // Only remote members can require waiting, and they must not be asked about a name that a local member has.
-    if (this.#remote.length === 0 && stamps.every((stamp) => typeof stamp === 'string'))
-      return join(this.#local, stamps)
-    return this.#stampOf(name, reference, stamps)
+    if (!stamps.every((stamp) => typeof stamp === 'string')) return this.#stampOf(name, reference, stamps)
+    const own = join(this.#local, stamps)
+    if (this.#remote.length === 0 || stamps.some((stamp) => stamp !== UNKNOWN)) return own
+    return this.#publicStampAtOnce(name, reference, own) ?? this.#stampOf(name, reference, stamps)
+  }
+
+  /** The result of `#stampOf` for a name that no local member has anything to do with. undefined: it cannot be told without waiting. */
+  #publicStampAtOnce(name: string, reference: string | undefined, own: string): string | undefined {
+    const { hidden, grammar, merges } = this.#parts
+    const lack = (members: readonly Repository[], one: string) =>
+      members.every((member) => atOnce(member.stamp(one)) === UNKNOWN)
+    const related = [grammar?.release?.(name)?.package ?? [], guardingNames(name, grammar, merges)].flat()
+    const isPublic = lack(hidden, name) && related.every((one) => lack(hidden, one) && lack(this.#local, one))
+    if (!isPublic || this.#leftOut.length > 0) return undefined
+    let joined = own
+    for (const member of this.#remote) {
+      const stamp = atOnce(member.stamp(name, reference))
+      if (stamp === undefined) return undefined
+      if (stamp === UNKNOWN) continue
+      joined += `,${join([member], [stamp])}`
+      if (!this.record.mergesUpstreams) break
+    }
+    return joined
   }
 
   async #stampOfAll(name: string, reference: string | undefined): Promise<string> {
@@ -216,21 +234,34 @@ export class VirtualRepository implements Repository {
   }
 
   async open(file: RecordedFile): Promise<Bytes> {
-    const found = this.#found.get(file) ?? (await this.#owner(file.path, (member) => member.file(file.path)))?.member
+    const found =
+      this.#sources.memberOf(file) ?? (await this.#owner(file.path, (member) => member.file(file.path)))?.member
     const owner = found ?? this.#parts.members[0]
     if (!owner) throw new Error(`no member of ${this.key} holds ${file.path}`)
     return owner.open(file)
   }
 
+  ready(file: RecordedFile): Bytes | undefined {
+    return this.#sources.memberOf(file)?.ready?.(file)
+  }
+
+  /** Only for a file that this object has returned. */
+  fileStamp(file: FileRecord): string | undefined {
+    return this.#sources.stampOf(file)
+  }
+
   get members(): readonly Repository[] {
+    this.isBeyondStamps = true
     return this.#parts.members
   }
 
   answering(name: string): Promise<readonly Repository[]> {
+    this.isBeyondStamps = true
     return this.#knowing(name)
   }
 
   merged(): Repository {
+    this.isBeyondStamps = true
     const members = [...this.#local, ...this.#remote]
     return new VirtualRepository(this.record, { ...this.#parts, members, merges: () => true })
   }
@@ -251,17 +282,16 @@ export class VirtualRepository implements Repository {
     })
   }
 
-  async #owner<T extends FileRecord | Arrival>(path: string, find: Find<T>): Promise<FoundFile<T> | undefined> {
-    const owner = await this.#search(path, find)
-    if (owner) this.#found.set(owner.file, owner.member)
-    return owner
+  #owner<T extends FileRecord | Arrival>(path: string, find: Find<T>): Promise<FoundFile<T> | undefined> {
+    return this.#sources.noting(() => this.#search(path, find))
   }
 
   async #search<T extends FileRecord | Arrival>(path: string, find: Find<T>): Promise<FoundFile<T> | undefined> {
     const { indexes } = this.#parts
     const isMerged = await this.#sets?.refresh(path)
     const index = await (indexes && find(indexes))
-    if (indexes && index) return { member: indexes, file: index }
+    // An index is brought up to date when it is read.
+    if (indexes && index) return { member: indexes, file: index, isSettled: false }
     // What an upstream signed names its lists alone.
     if (isMerged) return undefined
     const own = await first(this.#local, async (member) => {
@@ -269,7 +299,7 @@ export class VirtualRepository implements Repository {
       // The index of one member lacks the packages of the others.
       return isIndexFile(found) ? undefined : found
     })
-    if (own) return { member: own.member, file: own.found }
+    if (own) return { member: own.member, file: own.found, isSettled: !own.isContested }
     if (this.hasRemoteMember && (await this.#mentionsPrivateName(path))) return undefined
     for (const member of this.#remote) {
       const name = member.packageOf ? member.packageOf(path) : path
@@ -277,7 +307,9 @@ export class VirtualRepository implements Repository {
       if (await this.#isTaken(name)) return undefined
       const file = await this.#unlessListedLater(member, path, find(member))
       const identity = file && (await member.identify?.(file))
-      if (file) return (await this.#isTaken(identity?.package ?? name)) ? undefined : { member, file }
+      // An earlier upstream that lacks the file today may have it tomorrow.
+      const isSettled = member === this.#remote[0] && !isIndexFile(file)
+      if (file) return (await this.#isTaken(identity?.package ?? name)) ? undefined : { member, file, isSettled }
       // The first remote member that has the package provides all of it.
       const isMerged = this.record.mergesUpstreams || this.#parts.merges(name)
       if (!isMerged && (await member.package(name))) return undefined
@@ -369,16 +401,19 @@ function mergePages<T>({ limit }: PageRequest, pages: readonly T[][], name: (ent
     .map(([, entry]) => entry)
 }
 
-/** Returns the first result. If one member refuses the request, another may still have a result; if none has, throws the first refusal. */
+/**
+ * Returns the first result. If one member refuses the request, another may still have a result, which is then contested. If none has, throws
+ * the first refusal.
+ */
 async function first<T>(
   members: readonly Repository[],
   find: Find<T>,
-): Promise<{ member: Repository; found: T } | undefined> {
+): Promise<{ member: Repository; found: T; isContested: boolean } | undefined> {
   let refusal: RegistryError | undefined
   for (const member of members) {
     try {
       const found = await find(member)
-      if (found !== undefined) return { member, found }
+      if (found !== undefined) return { member, found, isContested: refusal !== undefined }
     } catch (error) {
       refusal ??= refusalIn(error)
     }

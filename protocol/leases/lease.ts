@@ -18,7 +18,7 @@ export const DRIFT_MS = 300_000
  * milliseconds is added.
  */
 export const PENDING = 4_000_000_000_000_000
-const IN_STAMP = /(^|[.:])4\d{15}(,|$)/
+const IN_STAMP = /(^|[.:])4\d{15}(?!\d)/
 
 /** Whether a stamp (`Repository.stamp`) includes a change that is not in the log yet. */
 export function isPending(stamp: string): boolean {

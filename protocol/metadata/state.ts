@@ -45,6 +45,8 @@ export class MetadataState implements Metadata {
   #grants = new GrantIndex()
   /** Stamps by name, then by scope. The names are strings that were used before, so their hashes are already computed. */
   readonly #stamps = lru<Map<string, number>>(NAMES_REMEMBERED)
+  readonly #revisions = new Map<string, number>()
+  #replacements = 0
   readonly #listeners = new Set<(change: Change, number: number) => void>()
   readonly #onTouched = new Set<(scope: string, name: string) => void>()
   readonly #onReplaced = new Set<() => void>()
@@ -83,6 +85,7 @@ export class MetadataState implements Metadata {
     this.#access.clear()
     this.#grants = new GrantIndex()
     this.#stamps.clear()
+    this.#replacements++
     this.configured++
     for (const { number, ...record } of repositories) this.#setRepository(record.key, record, number)
     for (const [kind, id, record] of access) this.#setAccess(kind, id, record)
@@ -93,7 +96,7 @@ export class MetadataState implements Metadata {
   note(changes: { change: Change; number: number }[], head: Position): void {
     for (const { change, number } of changes) {
       if (change.kind === 'repository') this.#setRepository(change.key, change.record, number)
-      else if (change.kind !== 'access') this.#stamp(change.scope, changedPackage(change) ?? '', number)
+      else if (change.kind !== 'access') this.#changed(change.scope, changedPackage(change) ?? '', number)
       else if (!isNote(change)) this.#setAccess(change.subject, change.id, change.record)
     }
     this.head = head
@@ -102,7 +105,7 @@ export class MetadataState implements Metadata {
 
   /** Marks a package as changed when its rows were changed without the log. `last`: as in the package's row. */
   touch(scope: string, name: string, last: number): void {
-    this.#stamp(scope, name, last)
+    this.#changed(scope, name, last)
     for (const listener of this.#onTouched) listener(scope, name)
   }
 
@@ -153,6 +156,15 @@ export class MetadataState implements Metadata {
 
   grantsTo(subject: Subject, repository: string): readonly GrantRecord[] {
     return this.#grants.of(subject, repository)
+  }
+
+  revision(scope: string): number {
+    return this.#replacements + (this.#revisions.get(scope) ?? 0)
+  }
+
+  #changed(scope: string, name: string, last: number): void {
+    this.#revisions.set(scope, (this.#revisions.get(scope) ?? 0) + 1)
+    this.#stamp(scope, name, last)
   }
 
   stamp(scope: string, name: string): number | Promise<number> {

@@ -16,9 +16,10 @@ import type { IndexCache } from '../http/index-cache.js'
 import { type PreparedReply, prepareReply } from '../http/prepared.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
+import { lastingStamp } from '../kinds/allowed-files.js'
 import type { Arrival } from '../kinds/arrival.js'
 import { isOutage } from '../kinds/checks.js'
-import { isPending, PENDING, PENDING_HEADER } from '../leases/lease.js'
+import { isPending, PENDING_HEADER } from '../leases/lease.js'
 import type { Metadata, Principal } from '../ports.js'
 import type { Digest, RecordedFile } from '../records/files.js'
 import type { FileRecord } from '../records/packages.js'
@@ -74,6 +75,8 @@ export class RepositoryCall implements RouteCall {
   quarantineNotice: string | undefined
   /** Whether an upstream could not be asked a question of this call. The handler may have answered without it. */
   lacksUpstream = false
+  /** Whether the handler has read advisories, which change without a new stamp. */
+  #hasAudited = false
 
   constructor(
     call: Pick<RouteCall, 'params' | 'request' | 'repository' | 'principal'> & { format: Format },
@@ -86,6 +89,11 @@ export class RepositoryCall implements RouteCall {
     this.principal = call.principal
     this.#format = call.format
     this.#parts = parts
+  }
+
+  /** Whether the handler has read something that the stamp in `made` does not cover. */
+  get isBeyondStamps(): boolean {
+    return this.#hasAudited || this.repository.isBeyondStamps === true
   }
 
   get accounts(): Accounts {
@@ -178,6 +186,7 @@ export class RepositoryCall implements RouteCall {
 
   audit({ isRequested = false, allowsGap = false } = {}): RepositoryAudit | undefined {
     const audit = this.#parts.audit()
+    this.#hasAudited ||= audit !== undefined
     if (!audit?.gap || allowsGap) return audit
     if (!isRequested || !audit.isImpaired) return undefined
     throw new RegistryError('unavailable', `${audit.gap.reason}: nothing was audited`, { code: 'audit_unavailable' })
@@ -224,6 +233,8 @@ export class RepositoryCall implements RouteCall {
     if (kept) {
       const { indexes } = this.#parts
       const reply = this.#prepared(kept)
+      // A reply whose stamp takes a wait could never be repeated.
+      if (stamped !== stamp) return reply
       this.made = {
         reply,
         repeatable: new RepeatableIndex({ repository: this.#plain, name, reference, stamp, indexes, key }),
@@ -332,10 +343,8 @@ export class RepositoryCall implements RouteCall {
     const { request } = this
     const repository = this.#plain
     const { metadata } = this.#parts
-    const stamp = repository.fileStamp?.(file)
-    // A pending file can change without a change in the log.
-    if (stamp === undefined || isPending(stamp) || (file.number ?? 0) >= PENDING) return
-    if (request.method !== 'GET' || metadata.head.number !== number) return
+    const stamp = lastingStamp(repository, file)
+    if (stamp === undefined || request.method !== 'GET' || metadata.head.number !== number) return
     const { headers } = reply
     // If the bytes came from a peer, the headers name it, which would be wrong in the next reply: that one is served from this node.
     if (repository.ready?.(file)?.source !== headers['x-cairn-source']) return

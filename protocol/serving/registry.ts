@@ -128,7 +128,7 @@ export class Registry {
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
     this.#indexes = new IndexCache({ maxBytes: options.cacheBytes })
     this.#countFor = counting(metadata, options.count)
-    this.#hot = new HotReplies(metadata, access, this.#countFor)
+    this.#hot = new HotReplies({ metadata, gate: access, views: this.#views, countFor: this.#countFor })
     this.#addresses = new Addresses(metadata, formats, (request) => this.#roots.routeFor(request), options.publicUrls)
   }
 
@@ -197,7 +197,7 @@ export class Registry {
 
   /** The repositories behind a record, in order, whoever asks. */
   members(record: RepositoryRecord): RepositoryMember[] {
-    return this.#views.members(record)
+    return [...this.#views.members(record)]
   }
 
   /** Whether a virtual repository shows all members' versions of a name. */
@@ -293,15 +293,14 @@ export class Registry {
     if (call.quarantineNotice !== undefined) return withQuarantineNotice(reply, call.quarantineNotice, format)
     if (!isCurrent) return asOutdated(reply)
     if (call.lacksUpstream) return asIncomplete(reply)
-    // Only replies that the handler returned unchanged. A virtual repository's replies depend on the members that the caller may read, and a
-    // package's lists on the files that are denied to the caller.
+    // Only replies that the handler returned unchanged. A package's lists depend on the files that are denied to the caller.
     const { made } = call
     if (
       reply === made?.reply &&
-      record.type !== 'virtual' &&
+      !call.isBeyondStamps &&
       !touches(access.deniedPaths(principal, 'read', record), made.drawnFrom)
     )
-      this.#hot.remember(request, { ...made, configured, record, format, subject, progress })
+      this.#hot.remember(request, principal, { ...made, configured, record, format, subject, progress })
     return reply
   }
 

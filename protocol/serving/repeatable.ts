@@ -6,6 +6,7 @@ import type { IndexCache } from '../http/index-cache.js'
 import { chooseEncoding, type PreparedReply } from '../http/prepared.js'
 import type { Reply } from '../http/reply.js'
 import type { HttpRequest } from '../http/request.js'
+import { atOnce } from '../kinds/at-once.js'
 import type { FileRecord } from '../records/packages.js'
 import type { Repository } from '../repository.js'
 import type { CountDownload } from './file-reply.js'
@@ -35,7 +36,8 @@ export class RepeatableIndex implements Repeatable {
   again(request: HttpRequest, count: CountDownload | undefined): Reply | undefined {
     const { name, reference, stamp, indexes, key } = this.#parts
     const repository = honourCacheControl(request, this.#parts.repository)
-    if (repository.stamp(name, reference) !== stamp || repository.freshness?.(name, reference)?.stale) return undefined
+    if (atOnce(repository.stamp(name, reference)) !== stamp || repository.freshness?.(name, reference)?.stale)
+      return undefined
     const kept = indexes.get(key)
     return kept && countedReply(request, kept, repository, count)
   }

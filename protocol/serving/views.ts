@@ -27,7 +27,10 @@ import { frozenReasons } from '../snapshots/refusals.js'
 import { isSnapshot } from '../snapshots/snapshot.js'
 
 export interface ViewOptions {
-  metadata: Pick<Metadata, 'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots'> &
+  metadata: Pick<
+    Metadata,
+    'repository' | 'scope' | 'file' | 'version' | 'allVersions' | 'access' | 'snapshots' | 'configured'
+  > &
     ScreenParts['metadata']
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
@@ -80,6 +83,8 @@ export class RepositoryViews {
   readonly #ruleSets = new WeakMap<RepositoryRules, RuleSet>()
   readonly #frozen = new WeakMap<RepositoryRecord, ReasonSource[]>()
   readonly #safeguarded = new WeakMap<RepositoryRecord, { safeguards: SafeguardsRecord; sources: ReasonSource[] }>()
+  /** The results of `members` without further reasons. They hold until the configuration changes. */
+  readonly #members = new WeakMap<RepositoryRecord, { configured: number; members: readonly RepositoryMember[] }>()
   readonly #listedFiles: ListedFiles
 
   constructor(options: ViewOptions) {
@@ -94,8 +99,8 @@ export class RepositoryViews {
   repository(record: RepositoryRecord, principal: Principal, denied: readonly string[] = []): Repository {
     if (this.#options.lacksFormat?.(record)) throw formatMissingError(record)
     const local = denied.length > 0 ? [deniedVersions(denied, this.#options.grammar(record))] : []
-    if (record.type !== 'virtual') return this.#screened(record, record.type === 'local' ? local : [])
     const all = this.members(record, local)
+    if (record.type !== 'virtual' && all[0]) return all[0].repository
     this.#refuseHalfKnown(record, all)
     const members: Repository[] = []
     const hidden: Repository[] = []
@@ -133,12 +138,27 @@ export class RepositoryViews {
    * The repository itself, or the members of a virtual one and of those in it, in order, whoever asks. `local`: further reasons to refuse
    * versions in the local ones.
    */
-  members(record: RepositoryRecord, local: readonly ReasonSource[] = []): RepositoryMember[] {
-    const leaves = this.#leaves(record, [], new Set())
-    return leaves.map(({ record: leaf, above }) => ({
+  members(record: RepositoryRecord, local: readonly ReasonSource[] = []): readonly RepositoryMember[] {
+    const { configured } = this.#options.metadata
+    const known = local.length === 0 ? this.#members.get(record) : undefined
+    if (known?.configured === configured) return known.members
+    const members = this.#leaves(record, [], new Set()).map(({ record: leaf, above }) => ({
       record: leaf,
       repository: this.#screened(leaf, leaf.type === 'local' ? [...local, ...above] : above),
     }))
+    if (local.length === 0) this.#members.set(record, { configured, members })
+    return members
+  }
+
+  /** A text that is equal for principals who get the same members of a virtual repository. Empty for other repositories. */
+  readableMembers(record: RepositoryRecord, principal: Principal): string {
+    if (record.type !== 'virtual') return ''
+    let letters = ''
+    for (const member of this.members(record)) {
+      const { allowed, stale } = this.#options.access.decide(principal, 'read', member.record)
+      letters += allowed ? 'y' : stale ? 's' : 'n'
+    }
+    return letters
   }
 
   /** Whether a virtual repository shows the versions of all members for this name. */
@@ -178,7 +198,7 @@ export class RepositoryViews {
   }
 
   /** A node that does not know the names of every local member might ask an upstream for a private one. */
-  #refuseHalfKnown(record: RepositoryRecord, members: RepositoryMember[]): void {
+  #refuseHalfKnown(record: RepositoryRecord, members: readonly RepositoryMember[]): void {
     const { holds } = this.#options
     if (!holds || !members.some((member) => member.record.type === 'remote')) return
     const unknown = members.find((member) => member.record.type === 'local' && !holds(member.record))

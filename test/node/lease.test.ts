@@ -25,6 +25,18 @@ describe('a node with a lease', () => {
   after(() => rm(folder, { recursive: true, force: true }))
   const world = () => World.open(folder)
 
+  it('marks an index with pending contents also in a repository that has rules', async () => {
+    await using w = await world()
+    const blocked = [{ name: 'deck/*', versions: '1', reason: 'It is dangerous' }]
+    const rules = { cooldownDays: 0, cooldownExceptions: [], blocked, reservedNames: [], mergedNames: [] }
+    const record = w.ledger.state.repository('files') ?? assert.fail()
+    await w.configure({ kind: 'repository', key: 'files', record: { ...record, rules } })
+    await w.lease('files', ['deck/*'])
+    w.cutOff = true
+    await w.put('deck/a.txt', 'one')
+    assert.equal((await w.get('deck/a.txt.sha256')).headers['x-cairn-pending'], 'true')
+  })
+
   it('accepts leased names while cut off, shows them at once, and refuses all others as before', async () => {
     await using w = await world()
     await w.lease('files', ['deck/*'])
