@@ -24,6 +24,11 @@ export interface RawRequest {
   signal?: AbortSignal
 }
 
+/** The code of the error for a request that the primary's version of Cairn does not have. */
+export const PRIMARY_TOO_OLD = 'primary_too_old'
+/** Only this sentence tells an unknown route from a missing object, which has the same status and code. */
+const UNKNOWN_ROUTE = 'There is nothing at this address'
+
 const JSON_DEADLINE_MS = 60_000
 const MAX_ERROR_BYTES = 64 * 1024
 const MAX_JSON_BYTES = 64 * 1024 * 1024
@@ -119,7 +124,12 @@ export class Client {
     const reply = await this.#fetch(path, init)
     if (reply.ok || request.accept?.includes(reply.status)) return reply
     const isLogin = path.startsWith('/api/v1/auth/login') || path.startsWith('/api/v1/auth/oidc')
-    throw await refusal(reply, this.url, this.#token === undefined && !isLogin)
+    const error = await refusal(reply, this.url, this.#token === undefined && !isLogin)
+    if (error.message !== UNKNOWN_ROUTE || !path.startsWith('/api/v1/')) throw error
+    const lacking = `${this.url} does not know ${method} ${path.replace(/\?.*/s, '')}`
+    throw new RegistryError('missing', `The primary is older than this command, and must be upgraded: ${lacking}`, {
+      code: PRIMARY_TOO_OLD,
+    })
   }
 
   async #fetch(path: string, init: RequestInit): Promise<Response> {

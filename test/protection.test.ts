@@ -4,13 +4,19 @@ import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, before, describe, it } from 'node:test'
+import { doctorShape } from '../protocol/api/shapes/doctor.js'
 import { type GuardRow, guardList, inboxList } from '../protocol/api/shapes/protection.js'
 import { affected, archiveOf, downloadNpm, imported, osv, wholeEcosystems } from './advisories/osv.js'
+import { cairn } from './deploy/scripted.js'
 import { type Commands, StagedFleet } from './releases/staged-fleet.js'
 import { type ConsoleSession, consoleSession } from './support/console-session.js'
 import { ADMIN_PASSWORD, until } from './support/fleet.js'
+import { publishDocument } from './support/npm-package.js'
+import { installing, pluginSource } from './support/plugin.js'
 import { zip } from './support/zip-writer.js'
 
+/** What a primary answers to a request that its version does not have. */
+const UNKNOWN_ROUTE = JSON.stringify({ detail: 'There is nothing at this address', code: 'missing' })
 const DAMAGED_WAR = zip([{ name: 'WEB-INF/lib/broken.jar', content: 'PK\x03\x04 and nothing more' }])
 
 describe('the area Protection', () => {
@@ -31,14 +37,26 @@ describe('the area Protection', () => {
   const inboxOf = async (who: Commands): Promise<string[]> =>
     inboxList.parse(await who.json('protection inbox')).items.map(({ text }) => text)
 
+  const diagnoses = async (): Promise<string> => {
+    const { findings } = doctorShape.parse(await staged.fleet.api('GET', '/api/v1/doctor'))
+    return findings.flatMap(({ check, state, text }) => (check === 'protection' ? `${state} ${text}` : [])).join('\n')
+  }
+  const stoppedBy = async (name: GuardRow['guard']): Promise<string[]> =>
+    (await guard(name)).stopped.map(({ what, repository }) => `${what} in ${repository}`)
+
   before(async () => {
-    // The mirror has only the archive of npm, so the sources of all other formats fail.
+    // The mirror has only the archives of npm and Rust, so the sources of all other formats fail.
     const archive = archiveOf([
       ...wholeEcosystems('npm'),
       osv('MAL-0000-1', affected('npm', 'worm', 'introduced:1.1.0')),
     ])
-    mirror = createServer(({ url }, reply) =>
-      url === '/osv/npm/all.zip' ? reply.end(archive) : reply.writeHead(404).end(),
+    const files: Record<string, Buffer | string> = {
+      '/osv/npm/all.zip': archive,
+      '/osv/ecosystems.txt': 'Go\ncrates.example\nnpm\n',
+      '/osv/crates.example/all.zip': archiveOf(wholeEcosystems('crates.example')),
+    }
+    mirror = createServer(({ url = '' }, reply) =>
+      reply.writeHead(files[url] ? 200 : 404).end(files[url] ?? UNKNOWN_ROUTE),
     )
     await once(mirror.listen(0, '127.0.0.1'), 'listening')
     mirrorUrl = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`
@@ -47,6 +65,7 @@ describe('the area Protection', () => {
     session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     await create('own', 'npm')
     await create('jars', 'maven')
+    await create('crabs', 'cargo')
     await create('public', 'npm', { repo_type: 'remote', upstream_url: mirrorUrl })
     await create('hub', 'oci', { repo_type: 'remote', upstream_url: mirrorUrl })
   })
@@ -60,6 +79,13 @@ describe('the area Protection', () => {
     assert.match(await admin.run('protection'), /^Malware: off\n.*Not covered: No source of advisories covers .*npm/s)
     assert.equal((await guard('minimum_age')).state, 'off')
     assert.equal(await admin.run('protection inbox'), 'Nothing waits for you\n')
+  })
+
+  it('the doctor is silent while no guard is chosen, and warns of one that has no advisories', async () => {
+    assert.equal(await diagnoses(), '')
+    await admin.run('advisory policy --block-from high')
+    assert.match(await diagnoses(), /^warning No source of advisories covers .*npm/)
+    await admin.run('advisory policy --block-from malware')
   })
 
   it('the form of the start keeps what was typed after a mistake, and changes nothing', async () => {
@@ -96,6 +122,11 @@ describe('the area Protection', () => {
     )
   })
 
+  it("the start finds the advisories about Rust by OSV's list of ecosystems", async () => {
+    await until(async () => (await guard('vulnerabilities')).repositories.includes('crabs'))
+    assert.match(await diagnoses(), /^advice No source of advisories covers .*maven/)
+  })
+
   it('malware that was downloaded before its notice is in the inbox, and later refusals are in the overview', async () => {
     await staged.npm('own', 'leech', '1.0.0')
     assert.equal(await downloadNpm(staged.fleet.primaryUrl, 'own', 'leech', '1.0.0'), '200')
@@ -130,6 +161,58 @@ describe('the area Protection', () => {
     await staged.send('PUT', 'jars/g/web/1.0/web-1.0.war', DAMAGED_WAR)
     await until(async () => /jars: 1 version not read whole/.test(await gapsOf('inventory')))
     assert.match((await session.get('/admin/protection/unread/jars')).text, /g:web.*WEB-INF\/lib\/broken\.jar/s)
+  })
+
+  it('the overview lists refused publishes and promotions under the guard that refused them', async () => {
+    const source = pluginSource({ name: 'never' }, `export function validate() { return { refuse: 'no' } }`)
+    await staged.fleet.api('POST', '/api/v1/plugins', installing(source, { repositories: ['own'] }))
+    await assert.rejects(
+      staged.fleet.api('PUT', '/repository/own/weed', publishDocument({ name: 'weed', version: '1.0.0' })),
+      /403/,
+    )
+    assert.deepEqual(await stoppedBy('plugins'), ['weed@1.0.0 in own'])
+
+    await create('signed', 'npm')
+    const signers = [{ issuer: 'https://ci.example', source: 'https://git.example/acme/*' }]
+    await staged.fleet.api('PUT', '/api/v1/repositories/signed/signature-policy', { signers })
+    await assert.rejects(
+      staged.fleet.api('PUT', '/repository/signed/bare', publishDocument({ name: 'bare', version: '1.0.0' })),
+      /403/,
+    )
+    assert.deepEqual(await stoppedBy('signatures'), ['bare@1.0.0 in signed'])
+    assert.match(await diagnoses(), /warning There is no trust root/)
+
+    await admin.refused('release promote spring --dry-run')
+    assert.deepEqual(await stoppedBy('stages'), [])
+    await admin.refused('release promote spring')
+    assert.deepEqual(await stoppedBy('stages'), ['the release spring in npm-s2'])
+  })
+
+  it('the overview lists reserved names that were kept from an upstream, but not the missing files of own packages', async () => {
+    await create('central', 'maven', { repo_type: 'remote', upstream_url: mirrorUrl })
+    await create('all-jars', 'maven', { repo_type: 'virtual', members: ['jars', 'central'] })
+    for (const [format, name] of [
+      ['npm', '@acme/*'],
+      ['maven', 'g:*'],
+    ])
+      await staged.fleet.api('POST', '/api/v1/rules/reserved-names', { format, name })
+    const absent = [
+      'public/@acme%2fghost',
+      'public/other',
+      'all-jars/g/ghost/1/ghost-1.pom',
+      'all-jars/g/web/1.0/web-1.0-sources.jar',
+    ]
+    for (const path of absent) assert.equal((await staged.get(path)).status, 404, path)
+    assert.deepEqual((await stoppedBy('reserved_names')).sort(), ['@acme/ghost in public', 'g:ghost in all-jars'])
+  })
+
+  it('a command says that a primary which does not know it must be upgraded', async () => {
+    const { code, err } = await cairn(['protection'], {
+      folder: staged.fleet.dir,
+      environment: { CAIRN_URL: mirrorUrl, CAIRN_TOKEN: admin.token },
+    })
+    assert.notEqual(code, 0)
+    assert.match(err, /The primary is older than this command, and must be upgraded: .* GET \/api\/v1\/protection\n/)
   })
 
   it('every link of the overview leads to a page', async () => {

@@ -3,7 +3,7 @@ import { RegistryError } from '../../protocol/errors.js'
 import type { FileAvailability, LockedFileState, LockedVersionState } from '../../protocol/lock-files/holding.js'
 import type { LockedVersion } from '../../protocol/lock-files/lock-file.js'
 import { MAX_NAMED } from '../../protocol/wire/lock-survey.js'
-import { bodyBytes, type Client, printable, record } from '../client.js'
+import { bodyBytes, type Client, PRIMARY_TOO_OLD, printable, record } from '../client.js'
 
 /** Sent with each request, besides the versions. */
 export interface LockContext {
@@ -13,10 +13,6 @@ export interface LockContext {
   node: string | undefined
 }
 
-/** The code of the error for a primary that cannot pass the question on to any node. */
-export const PRIMARY_TOO_OLD = 'primary_too_old'
-/** What such a primary answers. Only this sentence tells it from a missing node, which has the same status and code. */
-const UNKNOWN_ROUTE = 'There is nothing at this address'
 const MAX_VERSIONS = 500
 const MAX_CHARACTERS = 700_000
 const MAX_LINE = 16 * 1024 * 1024
@@ -60,7 +56,7 @@ export class Holder {
       for (const page of pagesOf(locked, MAX_NAMED))
         yield* this.#stream('lock-surveys/node', { ...this.#body(page), node: this.#about.node, fetch })
     } catch (cause) {
-      if (!(cause instanceof RegistryError) || cause.message !== UNKNOWN_ROUTE) throw cause
+      if (!(cause instanceof RegistryError) || cause.code !== PRIMARY_TOO_OLD) throw cause
       const advice = 'Upgrade it, or give the address of a node with --url instead of --node or --all'
       throw new RegistryError('unsupported', `The primary is too old to ask its nodes for this command. ${advice}`, {
         cause,

@@ -21,16 +21,37 @@ import { quoted } from '../text/quoted.js'
 import { parseVersion } from './version.js'
 
 const ECOSYSTEM = 'PyPI'
+const SCHEMA_VERSION = '1.6.0'
 const BODY_LIMIT = 1024 * 1024
 /** The same as at OSV. */
 const MAX_QUERIES = 1000
 const NO_STORE = { 'cache-control': 'no-store' }
 
 export async function queryOsv(call: RouteCall<unknown>): Promise<Reply> {
-  const audit = auditOf(call)
-  const found = await answer(audit, await readJson(call.request, BODY_LIMIT))
-  if (audit.gap && found.length === 0) throw notAuditedError(audit)
-  return json(listOf(found.map((advisory) => documentOf(advisory, call.request))), 200, NO_STORE)
+  const { request } = call
+  // pip-audit sends the name of its HTTP library.
+  const isPipAudit = request.headers.get('user-agent')?.startsWith('python-requests/') === true
+  const audit = isPipAudit ? call.audit({ allowsGap: true }) : auditOf(call)
+  const query = await readJson(request, BODY_LIMIT)
+  const found = audit ? await answer(audit, query) : []
+  if (found.length > 0 || audit?.isComplete)
+    return json(listOf(found.map((advisory) => documentOf(advisory, request))), 200, NO_STORE)
+  if (!isPipAudit) throw notAuditedError(audit)
+  return json(listOf([notAuditedEntry(audit, parseQuery(query).name)]), 200, NO_STORE)
+}
+
+/**
+ * pip-audit asks about one package at a time, and ends with a stack trace at the first error, which loses its findings about the others.
+ * This entry makes it list the package as not audited, go on, and fail at the end.
+ */
+function notAuditedEntry(audit: RepositoryAudit | undefined, name: string): JsonObject {
+  return {
+    schema_version: SCHEMA_VERSION,
+    id: 'NOT-AUDITED',
+    modified: audit?.changedAt || new Date(0).toISOString(),
+    summary: notAuditedError(audit).message,
+    affected: [{ package: { ecosystem: ECOSYSTEM, name } }],
+  }
 }
 
 export async function queryOsvBatch(call: RouteCall<unknown>): Promise<Reply> {
@@ -104,7 +125,7 @@ function documentOf(advisory: Advisory, request: HttpRequest): JsonObject {
   const { id, aliases, summary, severity, cvss, modified, published, withdrawn } = advisory
   const cvssVersion = /^CVSS:(\d)/.exec(cvss?.vector ?? '')?.[1] ?? 2
   return {
-    schema_version: '1.6.0',
+    schema_version: SCHEMA_VERSION,
     id,
     modified,
     published,

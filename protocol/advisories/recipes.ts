@@ -3,7 +3,7 @@
 export interface AdvisoryRecipe {
   /** The name that the source gets. */
   name: string
-  /** As OSV writes it. */
+  /** As OSV writes it, up to its first dot. */
   ecosystem: string
   /** The format of its packages. Those of `alpine` are found only in images. */
   format: string
@@ -20,6 +20,8 @@ export const ADVISORY_RECIPES: readonly AdvisoryRecipe[] = [
   recipe('Go', 'go'),
   recipe('NuGet', 'nuget'),
   recipe('RubyGems', 'rubygems'),
+  // OSV's name for this ecosystem goes on after a dot. The update finds its folder in OSV's list of ecosystems.
+  recipe('crates', 'cargo'),
   recipe('Debian', 'debian'),
   recipe('Ubuntu', 'debian'),
   recipe('Alpine', 'alpine'),

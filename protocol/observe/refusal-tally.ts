@@ -1,14 +1,16 @@
 /** Counts the requests that guards refuse, in memory and up to a maximum number of versions. A request that is served never gets here. */
 import { RegistryError } from '../errors.js'
+import type { VersionKey } from '../records/packages.js'
 import { REFUSING } from '../rules/reason.js'
 
-/** The guards that refuse a request. A reserved name is not refused: it is not found. */
-export const STOPPING = [...REFUSING, 'freeze'] as const
+/** The guards that refuse a download, followed by those that refuse a publish, and by stages, which refuse a release. */
+export const STOPPING = [...REFUSING, 'freeze', 'unsigned', 'plugin', 'stage'] as const
 
 export interface RefusalCount {
   /** The scope of the repository that the client asked. */
   scope: string
   rule: (typeof STOPPING)[number]
+  /** For a stage, the name of the release. */
   package: string
   /** '' if all versions were refused. */
   version: string
@@ -26,7 +28,11 @@ export class RefusalTally {
     if (!(error instanceof RegistryError) || !error.about) return
     const { package: name, version, isFrozen } = error.about
     const rule = isFrozen ? 'freeze' : STOPPING.find((one) => one === error.code)
-    if (rule) this.add({ scope, rule, package: shortened(name), version: shortened(version), count: 1 })
+    if (rule) this.count(scope, rule, { package: name, version })
+  }
+
+  count(scope: string, rule: RefusalCount['rule'], { package: name, version }: VersionKey): void {
+    this.add({ scope, rule, package: shortened(name), version: shortened(version), count: 1 })
   }
 
   /** Versions beyond the maximum are not counted. */

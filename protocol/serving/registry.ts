@@ -47,6 +47,7 @@ import {
   withQuarantineNotice,
 } from './quarantine-notice.js'
 import { type RefusalOptions, refusalOf, refuseMethod, withExplanation } from './refusals.js'
+import { reservedNameIn } from './reserved-request.js'
 import { type RequestTarget, Resolver } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
 import { asIncomplete, consultUpstreams, type UpstreamGateway } from './upstream-questions.js'
@@ -222,6 +223,7 @@ export class Registry {
     const { access, primary } = this.#options
     const named = this.#resolver.formatNamedBy(address)
     let principal = access.anonymous
+    let answered: RequestTarget | undefined
     try {
       if (!isRead(request)) refuseCrossSite(request)
       const target = this.#resolver.resolve(request, address)
@@ -233,6 +235,7 @@ export class Registry {
       if (login && primary && !isRead(request)) return await primary.forward(request)
       if (login) return await login.handle().catch((error: unknown) => this.#refuse(error, request, login.format))
       if (seen?.route?.writes && seen.route.action !== 'read') refuseSnapshot(seen.record)
+      answered = seen
       if (seen)
         return await this.#forwarding.answer(request, seen, caller !== undefined, (asked) =>
           this.#answerHere(asked, address, seen, principal),
@@ -246,9 +249,18 @@ export class Registry {
     } catch (error) {
       const asked = this.#options.metadata.repository(address.key)
       if (asked) this.#options.refusals?.note(asked.scope, error)
+      if (answered && isRead(request)) await this.#countIfReserved(answered, error)
       const explained = withExplanation(error, request, address.key)
       return this.#refuse(explained, request, named ?? this.#formatSeenBy(principal, address))
     }
+  }
+
+  async #countIfReserved(target: RequestTarget, error: unknown): Promise<void> {
+    const { metadata, refusals } = this.#options
+    if (target.record.type === 'local' || !(error instanceof RegistryError) || error.kind !== 'missing') return
+    // The client's reply does not depend on the count.
+    const name = await reservedNameIn(metadata, this.members(target.record), target).catch(() => undefined)
+    if (name !== undefined) refusals?.count(target.record.scope, 'reserved', { package: name, version: '' })
   }
 
   async #answerHere(

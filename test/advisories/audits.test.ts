@@ -133,6 +133,12 @@ describe('audits', () => {
         assert.match(found.headers.get('npm-notice') ?? '', /this audit is incomplete/)
         assert.match(await found.text(), /^{"noted-0":/)
         assert.equal(await ask(`pypi-${kind}/v1/query`, query('1.0')), 404)
+        const asPipAudit = { headers: { 'user-agent': 'python-requests/2.32.3' }, body: JSON.stringify(query('1.0')) }
+        const entry = await fetch(`${fleet.primaryUrl}/repository/pypi-${kind}/v1/query`, {
+          method: 'POST',
+          ...asPipAudit,
+        })
+        assert.match(await entry.text(), /^{"vulns":\[{.*"id":"NOT-AUDITED".*nothing was audited/)
         assert.equal(await ask(`pypi-${kind}/v1/querybatch`, { queries: [query('1.0')] }), 404)
         assert.equal((await ask(`pypi-${kind}/v1/query`, noted)).vulns.length, 1)
         const { results } = await ask(`pypi-${kind}/v1/querybatch`, { queries: [query('1.0'), noted] })

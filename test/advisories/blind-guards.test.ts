@@ -3,13 +3,17 @@
  * blind, and must answer "unknown". The first row has no blindness, and shows that each place can answer "clean" at all.
  */
 import assert from 'node:assert/strict'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { doctorShape } from '../../protocol/api/shapes/doctor.js'
 import { guardList } from '../../protocol/api/shapes/protection.js'
 import { cairn } from '../deploy/scripted.js'
 import { StagedFleet } from '../releases/staged-fleet.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { installing, pluginSource } from '../support/plugin.js'
+import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { affected, archiveOf, imported, type OsvDocument, osv, rated, wholeEcosystems } from './osv.js'
@@ -27,6 +31,8 @@ interface Blindness {
   source: Buffer | OsvDocument | undefined
   /** What an administrator has declared about the source. */
   declared?: Record<string, string>
+  /** What happens while the primary is stopped, before it is asked. */
+  fault?: 'stale list' | 'lost list' | 'reading off'
   subject: Subject
   places: readonly Place[]
   answer?: Answer
@@ -41,9 +47,18 @@ const npmLayer = (name: string): string =>
   String(tar([{ name: `app/node_modules/${name}/package.json`, content: JSON.stringify({ name, version: '1.0.0' }) }]))
 
 const ABOUT_A_VERSION = ['cairn assess', 'promotion', 'release', "the version's page", 'search'] as const
-const ABOUT_SOURCES = [...ABOUT_A_VERSION, 'npm audit', 'the list of advisories', 'the overview'] as const
-const ABOUT_CONTENTS = [...ABOUT_A_VERSION, 'the SBOM', 'who-uses', 'the overview of contents'] as const
+const ABOUT_SOURCES = [...ABOUT_A_VERSION, 'npm audit', 'the list of advisories', 'the overview', 'the doctor'] as const
+const ABOUT_CONTENTS = [
+  ...ABOUT_A_VERSION,
+  'the SBOM',
+  'who-uses',
+  'the overview of contents',
+  'the doctor on contents',
+] as const
 type Place = (typeof ABOUT_SOURCES)[number] | (typeof ABOUT_CONTENTS)[number]
+
+/** An SBOM reads its version even then. */
+const WHILE_NOT_READING = ABOUT_CONTENTS.filter((place) => place !== 'the SBOM')
 
 const WAYS: Record<string, Blindness> = {
   nothing: { source: complete(), subject: PLAIN, places: [...ABOUT_SOURCES, 'the SBOM'], answer: 'clean' },
@@ -72,6 +87,8 @@ const WAYS: Record<string, Blindness> = {
     subject: PLAIN,
     places: ABOUT_SOURCES,
   },
+  'a list that is stale': { source: complete(), fault: 'stale list', subject: PLAIN, places: ABOUT_SOURCES },
+  'a list that cannot be read': { source: complete(), fault: 'lost list', subject: PLAIN, places: ABOUT_SOURCES },
   'an advisory without a rating': {
     source: complete(osv('TEST-1', affected('npm', 'plain', 'introduced:0'))),
     subject: PLAIN,
@@ -92,6 +109,18 @@ const WAYS: Record<string, Blindness> = {
     subject: image('debian'),
     places: ABOUT_A_VERSION,
   },
+  'reading that is switched off, in a war': {
+    source: complete(),
+    fault: 'reading off',
+    subject: war('unread'),
+    places: WHILE_NOT_READING,
+  },
+  'reading that is switched off, in an image': {
+    source: complete(),
+    fault: 'reading off',
+    subject: image('unread'),
+    places: WHILE_NOT_READING,
+  },
   'a damaged jar in a war': { source: complete(), subject: war('damaged'), places: ABOUT_CONTENTS },
   'a layer that is no archive': { source: complete(), subject: image('damaged'), places: ABOUT_CONTENTS },
 }
@@ -99,6 +128,8 @@ const WAYS: Record<string, Blindness> = {
 describe('a guard that cannot look', () => {
   let staged: StagedFleet
   let session: ConsoleSession
+  let database: TestDatabase
+  let runningWith: Blindness['fault']
 
   const keyOf = ({ format }: Subject): string => `${format}-s1`
   const labelOf = (one: Subject): string => `${keyOf(one)}/${one.name}${one.format === 'oci' ? ':' : '@'}${one.version}`
@@ -117,6 +148,10 @@ describe('a guard that cannot look', () => {
   const inOverview = async (guard: string, subject: Subject): Promise<Answer> => {
     const { items } = guardList.parse(await staged.fleet.api('GET', `/api/v1/protection?repository=${keyOf(subject)}`))
     return items.find((one) => one.guard === guard)?.gaps.length === 0 ? 'clean' : 'unknown'
+  }
+  const byDoctor = async (complaint: RegExp): Promise<Answer> => {
+    const { findings } = doctorShape.parse(await staged.fleet.api('GET', '/api/v1/doctor'))
+    return findings.some(({ check, text }) => check === 'protection' && complaint.test(text)) ? 'unknown' : 'clean'
   }
   const releaseOf = (subject: Subject): string => `${subject.format}-${subject.name.replace(':', '-')}`
 
@@ -146,6 +181,8 @@ describe('a guard that cannot look', () => {
       byExitCode(await run('advisory', 'list', '--repository', keyOf(one), '--severity', 'critical', '--exit-code')),
     'the overview': (one) => inOverview('vulnerabilities', one),
     'the overview of contents': (one) => inOverview('inventory', one),
+    'the doctor': ({ format }) => byDoctor(new RegExp(`\\b${format}\\b`)),
+    'the doctor on contents': () => byDoctor(/not read whole|CAIRN_READ_IMAGES/),
     'the SBOM': async (one) =>
       (await run('sbom', 'get', keyOf(one), one.name, one.version)).code === 0 ? 'clean' : 'unknown',
     'who-uses': async () => byExitCode(await run('who-uses', 'absent@1.0.0', '--format', 'npm', '--exit-code')),
@@ -167,18 +204,42 @@ describe('a guard that cannot look', () => {
     await until(async () => !(await isWaiting()))
   }
 
+  async function restartWith(fault: Blindness['fault']): Promise<void> {
+    const { fleet } = staged
+    const isSource = `kind = 'access' and name = 'advisorySource' and until is null`
+    await fleet.stopPrimary()
+    if (fault === 'stale list') {
+      const outdated = { url: `${fleet.primaryUrl}/absent.zip`, confirmed: '2020-01-01T00:00:00.000Z' }
+      await database.pool.query(`update record set value = (value::jsonb || $1)::text where ${isSource}`, [outdated])
+    }
+    if (fault === 'lost list') {
+      const sql = `select value::json #>> '{list,blob,digest}' as digest from record where ${isSource}`
+      const { rows } = await database.pool.query<{ digest: string }>(sql)
+      const folder = join(fleet.dir, 'primary/store')
+      const paths = await readdir(folder, { recursive: true })
+      await rm(join(folder, paths.find((path) => rows.some(({ digest }) => path.endsWith(digest))) ?? assert.fail()))
+    }
+    await fleet.startPrimary({ readImages: fault !== 'reading off' })
+  }
+
   before(async () => {
-    staged = await StagedFleet.open({ nodes: 0, primary: { readImages: true } })
+    database = await testDatabase()
+    staged = await StagedFleet.open({ nodes: 0, primary: { databaseUrl: database.url, readImages: true } })
     session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     await staged.stages('s', ['npm', 'maven', 'oci'], '--advisories-from critical')
   })
-  after(() => staged?.fleet.close())
+  after(async () => {
+    await staged?.fleet.close()
+    await database?.close()
+  })
 
-  for (const [way, { source, declared, subject, places, answer = 'unknown' }] of Object.entries(WAYS))
+  for (const [way, { source, declared, fault, subject, places, answer = 'unknown' }] of Object.entries(WAYS))
     it(`answers ${answer} everywhere when it is blinded by ${way}`, async () => {
       await run('advisory', 'remove', 'only')
       if (source) await imported(staged.fleet, 'only', source)
       if (declared) await staged.fleet.api('PUT', '/api/v1/advisory-sources/only/coverage', { declared })
+      if (fault ? fault !== runningWith : runningWith === 'reading off') await restartWith(fault)
+      runningWith = fault
       await store(subject)
       const answers: [Place, Answer | undefined][] = []
       for (const place of places) answers.push([place, await PLACES[place](subject)])
@@ -227,6 +288,7 @@ function warOf(name: string): Buffer {
   }
   const libraries: Record<string, { name: string; content: string | Buffer }> = {
     whole: { name: 'WEB-INF/lib/logs-1.0.jar', content: zip([properties]) },
+    unread: { name: 'WEB-INF/lib/unread-1.0.jar', content: zip([properties]) },
     nameless: {
       name: 'WEB-INF/lib/beans-5.3.17.jar',
       content: zip([{ name: 'org/acme/Bean.class', content: 'code' }]),
@@ -244,6 +306,11 @@ function layersOf(name: string): string[] {
       content: 'Package: tool\nStatus: install ok installed\nVersion: 1.0-1\nArchitecture: all\n\n',
     },
   ]
-  const more: Record<string, string[]> = { whole: [], debian: [String(tar(system))], damaged: ['no archive'] }
+  const more: Record<string, string[]> = {
+    whole: [],
+    unread: [npmLayer('twig')],
+    debian: [String(tar(system))],
+    damaged: ['no archive'],
+  }
   return [npmLayer('leaf'), ...(more[name] ?? assert.fail(name))]
 }

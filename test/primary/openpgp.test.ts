@@ -9,7 +9,7 @@ import { signedText } from '../../formats/text/clear-signed.js'
 import { Keyring } from '../../primary/packages/openpgp/keyring.js'
 import { lapsingKeys } from '../../primary/packages/openpgp/lapsing-keys.js'
 import { armour, packet } from '../../primary/packages/openpgp/packets.js'
-import { parseKeys } from '../../primary/packages/openpgp/public-keys.js'
+import { parseKeyExports, parseKeys } from '../../primary/packages/openpgp/public-keys.js'
 import { packetsIn, unarmour } from '../../primary/packages/openpgp/read-packets.js'
 import { SigningKey, type StoredSigningKey } from '../../primary/packages/openpgp/signing-key.js'
 import { whyUnsigned } from '../../primary/packages/openpgp/verify.js'
@@ -111,7 +111,13 @@ describe('signatures of upstreams', missing(program('gpg')), () => {
   const signedBy = (name: string, ...options: string[]) =>
     inYear(2020, ['--armor', '--local-user', name, ...options, '--detach-sign'], TEXT)
   const verdict = (keys: string, signature: string, year: number, updates: string[] = []) =>
-    whyUnsigned(parseKeys(keys, updates), Buffer.from(TEXT), signature, 'binary', Date.UTC(year, 5)) ?? 'good'
+    whyUnsigned(
+      parseKeyExports([keys, ...updates]).get(keys) ?? [],
+      Buffer.from(TEXT),
+      signature,
+      'binary',
+      Date.UTC(year, 5),
+    ) ?? 'good'
 
   it('an expired key does not count until a newer export extends it', () => {
     const fingerprint = generate('brief', 'sign', '366d')
@@ -158,6 +164,18 @@ describe('signatures of upstreams', missing(program('gpg')), () => {
     const grafted = [...packets(exported('stranger')), ...packets(keys).slice(-2)]
     const block = armour('PUBLIC KEY BLOCK', Buffer.concat(grafted.map(({ tag, body }) => packet(tag, body))))
     assert.match(verdict(block, signature, 2020), /is not signed by its primary key$/)
+    // The binding names a hash that nobody can compute, and the stranger as its issuer.
+    const [own, other] = [fingerprint, parseKeys(exported('stranger'))[0]?.owner.fingerprint ?? '']
+    const forged = Buffer.from(
+      grafted.at(-1)?.body.toString('hex').replaceAll(own.toLowerCase(), other.toLowerCase()) ?? '',
+      'hex',
+    )
+    forged[3] = 99
+    const parts = grafted.map(({ tag, body }, at) => packet(tag, at === grafted.length - 1 ? forged : body))
+    assert.match(
+      verdict(armour('PUBLIC KEY BLOCK', Buffer.concat(parts)), signature, 2020),
+      /is not signed by its primary key$/,
+    )
     inYear(2020, ['--command-fd', '0', '--edit-key', fingerprint], 'key 1\nrevkey\ny\n0\n\ny\nsave\n')
     assert.match(verdict(exported('parent'), signature, 2020), /is revoked$/)
   })

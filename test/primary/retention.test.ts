@@ -327,6 +327,19 @@ describe('retention', () => {
     assert.deepEqual(await going(), images.slice(0, 1))
   })
 
+  it('a restore fails with the reason if a version cannot come back', async () => {
+    const record = await create('late', [{ newest: 1 }])
+    for (const version of ['1.0.0', '1.1.0']) await publish(record, 'left', version)
+    await run('retention', { repository: 'late' })
+    nowMs += 31 * DAY_MS
+    const { id } = await jobs.add('restore', { repository: 'late' }, 'admin')
+    await until(async () => ['done', 'failed'].includes((await jobs.get(id)).state))
+    assert.match(
+      (await jobs.get(id)).error ?? '',
+      /^1 of 1 versions were not restored\. The first is left 1\.0\.0: It was removed/,
+    )
+  })
+
   it('brings back the binaries of a Conan recipe with it', async () => {
     const record = await create('recipes', [{ newest: 1 }], { format: 'conan' })
     const put = async (version: string) => {

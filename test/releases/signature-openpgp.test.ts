@@ -54,6 +54,8 @@ describe('OpenPGP keys as policy', missing(GPG), () => {
     const revoked = `${key}\n${certificate.replace(':-----BEGIN', '-----BEGIN')}`
     const { items } = await signed.setPolicy('revoked', { signers: [{ key }, { key: revoked }] })
     assert.match(`${items[0]?.state} ${items[0]?.sentence}`, /^failed .*is revoked/)
+    for (const place of ['protection', 'doctor'])
+      assert.match(JSON.stringify(await signed.api('GET', place)), /revoked: The OpenPGP key \w+ is revoked/)
     assert.match(await signed.staged.admin.run('signatures show revoked'), new RegExp(`key ${fingerprint} is revoked`))
   })
 

@@ -1,5 +1,5 @@
 /** The form for a new source of advisories, with a tile for each archive that OSV publishes. */
-import { ADVISORY_RECIPES, OSV_ARCHIVES } from '../../../protocol/advisories/recipes.js'
+import { ADVISORY_RECIPES } from '../../../protocol/advisories/recipes.js'
 import { type Html, html } from '../../html.js'
 import type { PageContext } from '../page.js'
 import { ADVISORY_SETTINGS } from './words.js'
@@ -9,20 +9,12 @@ export const NAME_HINT = 'Small letters, digits and hyphens'
 const URL_HINT =
   'The all.zip of an ecosystem at OSV or a mirror, or one document. It is read every hour. Malware is blocked at once, in local repositories too: name your own packages in the policy first'
 
-const TILES = [
-  ...ADVISORY_RECIPES.map(({ name, ecosystem, format, url }) => ({
-    name,
-    url,
-    title: ecosystem,
-    about: format === 'alpine' ? 'Packages inside images' : 'Packages in repositories and inside images',
-  })),
-  {
-    name: 'osv-other',
-    url: `${OSV_ARCHIVES}ECOSYSTEM/all.zip`,
-    title: 'Cargo and others',
-    about: 'Put the name that OSV has for the ecosystem into the URL',
-  },
-]
+const TILES = ADVISORY_RECIPES.map(({ name, ecosystem, format, url }) => ({
+  name,
+  url,
+  title: format === 'cargo' ? 'Cargo' : ecosystem,
+  about: format === 'alpine' ? 'Packages inside images' : 'Packages in repositories and inside images',
+}))
 
 /** `taken`: the names of the sources that exist. */
 export function newSourceForm({ forms, query }: PageContext, taken: readonly string[]): Html {

@@ -143,7 +143,7 @@ function placeTable({ versions, places, is_fetching }: Survey, { administers }: 
         buttonOf('fetch', { button: 'Fetch now', of: one.id, label: `Fetch now: ${one.name}` }),
     )
   })
-  return table(['Place', 'Status', 'Holds', numbers('Fetched'), ''], rows, 'No machine was asked.')
+  return table(['Machine', 'Status', 'Holds', numbers('Fetched'), ''], rows, 'No machine was asked.')
 }
 
 function missingAt({ name, missing }: Place): Content {

@@ -79,7 +79,7 @@ ${shown.map((place) => box(place, spots.get(place.place)))}
 function summary({ places }: MeshMap): string {
   const nodes = places.reduce((sum, place) => sum + place.nodes.length, 0)
   const online = places.reduce((sum, place) => sum + place.online, 0)
-  return `${count(nodes, 'node')} at ${count(places.length, 'place')}, ${online} online. The table below has the details.`
+  return `${count(nodes, 'node')} at ${count(places.length, 'site')}, ${online} online. The table below has the details.`
 }
 
 /** The nodes of a region follow its hubs instead of the primary, if it has any. */

@@ -25,9 +25,9 @@ const map: AdminPage = {
       title: 'Map of the mesh',
       content: html`${regions.length > 1 && forms.searchForm('Show', query, (fields) => fields.select('region', 'Region', [['all', 'all'], ...regions.map((one): [string, string] => [one, one || 'without a region'])], 'all'))}
 ${known.places.length === 0 ? html`<p class="empty">No node has joined. <a href="${adminPath`/nodes/join`}">Join the first one</a></p>` : drawMap(known)}
-${hidden > 0 && html`<p class="note">The map shows the ${mapped(known).length} places with the most nodes. The table has all of them.</p>`}
+${hidden > 0 && html`<p class="note">The map shows the ${mapped(known).length} sites with the most nodes. The table has all of them.</p>`}
 <p class="note">Dashed lines lead to the primary. ${hasDrawnLinks(known) ? 'Other lines are connections between nodes.' : 'There are too many connections between nodes to draw; choose a region to see its own.'} The bar in each box is the cache.</p>
-${table(['Place', 'Region', 'Nodes', 'Behind', ...['Cache', 'From primary', 'From peers', 'To peers'].map(numbers)], rows, 'There are no places.')}
+${table(['Site', 'Region', 'Nodes', 'Behind', ...['Cache', 'From primary', 'From peers', 'To peers'].map(numbers)], rows, 'There are no sites.')}
 ${known.places.length > start + PER_PAGE && html`<p><a href="${path}?${queryOf({ region, from: String(start + PER_PAGE) })}">Next</a></p>`}`,
     }
   },
@@ -61,7 +61,7 @@ const copies: AdminPage = {
       title: 'Copies',
       content: html`${found.silent > 0 && html`<p class="notice">${count(found.silent, 'node')} did not answer, so there may be more copies than listed here.</p>`}
 ${found.share < 1 && html`<p class="note">The registry is large: ${(found.share * 100).toPrecision(2)} % of its files were looked at, and the figures are estimates.</p>`}
-<section><h2>What would be lost with a place</h2>${table(['Place', ...['Nodes', 'Holds', 'Only there'].map(numbers)], places, '')}</section>
+<section><h2>What would be lost with a site</h2>${table(['Site', ...['Nodes', 'Holds', 'Only there'].map(numbers)], places, '')}</section>
 <section><h2>Copies of each repository</h2>${table(['Repository', ...['Files', 'Copies on average', 'With one copy', 'Without a copy'].map(numbers)], repositories, 'There are no files.')}
 <p class="note">A remote repository fetches files without a copy from its upstream again.</p></section>`,
     }
@@ -82,7 +82,7 @@ const onlyThere: AdminPage = {
     )
     return {
       title: `Only at ${place}`,
-      content: html`<p class="note">No other place that answered has these files. They would be lost with ${place}.</p>
+      content: html`<p class="note">No other site that answered has these files. They would be lost with ${place}.</p>
 ${found.silent > 0 && html`<p class="notice">${count(found.silent, 'node')} did not answer, and may have copies.</p>`}
 ${table(['File', 'Repository', numbers('Size')], rows, 'Every file has another copy.')}${pager(path, {}, found, after)}`,
     }

@@ -45,7 +45,7 @@ const list: AdminPage = {
           repositoriesOf(one),
         ),
       )
-    const columns = ['Node', 'Status', 'Behind', 'Last heard', 'Place', numbers('Cache'), 'Repositories']
+    const columns = ['Node', 'Status', 'Behind', 'Last heard', 'Site', numbers('Cache'), 'Repositories']
     const empty = isWhole ? 'No node has joined. A node keeps packages close to their users.' : 'There is no such node.'
     return {
       title: 'Nodes',
@@ -154,7 +154,7 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
         ['Status', state(known)],
         ['Behind', lagOf(known)],
         ['Last heard', heardOf(known, nowMs)],
-        ['Place', placeOf(known)],
+        ['Site', placeOf(known)],
         ['Cache', cache(known)],
         ['Served', servedBy(known)],
         ['Fetched', fetchedBy(known)],

@@ -72,7 +72,7 @@ const one: AdminPage = {
       title: `Project ${known.name}`,
       content: html`${known.description !== '' && html`<p>${known.description}</p>`}
 <section class="figures"><div><h2>Repositories</h2>${known.repositories.length > 0 ? repositoryLinks(known.repositories) : 'None yet. A repository joins a project in its settings.'}</div>
-<div><h2>Space</h2>${quotaBar(known.used_bytes ?? 0, known.quota_bytes)}<a href="${adminPath`/projects/${known.key}/retention`}">Rules that remove old versions</a></div></section>
+<div><h2>Storage</h2>${quotaBar(known.used_bytes ?? 0, known.quota_bytes)}<a href="${adminPath`/projects/${known.key}/retention`}">Rules that remove old versions</a></div></section>
 ${memberSection(known, roles, context)}
 <section id="service-accounts"><h2>Service accounts</h2>${accountTable(known, owned.items, context)}${pager(context.path, {}, owned, after)}${roles && newAccount(roles, context)}</section>
 ${roles && changes(known, context)}`,

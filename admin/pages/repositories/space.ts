@@ -53,7 +53,7 @@ const repository: AdminPage = {
     )
     const columns = [isPlain ? 'File' : 'Package', numbers('Size'), FREES, ...(isPlain ? [] : [numbers('Files')])]
     return {
-      title: `Space in ${key}`,
+      title: `Storage in ${key}`,
       content: html`${await quotas(known, context)}${rows.length > 0 && orderLinks(path, PACKAGE_ORDERS, order)}
 ${table([...columns, 'Last download'], rows, 'The repository is empty.')}${pager(path, { order }, found, after)}${rows.length > 0 && SHARED}`,
     }
@@ -95,7 +95,7 @@ const version: AdminPage = {
       ),
     )
     return {
-      title: `Space of ${name}`,
+      title: `Storage of ${name}`,
       trail: [{ text: 'All packages', path: `${address.repository(key)}/space` }],
       content: html`<h2><a href="${address.package(key, name)}">${name}</a></h2>
 ${table(['Version', numbers('Size'), FREES, 'Published'], rows, 'Only packages that are published here have versions to list.')}${pager(path, { package: name }, found, after)}${rows.length > 0 && SHARED}`,

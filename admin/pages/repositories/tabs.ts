@@ -61,7 +61,7 @@ const TABS: readonly Tab[] = [
   { name: 'signatures', text: 'Signatures', isFor: (standing) => storing(standing) && standing.isSignable },
   { name: 'retention', text: 'Retention', isFor: storing },
   { name: 'snapshots', text: 'Snapshots', isFor: changing },
-  { name: 'space', text: 'Space', isFor: storing },
+  { name: 'space', text: 'Storage', isFor: storing },
   { name: 'access', text: 'Access', isFor: configuring },
   { name: 'settings', text: 'Settings', isFor: configuring },
 ]

@@ -15,7 +15,8 @@ import { ReleaseHistory } from './history.js'
 import { Releases } from './releases.js'
 import { Stages } from './stages.js'
 
-export interface OpenReleasesParts extends Pick<OpenRepositories, 'repositories' | 'registry' | 'indexer'> {
+export interface OpenReleasesParts
+  extends Pick<OpenRepositories, 'repositories' | 'registry' | 'indexer' | 'refusals'> {
   storage: PrimaryStorage
   gate: Gate
   admission: Admission
@@ -54,5 +55,6 @@ export function assemble(parts: OpenReleasesParts): Releases {
     indexer,
     admission,
     validations,
+    refusals: parts.refusals.pending,
   })
 }

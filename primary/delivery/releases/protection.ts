@@ -3,16 +3,18 @@ import type { GuardRow, InboxItem } from '../../../protocol/api/shapes/protectio
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import { hasConditions } from '../../../protocol/resources/stage.js'
 import type { ProtectionQuestion } from '../../feature.js'
+import { refusedBy, type StoppedParts } from '../../protection/overview/stopped.js'
 import { someOf } from '../../protection/rules/rule-rows.js'
 import type { OpenReleases } from './open.js'
 
 interface StageGuardParts {
   storage: { state: Pick<Metadata, 'accessAll'> }
   releases: OpenReleases
+  refusals: StoppedParts['refusals']
 }
 
 export async function stageGuards(
-  { storage, releases }: StageGuardParts,
+  { storage, releases, refusals }: StageGuardParts,
   { principal, repositories }: ProtectionQuestion,
 ): Promise<GuardRow[]> {
   const keys = new Set(repositories.map(({ key }) => key))
@@ -34,7 +36,7 @@ export async function stageGuards(
       state: guarded.length > 0 ? 'on' : 'off',
       summary: guarded.length > 0 ? `A release must meet conditions to enter ${names}.` : 'No stage has conditions.',
       repositories: guarded.flatMap((stage) => stage.repositories.filter((key) => keys.has(key))).sort(),
-      stopped: [],
+      stopped: await refusedBy(refusals, 'stage', repositories),
       gaps,
     },
   ]

@@ -3,6 +3,7 @@
  * it is. promotion.md says what they mean; promotion.ts and rollback.ts plan them, and group.ts commits them.
  */
 import { RegistryError } from '../../../protocol/errors.js'
+import type { RefusalTally } from '../../../protocol/observe/refusal-tally.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { type ReleaseEntry, recordsOf, type StageRecord } from '../../../protocol/resources/release-records.js'
@@ -36,6 +37,7 @@ export interface ReleasesParts extends ReleaseGroupParts, PromotionParts {
   context: ReleaseContext
   conditions: Conditions
   assess: Assess
+  refusals: Pick<RefusalTally, 'count'>
 }
 
 /** The result of checking a release against a stage that it has not entered. */
@@ -251,7 +253,11 @@ export class Releases {
     const refusal = refusalOf(release.name, stage.id, conditions, problems)
     const result = { release, stage, conditions, problems, changes }
     if (isDryRun) return { ...result, outcome: refusal ? 'refused' : 'possible' }
-    if (refusal) throw refusal
+    if (refusal) {
+      for (const { record } of new Set(sources.versions.flatMap(({ target }) => target ?? [])))
+        this.#parts.refusals.count(record.scope, 'stage', { package: release.name, version: '' })
+      throw refusal
+    }
     await group.commit()
     return { ...result, outcome: 'promoted' }
   }

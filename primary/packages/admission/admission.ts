@@ -38,6 +38,7 @@ export interface AdmittingRepositories {
   repositories: Pick<Repositories, 'update'>
   /** Opens a local or remote repository without its rules. */
   recorded: (record: RepositoryRecord) => SingleRepository
+  refusals?: AdmissionContext['refusals']
 }
 
 /** Author of the changes in the log. */
@@ -150,6 +151,7 @@ export class Admission implements Ledger, ValidatorHost {
       reading: this.#reading,
       panel: this.#panel,
       locks: this.#locks,
+      refusals: this.#opened?.refusals,
     }
   }
 

@@ -4,6 +4,7 @@ import type { ContentStore } from '../../../protocol/blobs/store.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { Rows } from '../../../protocol/metadata/rows.js'
+import type { RefusalTally } from '../../../protocol/observe/refusal-tally.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
@@ -24,6 +25,8 @@ export interface AdmissionContext {
   ledger: Pick<Ledger, 'commit'>
   panel: ValidatorPanel
   locks: VersionLocks
+  /** Counts refused publishes for the overview of protection. */
+  refusals: Pick<RefusalTally, 'count'> | undefined
   /** ISO 8601. */
   now: () => string
 }

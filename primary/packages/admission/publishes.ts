@@ -215,12 +215,14 @@ class PublishAdmission {
     after: VersionRecord,
     reasons: ReviewReason[],
   ): Promise<RegistryError> {
-    const { ledger, repository, format } = this.#context
+    const { ledger, repository, format, refusals } = this.#context
     const { scope, by } = this.#proposal
     if (before && !this.#isWhole(before))
       await ledger.commit({ scope, by, steps: [{ kind: 'remove', package: before.package, version: before.version }] })
     const sentence = `${labelOf(shownAs(format, after))} is refused in ${repository.key}: ${reasonsOf({ reasons })}`
     const isUnsigned = reasons.some(({ validator }) => validator === 'signatures')
+    for (const rule of new Set(reasons.map(({ validator }) => (validator === 'signatures' ? 'unsigned' : 'plugin'))))
+      refusals?.count(scope, rule, shownAs(format, after))
     return refused(sentence, isUnsigned ? { manualPage: SIGNATURES_PAGE } : {})
   }
 

@@ -94,14 +94,14 @@ export function dayOf(ms: number): string {
   return new Date(ms).toISOString().slice(0, 10)
 }
 
-/** A self-signature that Cairn cannot compute, such as one by a DSA key, is believed. */
+/** The self-signatures of a key that Cairn cannot compute with, such as one of DSA, are believed. Anybody could name an unknown hash. */
 function isForged(
   signature: SignaturePacket,
   { key, algorithm, hashed }: KeyPacket,
   signed: readonly Buffer[],
 ): boolean {
-  if (!key || signature.hash === undefined) return false
-  if (signature.algorithm !== algorithm) return true
+  if (!key) return false
+  if (signature.hash === undefined || signature.algorithm !== algorithm) return true
   const check = checkOf(key, signature.hash, signature)
   for (const bytes of [hashed, ...signed]) check.update(bytes)
   return !check.isGood()

@@ -37,14 +37,20 @@ const CURVES = new Map([
   ['2b81040023', 'P-521'],
 ])
 
-/**
- * Reads public keys in ASCII armour. `updates`: other blocks, whose revocations and renewals count for these keys. Throws `invalid` if
- * none of the keys is of a kind that can check a signature.
- */
-export function parseKeys(armoured: string, updates: readonly string[] = []): TrustedKey[] {
+/** Reads public keys in ASCII armour. Throws `invalid` if none of them is of a kind that can check a signature. */
+export function parseKeys(armoured: string): TrustedKey[] {
   const statements = new KeyStatements()
-  const listed = readBlocks(armoured, statements)
-  for (const update of updates) readBlocks(update, statements)
+  return usableKeys(readBlocks(armoured, statements), statements)
+}
+
+/** Like `parseKeys`, for several exports at once. The revocations and renewals in each count for the keys of all. */
+export function parseKeyExports(exported: readonly string[]): Map<string, TrustedKey[]> {
+  const statements = new KeyStatements()
+  const read = exported.map((armoured) => [armoured, readBlocks(armoured, statements)] as const)
+  return new Map(read.map(([armoured, listed]) => [armoured, usableKeys(listed, statements)]))
+}
+
+function usableKeys(listed: readonly ListedKey[], statements: KeyStatements): TrustedKey[] {
   const keys = listed.flatMap(({ own, primary, owner }): TrustedKey[] => {
     const { id, algorithm, key } = own
     return key ? [{ id, algorithm, key, owner, ...statements.validityOf(own, primary) }] : []

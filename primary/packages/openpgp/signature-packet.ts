@@ -7,10 +7,13 @@ export const KeyAlgorithm = { Rsa: 1, RsaSign: 3, Ecdsa: 19, EdDsa: 22, Ed25519:
 
 const HASHES = new Map([
   [2, 'sha1'],
+  [3, 'ripemd160'],
   [8, 'sha256'],
   [9, 'sha384'],
   [10, 'sha512'],
   [11, 'sha224'],
+  [12, 'sha3-256'],
+  [14, 'sha3-512'],
 ])
 const Subpacket = { Created: 2, Lifetime: 3, KeyLifetime: 9, Issuer: 16, IssuerFingerprint: 33 } as const
 /** Bytes of each of the two numbers of a signature, by curve. */

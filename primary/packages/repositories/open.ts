@@ -129,7 +129,7 @@ export function openRepositories(settings: PrimarySettings, parts: OpenRepositor
     indexProgress: { isBehind: (record) => indexer.isBehind(record), listed: (record) => indexer.listed(record) },
     buildIndexes: (record, set) => indexer.include(record, set),
   })
-  admission.start({ repositories, recorded: (record) => registry.recorded(record) })
+  admission.start({ repositories, recorded: (record) => registry.recorded(record), refusals: refusals.pending })
   const signingKeys = new PostgresSigningKeys(pool, storage.sealingKey, () => Date.parse(parts.now()))
   const indexer: Indexer = openIndexer({
     state,

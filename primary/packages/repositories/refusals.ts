@@ -18,6 +18,8 @@ export interface StoppedVersion extends Omit<RefusalCount, 'scope'> {
 export interface StoppedQuery {
   /** Default: all. */
   rules?: readonly RefusalCount['rule'][] | undefined
+  /** The repositories that clients asked. Default: all. */
+  scopes?: readonly string[] | undefined
   limit: number
 }
 
@@ -38,12 +40,13 @@ export class Refusals {
   }
 
   /** The versions that were refused within the last 30 days, the newest first. Access is the caller's concern. */
-  async lately({ rules, limit }: StoppedQuery): Promise<StoppedVersion[]> {
+  async lately({ rules, scopes, limit }: StoppedQuery): Promise<StoppedVersion[]> {
     await this.flush()
     const { rows } = await this.#pool.query<RefusalCount & { last_at: Date }>(
       `select scope, rule, package, version, count::float, last_at from refusal
-       where ($1::text[] is null or rule = any($1)) and last_at > $2 order by last_at desc, package, version limit $3`,
-      [rules, this.#oldest, limit],
+       where ($1::text[] is null or rule = any($1)) and ($4::text[] is null or scope = any($4)) and last_at > $2
+       order by last_at desc, package, version limit $3`,
+      [rules, this.#oldest, limit, scopes],
     )
     return rows.flatMap(({ scope, last_at: lastAt, ...refusal }) => {
       const repository = this.#metadata.scope(scope)?.key

@@ -215,6 +215,7 @@ export class Retentions {
     const record = existing(input.repository, this.#parts.metadata)
     const repository = this.#parts.open(record)
     const total = { restored: 0, failed: 0 }
+    let firstRefusal: string | undefined
     for (let after = job.position?.after as string | undefined; ; ) {
       const page = await this.#removals.list(record.scope, { ...input, after, limit: RESTORE_PAGE })
       for (const { id, package: name, label, path } of page) {
@@ -228,11 +229,16 @@ export class Retentions {
           // It is there again already.
           if (error.code === 'artifact_missing') continue
           total.failed++
-          job.log(`${name} ${label}: ${error.message}`)
+          const refusal = `${name} ${label}: ${error.message}`
+          firstRefusal ??= refusal
+          job.log(refusal)
         }
         job.progress({ done: total.restored, unit: 'versions' }, { after })
       }
-      if (page.length < RESTORE_PAGE) return total
+      if (page.length === RESTORE_PAGE) continue
+      if (total.failed === 0) return total
+      const sentence = `${total.failed} of ${total.failed + total.restored} versions were not restored. The first is ${firstRefusal}`
+      throw new RegistryError('conflict', sentence)
     }
   }
 

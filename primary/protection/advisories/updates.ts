@@ -11,6 +11,7 @@ import { deadline } from '../../../protocol/runtime/deadline.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { UpstreamClient } from '../../packages/upstream/client.js'
+import { getArchive } from './osv-folder.js'
 import type { AdvisorySources, ImportReport } from './sources.js'
 
 export const UPDATE_JOB = 'advisories'
@@ -112,7 +113,7 @@ export class SourceUpdates {
     const signal = deadline(UPDATE_MS, job.signal)
     const isCurrent = list?.revision === LIST_REVISION && lists.table(id, list.blob.digest) !== undefined
     const held = isCurrent && last?.list === list.blob.digest ? last : undefined
-    const reply = await client.get(url, { headers: conditionsOf(held), signal })
+    const reply = await getArchive(client, url, { headers: conditionsOf(held), signal })
     try {
       if (reply.status === 304 && held) {
         await sources.confirm(id, job.by)

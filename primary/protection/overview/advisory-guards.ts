@@ -2,7 +2,7 @@
 import { ecosystemsOf } from '../../../formats/ecosystems.js'
 import type { Severity } from '../../../protocol/advisories/advisory.js'
 import { type CoverageParts, coverageOf } from '../../../protocol/advisories/coverage.js'
-import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
+import { DEFAULT_POLICY, type ImportedList } from '../../../protocol/advisories/records.js'
 import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -22,10 +22,18 @@ export interface AdvisoryGuardParts {
 /** The repositories where advisories of one topic are complete, and the gaps of all others. */
 interface TopicCoverage {
   covered: string[]
+  /** True also if only packages inside images are covered. */
+  isAnyCovered: boolean
   gaps: GuardGap[]
+  /** The gaps that a source can close. `isFault`: there is one, but its list is stale or unreadable. */
+  closable: (GuardGap & { isFault: boolean })[]
 }
 
 const SOURCES_PAGE = '/admin/advisories'
+const NOT_READING: GuardGap = {
+  reason: 'CAIRN_READ_IMAGES is off, so nothing is known about the packages inside images and other packages.',
+  page: '/docs/protection/inventory',
+}
 const BEHIND: GuardGap = { reason: 'The newest versions are not counted yet.', page: '/admin/who-uses' }
 
 export async function advisoryGuards(parts: AdvisoryGuardParts, guarded: GuardedRepositories): Promise<GuardRow[]> {
@@ -35,7 +43,7 @@ export async function advisoryGuards(parts: AdvisoryGuardParts, guarded: Guarded
 
 function malwareRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): GuardRow {
   const { covered, gaps } = coverageIn(parts, stores, 'malware')
-  const known = parts.advisories.sources.all().reduce((sum, { list }) => sum + (list?.counts.malware ?? 0), 0)
+  const known = listsInUse(parts).reduce((sum, { counts }) => sum + counts.malware, 0)
   const isOn = known > 0 || covered.length > 0
   const inside =
     'Malware inside an image or another package is shown and can stop a promotion, but does not withhold it.'
@@ -60,7 +68,7 @@ async function vulnerabilityRow(
 ): Promise<GuardRow> {
   const { covered, gaps } = coverageIn(parts, stores, 'low')
   const { blockFrom } = parts.metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
-  const hasAny = parts.advisories.sources.all().some(({ list }) => list && list.counts.advisories > list.counts.malware)
+  const hasAny = listsInUse(parts).some(({ counts }) => counts.advisories > counts.malware)
   const trial = rules.find(({ kind, only_reports }) => kind === 'advisories' && only_reports)
   const effect =
     blockFrom === 'malware'
@@ -80,14 +88,26 @@ async function vulnerabilityRow(
   }
 }
 
+/** A list that cannot be read blocks nothing, whatever its record says. */
+function listsInUse({ advisories: { sources, known } }: AdvisoryGuardParts): ImportedList[] {
+  return sources.all().flatMap(({ id }) => known.lists.listOf(id) ?? [])
+}
+
 /** Images can hold packages of every ecosystem, so a repository of images needs advisories about all of them. */
-function coverageIn(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[], least: Severity): TopicCoverage {
+export function coverageIn(
+  parts: AdvisoryGuardParts,
+  stores: readonly RepositoryRecord[],
+  least: Severity,
+): TopicCoverage {
   const { metadata, nowMs, advisories } = parts
   const coverage: CoverageParts = { metadata, nowMs, lists: advisories.known.lists }
   const { releases: named } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
   const withImages = hasImages(parts, stores)
   const covered: string[] = []
-  const [unnamed, unsourced, others]: [string[], string[], string[]] = [[], [], []]
+  const unnamed: string[] = []
+  const unsourced = new Set<string>()
+  const others = new Map<string, TopicCoverage['closable'][number]>()
+  let isAnyCovered = false
   for (const format of ecosystemsOf(parts.formats).filter(({ images }) => !images)) {
     const keys = stores.filter((one) => one.format === format.name).map(({ key }) => key)
     if (keys.length === 0 && !(withImages && format.installed)) continue
@@ -98,18 +118,30 @@ function coverageIn(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord
     }
     for (const key of keys.length > 0 ? keys : [undefined]) {
       const releases = key !== undefined && Object.hasOwn(named, key) ? named[key] : ['*']
-      const { gap } = coverageOf(coverage, format, { least, releases })
-      if (gap?.reason === `No source of advisories covers ${format.name}`) unsourced.push(format.name)
-      else if (gap) others.push(`${gap.reason}.`)
-      else if (key !== undefined) covered.push(key)
+      const answer = coverageOf(coverage, format, { least, releases })
+      if (!answer.gap) {
+        isAnyCovered = true
+        if (key !== undefined) covered.push(key)
+        continue
+      }
+      const reason = `${answer.gap.reason}.`
+      if (reason === noSourceFor(format.name)) unsourced.add(format.name)
+      else others.set(reason, { reason, page: SOURCES_PAGE, isFault: answer.isFault })
     }
   }
+  const closable = [
+    ...gapAbout([...unsourced], SOURCES_PAGE, noSourceFor).map((gap) => ({ ...gap, isFault: false })),
+    ...others.values(),
+  ]
   const gaps = [
-    ...gapAbout(unsourced, SOURCES_PAGE, (names) => `No source of advisories covers ${names}.`),
-    ...[...new Set(others)].map((reason) => ({ reason, page: SOURCES_PAGE })),
+    ...closable.map(({ reason, page }) => ({ reason, page })),
     ...gapAbout(unnamed, '/docs/protection/advisories', (names) => `No such database exists for ${names}.`),
   ]
-  return { covered: covered.sort(), gaps }
+  return { covered: covered.sort(), isAnyCovered, gaps, closable }
+}
+
+function noSourceFor(names: string): string {
+  return `No source of advisories covers ${names}.`
 }
 
 /** No threshold blocks an advisory that has no severity. */
@@ -130,12 +162,10 @@ function exceptionGaps({ metadata, nowMs }: AdvisoryGuardParts): GuardGap[] {
   return gapAbout(ids, SOURCES_PAGE, (names) => `There are exceptions for ${names}.`)
 }
 
-async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): Promise<GuardRow> {
-  const { inventory } = parts
+export async function unreadGaps(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): Promise<GuardGap[]> {
+  if (!parts.inventory.isOn) return [NOT_READING]
   const byScope = new Map(stores.map((record) => [record.scope, record]))
-  const isCurrent = !inventory.isOn || (await inventory.catchUpBriefly())
-  const backlog = inventory.isOn ? await inventory.backlog() : []
-  const gaps = backlog.flatMap(({ scope, waiting, notWhole }) => {
+  return (await parts.inventory.backlog()).flatMap(({ scope, waiting, notWhole }) => {
     const record = byScope.get(scope)
     if (!record) return []
     const noun = hasImages(parts, [record]) ? 'image' : 'version'
@@ -145,6 +175,12 @@ async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly Reposito
       ...(waiting > 0 ? [{ reason: `${record.key}: ${counted(waiting, noun)} not read yet.`, page }] : []),
     ]
   })
+}
+
+async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): Promise<GuardRow> {
+  const { inventory } = parts
+  const isCurrent = !inventory.isOn || (await inventory.catchUpBriefly())
+  const gaps = await unreadGaps(parts, stores)
   return {
     guard: 'inventory',
     title: 'Looking inside',
@@ -152,7 +188,7 @@ async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly Reposito
     state: inventory.isOn ? 'on' : 'off',
     summary: inventory.isOn
       ? 'Cairn finds the packages inside images and other packages, and compares them with the advisories.'
-      : 'CAIRN_READ_IMAGES is off, so nothing is known about the packages inside images and other packages.',
+      : 'Cairn does not look inside images and other packages.',
     repositories: [],
     stopped: [],
     gaps: isCurrent ? gaps : [...gaps, BEHIND],

@@ -1,12 +1,11 @@
 /** The rows of the overview for the guards that decide when a version arrives: quarantine, signatures and plugins. */
 import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
 import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
-import type { Metadata } from '../../../protocol/ports.js'
 import type { OpenPlugins } from '../../integrations/plugins/open.js'
 import { type GuardedRepositories, type GuardGap, gapAbout, keysOf, repositoryPage, rowOfRules } from './guard-row.js'
+import { type SignatureGapParts, signatureGaps } from './signature-gaps.js'
 
-export interface ArrivalGuardParts {
-  metadata: Pick<Metadata, 'access'>
+export interface ArrivalGuardParts extends SignatureGapParts {
   plugins: OpenPlugins
 }
 
@@ -33,7 +32,7 @@ export function arrivalGuards(parts: ArrivalGuardParts, guarded: GuardedReposito
       page: pageOf('signatures'),
       rules: ofKind('signatures'),
       whenOff: 'No repository demands a signature.',
-      gaps: trustRootGaps(parts, guarded),
+      gaps: signatureGaps(parts, guarded.repositories),
     }),
     rowOfRules({
       guard: 'plugins',
@@ -44,18 +43,6 @@ export function arrivalGuards(parts: ArrivalGuardParts, guarded: GuardedReposito
       gaps: pluginGaps(parts, ofKind('plugin')),
     }),
   ]
-}
-
-function trustRootGaps({ metadata }: ArrivalGuardParts, { repositories }: GuardedRepositories): GuardGap[] {
-  if (metadata.access('trustRoot', 'sigstore')) return []
-  const keyless = repositories.filter(({ signatures }) =>
-    signatures?.signers.some(({ issuer }) => issuer !== undefined),
-  )
-  return gapAbout(
-    keyless.map(({ key }) => key),
-    '/admin/trust-root',
-    (names) => `There is no trust root, so no keyless signature can be verified in ${names}.`,
-  )
 }
 
 function pluginGaps({ plugins }: ArrivalGuardParts, rules: readonly RuleInForce[]): GuardGap[] {

@@ -5,6 +5,7 @@ import { feature, type ProtectionQuestion } from '../../feature.js'
 import type { RulesInForce } from '../rules/in-force.js'
 import { type AdvisoryGuardParts, advisoryGuards } from './advisory-guards.js'
 import { type ArrivalGuardParts, arrivalGuards } from './arrival-guards.js'
+import { checkProtection, type ProtectionCheckParts } from './checks.js'
 import { type InboxParts, protectionInbox } from './inbox.js'
 import { type RuleGuardParts, ruleGuards } from './rule-guards.js'
 import { protectionStartEndpoint } from './start.endpoints.js'
@@ -18,8 +19,13 @@ type OverviewParts = AdvisoryGuardParts &
 
 const endpoints = [protectionStartEndpoint, unreadEndpoint] as const
 
-export const protectionOverviewFeature = feature<OverviewParts & InboxParts, unknown, typeof endpoints>({
+export const protectionOverviewFeature = feature<
+  OverviewParts & InboxParts & ProtectionCheckParts,
+  unknown,
+  typeof endpoints
+>({
   endpoints,
+  checks: (parts) => ({ protection: () => checkProtection(parts) }),
   guards,
   inbox: protectionInbox,
 })

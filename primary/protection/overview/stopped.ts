@@ -1,6 +1,6 @@
 /**
- * Finds the last versions that each guard stopped. Guards that decide on every request count their refusals. Those that decide on arrival
- * leave a review in the version's record, which names the validator.
+ * Finds the last versions that each guard stopped. Refused downloads, publishes and promotions are counted. A version that was quarantined,
+ * or refused on its way from an upstream, has a review in its record, which names the validator.
  */
 import type pg from 'pg'
 import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
@@ -21,42 +21,52 @@ export interface StoppedParts {
   refusals: Pick<Refusals, 'lately'>
 }
 
-type StoppedByGuard = GuardRow['stopped'][number] & Pick<GuardRow, 'guard'>
+type StoppedList = GuardRow['stopped']
+type StoppedByGuard = StoppedList[number] & Pick<GuardRow, 'guard'>
 
-const REFUSES_AS: readonly [GuardRow['guard'], RefusalCount['rule']][] = [
-  ['malware', 'malware'],
-  ['vulnerabilities', 'vulnerable'],
-  ['minimum_age', 'cooldown'],
-  ['emergency_stop', 'freeze'],
-  ['blocks', 'blocked'],
-]
+const REFUSES_AS: Partial<Record<GuardRow['guard'], RefusalCount['rule']>> = {
+  malware: 'malware',
+  vulnerabilities: 'vulnerable',
+  minimum_age: 'cooldown',
+  emergency_stop: 'freeze',
+  blocks: 'blocked',
+  reserved_names: 'reserved',
+  signatures: 'unsigned',
+  plugins: 'plugin',
+}
 const SHOWN = 5
-/** Refusals and reviews are read for all repositories and validators together, and then divided. */
-const READ = 200
+/** Reviews are read for all validators together, and then divided. */
+const REVIEWS_READ = 200
 
 export async function withStopped(
   parts: StoppedParts,
   rows: readonly GuardRow[],
   repositories: readonly RepositoryRecord[],
 ): Promise<GuardRow[]> {
-  const all = [...(await refusedRequests(parts, repositories)), ...(await reviewedVersions(parts, repositories))]
-  return rows.map((row) => ({
-    ...row,
-    stopped: all.flatMap(({ guard, ...stopped }) => (guard === row.guard ? stopped : [])).slice(0, SHOWN),
-  }))
+  const reviewed = await reviewedVersions(parts, repositories)
+  const completed: GuardRow[] = []
+  for (const row of rows) {
+    const rule = REFUSES_AS[row.guard]
+    const all = [
+      ...(rule ? await refusedBy(parts.refusals, rule, repositories) : []),
+      ...reviewed.flatMap(({ guard, ...stopped }) => (guard === row.guard ? stopped : [])),
+    ]
+    completed.push({ ...row, stopped: all.sort((a, b) => Date.parse(b.at) - Date.parse(a.at)).slice(0, SHOWN) })
+  }
+  return completed
 }
 
-async function refusedRequests(
-  { refusals }: StoppedParts,
+export async function refusedBy(
+  refusals: StoppedParts['refusals'],
+  rule: RefusalCount['rule'],
   repositories: readonly RepositoryRecord[],
-): Promise<StoppedByGuard[]> {
-  const keys = new Set(repositories.map(({ key }) => key))
-  const stopped: StoppedByGuard[] = []
-  for (const [guard, rule] of REFUSES_AS)
-    for (const one of await refusals.lately({ rules: [rule], limit: READ }))
-      if (keys.has(one.repository))
-        stopped.push({ guard, repository: one.repository, what: labelOf(one), at: one.lastAt })
-  return stopped
+): Promise<StoppedList> {
+  const refused = await refusals.lately({ rules: [rule], scopes: repositories.map(({ scope }) => scope), limit: SHOWN })
+  return refused.map((one) => ({
+    repository: one.repository,
+    what: rule === 'stage' ? `the release ${one.package}` : labelOf(one),
+    at: one.lastAt,
+  }))
 }
 
 async function reviewedVersions(
@@ -64,7 +74,7 @@ async function reviewedVersions(
   repositories: readonly RepositoryRecord[],
 ): Promise<StoppedByGuard[]> {
   const byScope = new Map(repositories.filter(hasReviews).map((record) => [record.scope, record]))
-  return (await newestUnderReview(pool, [...byScope.keys()], READ)).flatMap(({ scope, reviewed }) => {
+  return (await newestUnderReview(pool, [...byScope.keys()], REVIEWS_READ)).flatMap(({ scope, reviewed }) => {
     const record = byScope.get(scope)
     const format = formats.find(({ name }) => name === record?.format)
     if (!record || !format) return []

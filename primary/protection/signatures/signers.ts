@@ -3,7 +3,7 @@ import { createHash, createPublicKey, type KeyObject, X509Certificate } from 'no
 import { RegistryError } from '../../../protocol/errors.js'
 import type { TrustedSigner } from '../../../protocol/rules/signature-policy.js'
 import { lapsingKeys } from '../../packages/openpgp/lapsing-keys.js'
-import { parseKeys, type TrustedKey } from '../../packages/openpgp/public-keys.js'
+import { parseKeyExports, type TrustedKey } from '../../packages/openpgp/public-keys.js'
 import { hasOpenName } from './pattern.js'
 import { revokedIn } from './revoked-certificates.js'
 
@@ -41,12 +41,18 @@ const OPENPGP = '-----BEGIN PGP'
  * `invalid`.
  */
 export function parseSigners(signers: readonly TrustedSigner[]): ParsedSigner[] {
-  const blocks = signers.flatMap(({ key }) => (key?.includes(OPENPGP) ? key : []))
+  if (signers.some(({ key }) => key?.includes('PRIVATE KEY')))
+    throw invalid('That is a private key; send the public one')
+  const exported = parseKeyExports(signers.flatMap(({ key }) => (key?.includes(OPENPGP) ? key : [])))
   const revoked = new Set(signers.flatMap(({ key = '' }) => revokedIn(key)))
-  return signers.map((signer) => parseSigner(signer, blocks, revoked))
+  return signers.map((signer) => parseSigner(signer, exported, revoked))
 }
 
-function parseSigner(signer: TrustedSigner, blocks: readonly string[], revoked: ReadonlySet<string>): ParsedSigner {
+function parseSigner(
+  signer: TrustedSigner,
+  exported: ReadonlyMap<string, TrustedKey[]>,
+  revoked: ReadonlySet<string>,
+): ParsedSigner {
   const { issuer, source, builder, key, subject } = signer
   const open = [issuer, source, builder].find((pattern) => pattern !== undefined && hasOpenName(pattern))
   if (open !== undefined)
@@ -54,18 +60,10 @@ function parseSigner(signer: TrustedSigner, blocks: readonly string[], revoked: 
       `${open} also matches names that anybody can register; a * must stand for a whole part, as in https://git.example/team/*`,
     )
   if (key !== undefined && issuer !== undefined) throw invalid('A signer has either an issuer or a key')
-  if (key?.includes('PRIVATE KEY')) throw invalid('That is a private key; send the public one')
   if (key?.includes('-----BEGIN CERTIFICATE-----')) return { ...authoritySigner(signer, key), revoked }
   if (subject !== undefined) throw invalid('A subject needs the certificates of authorities as its key')
-  if (key?.includes(OPENPGP))
-    return {
-      ...withoutBuild(signer),
-      scheme: 'openpgp',
-      keys: parseKeys(
-        key,
-        blocks.filter((other) => other !== key),
-      ),
-    }
+  const keys = key === undefined ? undefined : exported.get(key)
+  if (keys) return { ...withoutBuild(signer), scheme: 'openpgp', keys }
   if (key !== undefined) return { ...signer, scheme: 'sigstore', keys: blocksIn(key, 'PUBLIC KEY', createPublicKey) }
   if (issuer === undefined) throw invalid('A signer needs a key, or the issuer of its identity')
   if (source === undefined && builder === undefined)

@@ -1,0 +1,51 @@
+/**
+ * The doctor's check for guards that are on, but cannot look. It repeats gaps of the overview, and says nothing where nobody has chosen a
+ * guard. A guard that sees nothing at all, or has lost its data, is a warning. One that lacks only a part is advice.
+ */
+import { advice, type Diagnosis, orOk, warning } from '../../../protocol/doctor/examine.js'
+import type { Metadata } from '../../../protocol/ports.js'
+import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { storedConditions } from '../../../protocol/resources/stage.js'
+import { type AdvisoryGuardParts, coverageIn, unreadGaps } from './advisory-guards.js'
+import { signatureGaps } from './signature-gaps.js'
+
+export type ProtectionCheckParts = AdvisoryGuardParts & { metadata: Pick<Metadata, 'repositories'> }
+
+const ADD_SOURCES = 'Run `cairn protection start`, or see with `cairn advisory sources` why a source gives nothing'
+const SEE_UNREAD = 'Cairn calls none of these versions clean. The area Protection of the console says why'
+const RENEW_TRUST = 'Supply the trust root or a newer key, or take the signer out of the policy'
+
+export async function checkProtection(parts: ProtectionCheckParts): Promise<Diagnosis[]> {
+  const repositories = parts.metadata.repositories()
+  const unverifiable = signatureGaps(parts, repositories).map(({ reason, page }) =>
+    warning(withoutStop(reason), RENEW_TRUST, page),
+  )
+  if (!reliesOnAdvisories(parts)) return unverifiable
+  const stores = repositories.filter(({ type }) => type !== 'virtual')
+  const unread = (await unreadGaps(parts, stores)).map(({ reason, page }) =>
+    advice(withoutStop(reason), SEE_UNREAD, page),
+  )
+  return orOk([...unverifiable, ...uncovered(parts, stores), ...unread], 'The guards that are on have their data')
+}
+
+function reliesOnAdvisories({ metadata }: ProtectionCheckParts): boolean {
+  return (
+    metadata.accessAll('advisorySource').length > 0 ||
+    (metadata.access('advisoryPolicy', 'policy')?.blockFrom ?? 'malware') !== 'malware' ||
+    metadata.accessAll('stage').some((stage) => storedConditions(stage).advisoriesFrom !== undefined)
+  )
+}
+
+function uncovered(parts: ProtectionCheckParts, stores: readonly RepositoryRecord[]): Diagnosis[] {
+  const topics = [coverageIn(parts, stores, 'malware'), coverageIn(parts, stores, 'low')]
+  const isBlind = topics.every(({ isAnyCovered }) => !isAnyCovered)
+  const gaps = new Map(topics.flatMap(({ closable }) => closable).map((gap) => [gap.reason, gap]))
+  return [...gaps.values()].map(({ reason, page, isFault }) =>
+    (isBlind || isFault ? warning : advice)(withoutStop(reason), ADD_SOURCES, page),
+  )
+}
+
+/** The doctor's findings end without a full stop. */
+function withoutStop(sentence: string): string {
+  return sentence.replace(/\.$/, '')
+}
