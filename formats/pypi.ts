@@ -80,6 +80,7 @@ export const pypi: Format = {
     upstreamHasNoLicences: true,
     name: normalName,
     compare: compareTexts,
+    isElsewhere: (requirement) => requirement.startsWith('@'),
     roleOf: (path) => (/\.(?:metadata|provenance)$/.test(path) ? 'description' : undefined),
   },
   facts,

@@ -1,4 +1,4 @@
-/** `cairn assess`: says whether advisories affect a version, what is inside it, or its pinned dependencies. */
+/** `cairn assess`: says whether advisories or blocks affect a version, what is inside it, or its pinned dependencies. */
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
 import { SEVERITIES } from '../../protocol/advisories/advisory.js'
@@ -15,14 +15,17 @@ interface AssessFlags extends ClientFlags {
 
 export function assessCommand(terminal: Terminal, ended: (code: number) => void): Command {
   const from = new Option('--from <severity>', 'leave out less severe advisories; unrated ones are then gaps')
-  return clientCommand('assess', 'check a version, the packages inside it and its pinned dependencies for advisories')
+  return clientCommand(
+    'assess',
+    'check a version, the packages inside it and its pinned dependencies for advisories and blocks',
+  )
     .argument('<repository>')
     .argument('<package>', 'the name of a package or an image')
     .argument('[version]', 'or a tag or digest; default: the newest')
     .addOption(from.choices(SEVERITIES.filter((severity) => severity !== 'unknown')))
     .addHelpText(
       'after',
-      '\nThe command ends with 0 if the version is clean, 8 if an advisory was found, and 9 if that is not known.',
+      '\nThe command ends with 0 if the version is clean, 8 if an advisory or a block was found, and 9 if that is not known.',
     )
     .action(async (key: string, name: string, version: string | undefined, flags: AssessFlags) => {
       // Loaded only here, so that other commands start quickly.
@@ -38,12 +41,12 @@ export function assessCommand(terminal: Terminal, ended: (code: number) => void)
 }
 
 function assessmentText(assessment: ShownAssessment): string {
-  const { findings, gaps, gap_count } = assessment
+  const { blocks, findings, gaps, gap_count } = assessment
   const rows = findings.map((one) => [
     one.id,
     `${one.severity === 'unknown' ? 'not rated' : one.severity}${one.excepted_until === null ? '' : ' (exception)'}`,
     `${one.package}@${one.version}`,
-    { itself: 'the version itself', pins: 'a pinned dependency', contains: one.path ?? '' }[one.relation],
+    placeOf(one),
     one.fixed_in.join(', '),
   ])
   const notes = [
@@ -52,12 +55,20 @@ function assessmentText(assessment: ShownAssessment): string {
     ...(gap_count > gaps.length ? [`And ${counted(gap_count - gaps.length, 'more gap')}.`] : []),
   ]
   const listed = rows.length > 0 ? table(['ADVISORY', 'SEVERITY', 'PACKAGE', 'FOUND IN', 'FIXED IN'], rows) : ''
-  return [listed, notes.join('\n')].filter(Boolean).join('\n\n')
+  const blockRows = blocks.map((one) => [`${one.package}@${one.version}`, placeOf(one), one.reason ?? ''])
+  const blocked = blocks.length > 0 ? table(['BLOCKED', 'FOUND IN', 'REASON'], blockRows) : ''
+  return [blocked, listed, notes.join('\n')].filter(Boolean).join('\n\n')
 }
 
-function sentenceOf({ outcome, examined, package: name, version }: ShownAssessment): string {
+function placeOf({ relation, path }: Pick<ShownAssessment['blocks'][number], 'relation' | 'path'>): string {
+  const places = { itself: 'the version itself', pins: 'a pinned dependency', needs: 'a dependency' }
+  return relation === 'contains' ? (path ?? '') : places[relation]
+}
+
+function sentenceOf({ outcome, examined, package: name, version, block_count, severities }: ShownAssessment): string {
   if (outcome === 'clean') return `Clean. ${examined}.`
+  const causes = [block_count > 0 && 'blocks', severities.length > 0 && 'advisories'].filter(Boolean).join(' and ')
   return outcome === 'found'
-    ? `Found: advisories affect ${name}@${version}.`
+    ? `Found: ${causes} affect ${name}@${version}.`
     : `Unknown: no advisory was found for ${name}@${version}, but there are gaps.`
 }

@@ -141,6 +141,7 @@ function actionOf({ action, accepted }: Fields): string {
 function advisoriesOf({ outcome, finding_count: count, findings }: Fields): string {
   if (outcome !== 'found') return outcome === 'clean' ? 'none known' : 'not known'
   const { severity } = records(findings)[0] ?? {}
+  if (severity === 'blocked') return `${count}, with a blocked package`
   return `${count}, ${severity === 'unknown' ? 'not rated' : `up to ${severity}`}`
 }
 

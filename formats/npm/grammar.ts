@@ -12,7 +12,9 @@ import { text } from './notes.js'
 export const grammar: Grammar = {
   compare: compareSemver,
   admits: admitsSemver,
-  installsOptional: true,
+  // A range or a tag has no colon and no slash, and `owner/name` is a repository at GitHub.
+  isElsewhere: (requirement) => /[:/\\]|^\s*\.|\.(?:tgz|tar|tar\.gz)\s*$/i.test(requirement),
+  installsOptionalAndPeers: true,
   newest: { tag: 'latest', of: highest },
   licence: (meta) => licenceIn(meta === '' ? {} : readEntry(meta)),
 }

@@ -14,13 +14,16 @@ export const readDependencies: DependencyReader = async ({ repository, record, f
   if (!tarball) return undefined
   for await (const { path, content } of readTarFiles(await repository.open(tarball), SOURCES, reading.signal)) {
     if (path.slice(path.indexOf('/') + 1) !== SHRINKWRAP) continue
-    const locked = await readLockFile(SHRINKWRAP, content)
+    const { locked, elsewhere, unchecked } = await readLockFile(SHRINKWRAP, content)
     const pinned = locked.map(
       ({ package: name, version }): VersionDependency => ({ name, range: version, kind: 'runtime' }),
     )
     const names = new Set(pinned.map(({ name }) => name))
     const others = (facts(record, undefined).dependencies ?? []).filter(({ name }) => !names.has(name))
-    return { dependencies: [...others, ...pinned] }
+    const unknown = elsewhere.length + unchecked.length
+    const gaps =
+      unknown > 0 ? [{ reason: `its ${SHRINKWRAP} has entries that name no version in a registry (${unknown})` }] : []
+    return { dependencies: [...others, ...pinned], gaps }
   }
   return undefined
 }

@@ -23,6 +23,8 @@ export interface SentLockFile extends z.output<typeof lockFileQuery> {
   format: string
   /** Whether the result names the files of each version. */
   withFiles: boolean
+  /** A file that names no version is no error. */
+  mayBeEmpty?: boolean
 }
 export type SentLockContent = Omit<Required<LockContent>, 'includes'>
 
@@ -64,7 +66,7 @@ function measureLines(text: string, budget: Budget<'lines'>): void {
   }
 }
 
-function contentOf(text: string, { format, file, platform }: SentLockFile): SentLockContent {
+function contentOf(text: string, { format, file, platform, mayBeEmpty }: SentLockFile): SentLockContent {
   const lock = formats.find(({ name }) => name === format)?.lock
   if (!lock) throw new RegistryError('invalid', `There are no lock files of the format ${format}`)
   const parsed = platform === undefined ? undefined : parsePlatform(platform)
@@ -73,7 +75,8 @@ function contentOf(text: string, { format, file, platform }: SentLockFile): Sent
     try {
       const { locked, elsewhere, unchecked: entries = [], includes = [] } = kind.read(text, parsed)
       const unchecked = distinct([...entries, ...includes.map(uncheckedInclude)])
-      if (locked.length + unchecked.length > 0) return { locked: withoutRepeats(locked), elsewhere, unchecked }
+      if (mayBeEmpty || locked.length + unchecked.length > 0)
+        return { locked: withoutRepeats(locked), elsewhere, unchecked }
     } catch (error) {
       // Without a name, each kind of lock file is tried.
       if (!(error instanceof RegistryError) || isOverBudget(error) || file !== undefined) throw error

@@ -3,7 +3,7 @@
  * primary asks in the background, and only stored files are read.
  */
 import type { Bytes } from '../blobs/store.js'
-import type { LockedVersion } from '../lock-files/lock-file.js'
+import type { LockContent } from '../lock-files/lock-file.js'
 import type { ReadingClient } from '../reading/reader.js'
 import type { RecordedFile } from '../records/files.js'
 import type { VersionRecord } from '../records/packages.js'
@@ -23,7 +23,7 @@ export interface DependencySource {
   /** Finds a file of another package: first in the version's own repository, then in others of its format. */
   lookUp(find: (repository: Repository) => Promise<RecordedFile | undefined>): Promise<FoundFile | undefined>
   /** Reads a lock file of the format. */
-  readLockFile(name: string, content: AsyncIterable<Uint8Array>): Promise<readonly LockedVersion[]>
+  readLockFile(name: string, content: AsyncIterable<Uint8Array>): Promise<Omit<Required<LockContent>, 'includes'>>
   reading: ReadingClient & { signal: AbortSignal }
 }
 

@@ -18,8 +18,10 @@ export interface Grammar {
   admits?(requirement: string, version: string): boolean | undefined
   /** The one version that clients install for a requirement; undefined: they choose among several. Default: as in rules/requirement.ts. */
   pinned?(requirement: string): string | undefined
-  /** Clients install optional dependencies without being asked to. */
-  readonly installsOptional?: true
+  /** Whether a requirement is a URL, a Git repository or a file, so that clients ask no registry. Default: none is. */
+  isElsewhere?(requirement: string): boolean
+  /** Clients install optional and peer dependencies without being asked to. */
+  readonly installsOptionalAndPeers?: true
   /** The tag that clients take for the newest version, and how to pick the newest of several versions. */
   readonly newest?: { readonly tag: string; of(versions: Iterable<string>): string | undefined }
   /**

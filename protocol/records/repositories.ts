@@ -82,6 +82,8 @@ export interface RepositoryRules {
 export interface BlockRule {
   name?: string
   versions?: string
+  /** `versions` are digests of images, which are blocked under other names, too. Earlier versions of Cairn block them only under `name`. */
+  isUnderAnyName?: true
   /** SHA-256 of any of the version's files. */
   digest?: Digest
   /** A glob for the licence in the version's entry (rules/licence.ts). */

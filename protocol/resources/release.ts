@@ -57,8 +57,10 @@ export const releaseShape = releaseSummaryShape
           .meta({ description: 'Layers and other parts included' }),
         ...outcomeFields,
         findings: z
-          .array(z.object({ advisory: z.string(), severity: z.string(), affected: z.string() }))
-          .meta({ description: 'The most severe ones, at most 20' }),
+          .array(z.object({ advisory: z.string().nullable(), severity: z.string(), affected: z.string() }))
+          .meta({
+            description: 'The most severe ones, at most 20. A block has no advisory, and the severity `blocked`',
+          }),
         finding_count: z.number(),
       }),
     ),

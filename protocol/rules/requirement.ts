@@ -41,6 +41,11 @@ export function pinnedVersion(requirement: string, grammar: Grammar = {}): strin
   return later !== version && grammar.admits(text, later) === false ? version.replace(/^v/, '') : undefined
 }
 
+/** Whether clients install a dependency of this kind (`VersionDependencyKind`) together with the version that declares it. */
+export function isInstalled(kind: string | undefined, grammar: Grammar = {}): boolean {
+  return kind === 'optional' || kind === 'peer' ? grammar.installsOptionalAndPeers === true : kind !== 'development'
+}
+
 /** The comparisons that an interval such as `[1.0, 2.0)` stands for. Unions of intervals lead to a term that is not understood. */
 function intervalIn(text: string): string[] | undefined {
   if (!/^[[(]/.test(text)) return undefined

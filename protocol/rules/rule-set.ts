@@ -39,7 +39,10 @@ export class RuleSet implements ReasonSource {
       .update(JSON.stringify([key, rules]))
       .digest('base64url')
       .slice(0, 8)
-    this.#blocks = enforcedBlocks(rules).map((block) => ({ name: block.name, judge: blockJudge(key, block, grammar) }))
+    this.#blocks = enforcedBlocks(rules).map((block) => ({
+      name: block.isUnderAnyName ? undefined : block.name,
+      judge: blockJudge(key, block, grammar),
+    }))
     this.#exceptions = exceptionsIn(rules.cooldownExceptions, grammar)
   }
 

@@ -3,7 +3,7 @@ import { hasTagsForVersions, namesOnlyDigests } from '../format/tagged.js'
 import type { Format } from '../format.js'
 import type { BlockRule, RepositoryType } from '../records/repositories.js'
 
-type BlockTerms = { [Field in Exclude<keyof BlockRule, 'reason'>]?: string | undefined }
+type BlockTerms = { [Field in Exclude<keyof BlockRule, 'reason' | 'isUnderAnyName'>]?: string | undefined }
 
 /** Notations of package managers, which would be taken for the names of single versions. */
 const FOREIGN_RANGE = /(?:^|[\s,])(?:[\^~[(!]|-\s)|[\])|]|\.[xX](?:$|[\s,])/

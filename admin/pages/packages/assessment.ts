@@ -31,8 +31,10 @@ export async function readAssessment(
 }
 
 /** Found, clean or unknown in a few words. The title of the badge has the first gap, or what was examined. */
-export function assessmentBadge({ outcome, severities, excepted, gaps, examined }: BriefAssessment): Html {
+export function assessmentBadge(assessment: BriefAssessment): Html {
+  const { outcome, block_count, severities, excepted, gaps, examined } = assessment
   const tags = severities.map(({ severity, count: found }) => severityTag(severity, `${found} `))
+  if (block_count > 0) tags.unshift(html`<span class="tag bad">${block_count} blocked</span>`)
   for (const { severity, count: found } of excepted)
     tags.push(html`${severityTag(severity, `${found} `)} <small>excepted</small>`)
   const [gap] = gaps
@@ -52,10 +54,24 @@ export function malwareInside(assessment: ShownAssessment | undefined): ShownFin
 export function malwareWarning({ visitor }: PageContext, assessment: ShownAssessment | undefined): Content {
   const [first, ...others] = malwareInside(assessment)
   if (!first) return undefined
-  const verb = first.relation === 'pins' ? 'depends on' : 'contains'
   const users =
     visitor.principal.user && html` <a href="/admin/who-uses?${queryOf({ q: first.id })}">Who else uses it?</a>`
-  return html`<p class="problem" role="alert"><strong>This version ${verb} malware:</strong> ${first.package} ${first.version} (${advisoryLink(first.id)})${others.length > 0 && ` and ${others.length} more`}.${users}</p>`
+  return html`<p class="problem" role="alert"><strong>This version ${verbOf(first)} malware:</strong> ${first.package} ${first.version} (${advisoryLink(first.id)})${others.length > 0 && ` and ${others.length} more`}.${users}</p>`
+}
+
+export function blockedInside(assessment: ShownAssessment | undefined): ShownAssessment['blocks'] {
+  return assessment?.blocks.filter(({ relation }) => relation !== 'itself') ?? []
+}
+
+export function blockWarning(assessment: ShownAssessment | undefined): Content {
+  const [first, ...others] = blockedInside(assessment)
+  if (!first) return undefined
+  const reason = first.reason !== null && ` (${clipped(first.reason)})`
+  return html`<p class="problem" role="alert"><strong>This version ${verbOf(first)} a blocked package:</strong> ${first.package} ${first.version}${reason}${others.length > 0 && ` and ${others.length} more`}.</p>`
+}
+
+function verbOf({ relation }: Pick<ShownFinding, 'relation'>): string {
+  return relation === 'contains' ? 'contains' : 'depends on'
 }
 
 /** The advisories about the version itself have a table of their own, which also says whether they block it. */
@@ -79,6 +95,7 @@ export function findingsInside(assessment: ShownAssessment | undefined): Content
 }
 
 export function placeOf({ relation, path }: Pick<ShownFinding, 'relation' | 'path'>): Content {
+  if (relation === 'needs') return 'dependency'
   return relation === 'pins' ? 'pinned dependency' : html`<code>${clipped(path ?? '', 200)}</code>`
 }
 

@@ -8,7 +8,16 @@ import { address } from '../address.js'
 import { advisoryLink, findingInWords, severityTag, UNDECIDED_HINT } from '../advisories/words.js'
 import type { PageContext } from '../page.js'
 import { brief } from '../repositories/sections.js'
-import { assessmentBadge, findingsInside, gapsOf, malwareInside, malwareWarning, readAssessment } from './assessment.js'
+import {
+  assessmentBadge,
+  blockedInside,
+  blockWarning,
+  findingsInside,
+  gapsOf,
+  malwareInside,
+  malwareWarning,
+  readAssessment,
+} from './assessment.js'
 import type { OpenPackage } from './head.js'
 import { ignoreRefusal } from './refusal.js'
 import { type VerdictJson, verdictTag } from './signatures.js'
@@ -28,12 +37,11 @@ export async function glance(
   const { repository, package: name, id, facts, published_at, first_seen_at } = version
   const [known, assessment] = await Promise.all([readAdvisories(context, name, id), readAssessment(context, name, id)])
   const state = stateOf(version)
-  const allowed =
-    malwareInside(assessment).length > 0
-      ? html`<span class="tag bad">not refused, despite malware</span>`
-      : 'may be used'
+  const despite =
+    malwareInside(assessment).length > 0 ? 'malware' : blockedInside(assessment).length > 0 && 'a blocked package'
+  const allowed = despite ? html`<span class="tag bad">not refused, despite ${despite}</span>` : 'may be used'
   const ruled = state ? html`<span class="tag ${state.tone}">${state.word}</span>` : allowed
-  return html`${malwareWarning(context, assessment)}<div class="glance">${properties(
+  return html`${malwareWarning(context, assessment)}${blockWarning(assessment)}<div class="glance">${properties(
     ['Advisories', assessment ? assessmentBadge(assessment) : ofItself(context, known)],
     [first_seen_at ? 'First seen here' : 'Published', ago(first_seen_at ?? published_at, context.nowMs)],
     ['Licence', clipped(facts.licence ?? part?.facts.licence ?? 'not stated', 100)],
@@ -46,7 +54,7 @@ export async function glance(
 export async function advisoriesOf(context: PageContext, name: string, version: string | undefined): Promise<Content> {
   const assessment = await readAssessment(context, name, version)
   const own = version !== undefined && advisoryTable(await readAdvisories(context, name, version))
-  return [malwareWarning(context, assessment), own, findingsInside(assessment)]
+  return [malwareWarning(context, assessment), blockWarning(assessment), own, findingsInside(assessment)]
 }
 
 function readAdvisories(

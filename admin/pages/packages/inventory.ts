@@ -33,7 +33,7 @@ export async function inventoryTab(context: PageContext, { version, asked }: Ope
       )
     const more = one.advisories.length - advisories.length
     return row(
-      html`${one.package}${!one.is_certain && html` <small>perhaps</small>`}`,
+      html`${one.package}${!one.is_certain && html` <small>perhaps</small>`}${one.is_blocked && html` <span class="tag bad">blocked</span>`}`,
       one.version || 'not known',
       formatOf(one.format),
       html`${placeOf(one)}${one.platform !== null && html` <small>${one.platform}</small>`}`,

@@ -122,9 +122,10 @@ function findingsSection({ versions }: ShownRelease): Content {
   const rows = versions
     .filter(({ outcome }) => outcome !== 'clean')
     .map((one) => {
-      const findings = one.findings.map(
-        ({ advisory, severity, affected }) =>
-          html`<a href="/advisories/${encodeURIComponent(advisory)}">${advisory}</a> (${severity === 'unknown' ? 'not rated' : severity}): ${affected}`,
+      const findings = one.findings.map(({ advisory, severity, affected }) =>
+        advisory === null
+          ? `Blocked by a rule: ${affected}`
+          : html`<a href="/advisories/${encodeURIComponent(advisory)}">${advisory}</a> (${severity === 'unknown' ? 'not rated' : severity}): ${affected}`,
       )
       const lines = [...findings, ...one.gaps.map(({ reason }) => `Gap: ${reason}`)]
       const names = [...new Set([one.version, ...one.tags])].join(', ')

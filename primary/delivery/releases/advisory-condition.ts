@@ -1,14 +1,21 @@
 /**
- * The condition that no advisory of some severity affects a release: its versions, their inventories and their pinned dependencies.
- * Exceptions count as they do for blocks in the target. A gap makes it unknown, unless the stage tolerates its kind or no source could close
- * it. Every gap is listed, also when the condition is met.
+ * The condition that no advisory of some severity, and no block, affects a release: its versions, their inventories and their pinned
+ * dependencies. Exceptions count as they do in the target. A gap makes it unknown, unless the stage tolerates its kind or no source could
+ * close it. Every gap is listed, also when the condition is met.
  */
 import { mayHoldPackages } from '../../../formats/text/layer-types.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import { recordsOf } from '../../../protocol/resources/release-records.js'
 import type { StageConditions } from '../../../protocol/resources/stage.js'
-import type { Assess, AssessedVersion, Assessment, VersionFinding } from '../../protection/assessment/assessment.js'
+import type {
+  Assess,
+  AssessedVersion,
+  Assessment,
+  BlockFinding,
+  VersionFinding,
+} from '../../protection/assessment/assessment.js'
+import { blocksIn, findingsIn } from '../../protection/assessment/json.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
 
 export interface AdvisoryConditionParts {
@@ -32,7 +39,12 @@ export async function advisoryCondition(
   const asked = [...versions.map(assessedVersion), ...versions.flatMap(attachedArtifacts)]
   const answers = await parts.assess(asked, demand.least, { readWithinMs: PATIENCE_MS })
   const assessments = answers.filter((one, at) => at < versions.length || !isWithoutPackages(one))
-  const affected = [...new Set(assessments.flatMap((one) => (one.outcome === 'found' ? one.findings.map(lineOf) : [])))]
+  // A version that is blocked itself is a problem of the promotion, whatever the conditions are.
+  const blocked = assessments
+    .flatMap(blocksIn)
+    .filter(({ component }) => component.relation !== 'itself')
+    .map(lineOf)
+  const affected = assessments.flatMap(findingsIn).map(lineOf)
   const found = [...assessments.flatMap((one) => (one.outcome === 'clean' ? [] : one.gaps)), ...listGaps(parts.lists)]
   const gaps = [...new Map(found.map((gap) => [gap.reason, gap])).values()]
   const unsupported = new Set(assessments.flatMap((one) => one.unsupported.map(({ reason }) => reason)))
@@ -42,13 +54,19 @@ export async function advisoryCondition(
   )
   const excepted = assessments.flatMap((one) => one.excepted.map((finding) => `${lineOf(finding)} has an exception`))
   const reasons = [...(demand.refuseUnrated ? unrated : []), ...doubts, ...gaps].map(({ reason }) => reason)
-  const counts = { affected: affected.length, doubts: doubts.length, unrated: unrated.length, gaps: gaps.length }
+  const counts = {
+    blocked: blocked.length,
+    affected: affected.length,
+    doubts: doubts.length,
+    unrated: unrated.length,
+    gaps: gaps.length,
+  }
   const verdict = verdictOf(demand, counts)
   return {
     kind: 'advisories',
     ...verdict,
-    details: [...new Set([...affected, ...reasons, ...excepted])],
-    outcome: outcomeOf(affected, gaps, '').outcome,
+    details: [...new Set([...blocked, ...affected, ...reasons, ...excepted])],
+    outcome: outcomeOf([...blocked, ...affected], gaps, '').outcome,
     gaps,
     examined: verdict.state === 'met' ? summaryOf(assessments.map(({ compared }) => compared)) : null,
     unrated: unrated.length,
@@ -57,12 +75,13 @@ export async function advisoryCondition(
 
 function verdictOf(
   { least, refuseUnrated }: AdvisoryDemand,
-  { affected, doubts, unrated, gaps }: Record<'affected' | 'doubts' | 'unrated' | 'gaps', number>,
+  { blocked, affected, doubts, unrated, gaps }: Record<'blocked' | 'affected' | 'doubts' | 'unrated' | 'gaps', number>,
 ): Pick<CheckedCondition, 'state' | 'sentence'> {
   const what = least === 'malware' ? 'malware' : `${least} or higher severity`
   const notRated = `${unrated} ${unrated === 1 ? 'matching advisory is' : 'matching advisories are'} not rated`
   const also = unrated > 0 ? `, and ${notRated}` : ''
   if (affected > 0) return { state: 'unmet', sentence: `Advisories of ${what} affect the release${also}` }
+  if (blocked > 0) return { state: 'unmet', sentence: `The release contains or needs a blocked package${also}` }
   if (refuseUnrated && unrated > 0) return { state: 'unmet', sentence: `The release is refused because ${notRated}` }
   if (doubts > 0)
     return { state: 'unknown', sentence: `It is not known whether advisories of ${what} affect the release${also}` }
@@ -91,7 +110,7 @@ function summaryOf(examined: readonly string[]): string | null {
 
 function assessedVersion({ released, records, source, target = source }: CheckedVersion): AssessedVersion {
   const record = records[0]?.record ?? { package: released.package, version: released.version, meta: '' }
-  return { repository: source.record, record, shown: released.shown, exceptionsOf: target.record }
+  return { repository: source.record, record, shown: released.shown, target: target.record }
 }
 
 /** Artifacts that refer to an image enter the stage with it, and can hold any file. */
@@ -112,6 +131,6 @@ function isWithoutPackages({ components, unsupported }: Assessment): boolean {
   return components.length === 0 && unsupported.length > 0
 }
 
-export function lineOf({ label, advisory }: VersionFinding): string {
-  return `${label}: ${advisory.id} (${advisory.severity})`
+export function lineOf(finding: BlockFinding | VersionFinding): string {
+  return `${finding.label}: ${'advisory' in finding ? `${finding.advisory.id} (${finding.advisory.severity})` : 'blocked by a rule'}`
 }

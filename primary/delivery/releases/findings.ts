@@ -79,6 +79,6 @@ export async function rollbackWarnings(
     const findings = assessment?.outcome === 'found' ? listed(assessment.findings.map(lineOf), 3) : undefined
     const start = `Warning: the rollback returns to ${labelOf(shown)}`
     if (refusal) return `${start}, which clients cannot get: ${refusal}`
-    return findings ? `${start}, which advisories now affect: ${findings}` : []
+    return findings ? `${start}, which advisories or blocks now affect: ${findings}` : []
   })
 }

@@ -135,7 +135,11 @@ function assessmentJson(assessment: Assessment | undefined) {
     examined: assessment?.outcome === 'clean' ? assessment.examined : null,
     findings: findings
       .slice(0, MOST_FINDINGS)
-      .map(({ advisory, label }) => ({ advisory: advisory.id, severity: advisory.severity, affected: label })),
+      .map((one) =>
+        'advisory' in one
+          ? { advisory: one.advisory.id, severity: one.advisory.severity, affected: one.label }
+          : { advisory: null, severity: 'blocked', affected: one.label },
+      ),
     finding_count: findings.length,
   }
 }

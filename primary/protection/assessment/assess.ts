@@ -1,18 +1,27 @@
 /**
- * The one assessment of a version, which promotion, pages and commands share. It applies advisories and their exceptions to the version's
- * components. Whatever could not be examined or decided is a gap, so that such a version is never clean.
+ * The one assessment of a version, which promotion, pages and commands share. It applies blocks, advisories and their exceptions to the
+ * version's components. Whatever could not be examined or decided is a gap, so that such a version is never clean.
  */
 import { Advisor, type AdvisorParts } from '../../../protocol/advisories/advisor.js'
 import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
 import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import type { AssessedVersion, Assessment, AssessOptions, VersionFinding } from './assessment.js'
-import { type AdvisedComponent, type ComponentParts, componentsOf, type VersionComponents } from './components.js'
+import type {
+  AdvisedComponent,
+  AssessedVersion,
+  Assessment,
+  AssessOptions,
+  BlockFinding,
+  VersionFinding,
+} from './assessment.js'
+import { type BlockJudgeParts, ComponentBlocks } from './blocks.js'
+import { type ComponentParts, componentsOf, type VersionComponents } from './components.js'
 
-export type AssessParts = ComponentParts & AdvisorParts
+export type AssessParts = ComponentParts & AdvisorParts & BlockJudgeParts
 
 /** What advisories say about one package, wherever it occurs. */
 interface PackageJudgement {
@@ -22,7 +31,13 @@ interface PackageJudgement {
 
 type PackageJudge = (repository: RepositoryRecord, component: AdvisedComponent) => PackageJudgement
 
+interface BlockVerdicts {
+  findings: BlockFinding[]
+  gaps: Gap[]
+}
+
 const NAMED_IN_GAP = 3
+const RELATION_WORDS = { contains: ' in', pins: ', pinned by', needs: ', needed by' }
 
 export async function assess(
   parts: AssessParts,
@@ -31,17 +46,16 @@ export async function assess(
   options: AssessOptions = {},
 ): Promise<Assessment[]> {
   const found = await componentsOf(parts, versions, options)
-  const judge = judgeOf(parts, least)
+  const [judge, blocks] = [judgeOf(parts, least), new ComponentBlocks(parts, options.reader)]
   const all: Assessment[] = []
-  for (const [i, version] of versions.entries())
-    all.push(await assessOne(judge, version, found[i] ?? { components: [], gaps: [] }, least))
+  for (const one of found) all.push(await assessOne(one, judge, await blocksOn(one, blocks), least))
   return all
 }
 
 async function assessOne(
+  { recorded: { version }, components, ranges, gaps: unread }: VersionComponents,
   judge: PackageJudge,
-  version: AssessedVersion,
-  { components, gaps: unread }: VersionComponents,
+  blocked: BlockVerdicts,
   least: Severity,
 ): Promise<Assessment> {
   const own = labelOf(version.shown)
@@ -50,15 +64,15 @@ async function assessOne(
   const undecided: Gap[] = []
   const uncovered: Gap[] = []
   const compared = new Set<string>()
-  for (const component of components.filter(({ ecosystem }) => ecosystem.advisories)) {
+  for (const component of [...components, ...ranges].filter(({ ecosystem }) => ecosystem.advisories)) {
     if (pace.isDue) await pace.rest()
-    const { advisories, coverage } = judge(version.exceptionsOf ?? version.repository, component)
-    if (coverage.gap) uncovered.push(coverage.gap)
-    else compared.add(coverage.examined)
+    const { advisories, coverage } = judge(version.target ?? version.repository, component)
+    const isRange = component.relation === 'needs'
+    if (!isRange && coverage.gap) uncovered.push(coverage.gap)
+    if (!isRange && !coverage.gap) compared.add(coverage.examined)
     for (const { isCertain, ...said } of advisories) {
-      const { format, package: name, relation, path, platform } = component
-      const affected = { format, package: name, version: component.version }
-      const finding = { ...said, component, relation, affected, label: labelIn(component, own), path, platform }
+      if (isRange && !(isCertain && said.advisory.severity === 'malware')) continue
+      const finding = { ...said, component, label: labelIn(component, own) }
       const doubt = doubtAbout(finding, component, isCertain, least)
       if (said.exception) excepted.push(finding)
       else if (doubt) undecided.push(doubt)
@@ -66,11 +80,46 @@ async function assessOne(
     }
   }
   const unsupported = unsupportedIn(components, own, unread.length > 0)
-  const gaps = [...unread, ...uncovered, ...unsupported, ...undecided, ...unidentified(components, own)]
+  const gaps = [
+    ...blocked.gaps,
+    ...unread,
+    ...uncovered,
+    ...unsupported,
+    ...undecided,
+    ...unidentified(components, own),
+  ]
   const distinct = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
   findings.sort((a, b) => bySeverity(a.advisory, b.advisory))
-  const examined = [examinedIn(components, own), ...compared].join('. ')
-  return { ...outcomeOf(findings, distinct, examined), excepted, unsupported, compared: examined, components }
+  const examined = [examinedIn(components, ranges, own), ...compared].join('. ')
+  const outcome = outcomeOf([...blocked.findings, ...findings], distinct, examined)
+  return { ...outcome, excepted, unsupported, compared: examined, components }
+}
+
+async function blocksOn(
+  { recorded, components, ranges }: VersionComponents,
+  blocks: ComponentBlocks,
+): Promise<BlockVerdicts> {
+  const { version, format, parts } = recorded
+  const own = labelOf(version.shown)
+  const verdicts: BlockVerdicts = { findings: [], gaps: [] }
+  for (const { record, platform } of parts) {
+    const judged = format && hasTagsForVersions(format) ? record : { ...record, ...version.shown }
+    const block = format && blocks.ofRecord(version, format, judged)
+    if (!block) continue
+    const component = { ...version.shown, format: format.name, relation: 'itself', platform } as const
+    verdicts.findings.push({ component, label: own, reason: block.reason })
+    break
+  }
+  for (const component of [...components, ...ranges].filter(({ relation }) => relation !== 'itself')) {
+    if (pace.isDue) await pace.rest()
+    const block = blocks.ofComponent(version, component)
+    if (!block) continue
+    const label = labelIn(component, own)
+    const doubt = component.isOptional ? 'This optional dependency is blocked' : 'A package like this one is blocked'
+    if (block.isCertain && !component.isOptional) verdicts.findings.push({ component, label, reason: block.reason })
+    else verdicts.gaps.push({ kind: 'uncertain', reason: `${label}: ${doubt}` })
+  }
+  return verdicts
 }
 
 /** Says why an advisory that may apply is no finding. */
@@ -96,7 +145,7 @@ function isUnrated({ severity }: Advisory, least: Severity): boolean {
 
 function labelIn(component: AdvisedComponent, own: string): string {
   if (component.relation === 'itself') return own
-  return `${labelOf(component)}${component.relation === 'pins' ? ', pinned by' : ' in'} ${own}`
+  return `${labelOf(component)}${RELATION_WORDS[component.relation]} ${own}`
 }
 
 function unsupportedIn(components: readonly AdvisedComponent[], own: string, isUnread: boolean): Gap[] {
@@ -114,10 +163,12 @@ function unidentified(components: readonly AdvisedComponent[], own: string): Gap
   return [{ kind: 'uncertain', reason: `${own}: These files do not tell for sure which package they are: ${named}` }]
 }
 
-function examinedIn(components: readonly AdvisedComponent[], own: string): string {
+function examinedIn(components: readonly AdvisedComponent[], ranges: readonly AdvisedComponent[], own: string): string {
   const count = (wanted: AdvisedComponent['relation']) =>
     components.filter(({ relation }) => relation === wanted).length
-  return `Examined ${own}, the packages inside it (${count('contains')}) and its pinned dependencies (${count('pins')})`
+  const open =
+    ranges.length > 0 ? `, but not the versions that clients choose for its other dependencies (${ranges.length})` : ''
+  return `Examined ${own}, the packages inside it (${count('contains')}) and its pinned dependencies (${count('pins')})${open}`
 }
 
 /** The images on one page share most of their packages, so each package is judged once. */

@@ -13,7 +13,7 @@ import type { Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import type { Assess, AssessedVersion, Assessment, VersionComponent, VersionFinding } from './assessment.js'
-import { briefJson, findingsIn, findingsJson } from './json.js'
+import { blocksIn, blocksJson, briefJson, findingsIn, findingsJson } from './json.js'
 import { assessedVersion } from './listed.js'
 
 type AssessmentEndpointParts = ViewParts & { assess: Assess }
@@ -37,7 +37,7 @@ export function assessmentEndpoints(parts: AssessmentEndpointParts): ApiEndpoint
       name: 'assessment.get',
       method: 'GET',
       path: `${API}/repositories/{key}/version/assessment`,
-      summary: 'Says whether advisories affect a version, the packages inside it, or its pinned dependencies',
+      summary: 'Says whether advisories or blocks affect a version, the packages inside it, or its pinned dependencies',
       access: { repository: 'see' },
       query: ofVersion.extend({
         least: severityShape.default('unknown').meta({
@@ -56,6 +56,7 @@ export function assessmentEndpoints(parts: AssessmentEndpointParts): ApiEndpoint
           ...briefJson(assessment, MOST_GAPS),
           repository: version.repository.key,
           ...version.shown,
+          blocks: blocksJson(assessment).slice(0, MOST_FINDINGS),
           findings: [findingsIn(assessment), assessment.excepted].flatMap(findingsJson).slice(0, MOST_FINDINGS),
         }
       },
@@ -120,6 +121,7 @@ function inventoryJson(assessment: Assessment): z.input<typeof inventoryList>['i
   const byComponent = new Map<VersionComponent, VersionFinding[]>()
   for (const finding of [...findingsIn(assessment), ...assessment.excepted])
     byComponent.set(finding.component, [...(byComponent.get(finding.component) ?? []), finding])
+  const blocked = new Set(blocksIn(assessment).map(({ component }) => component))
   const items = assessment.components
     .filter(({ relation }) => relation !== 'itself')
     .map((component) => ({
@@ -130,6 +132,7 @@ function inventoryJson(assessment: Assessment): z.input<typeof inventoryList>['i
       path: component.path ?? null,
       platform: component.platform ?? null,
       is_certain: !component.isUncertain,
+      is_blocked: blocked.has(component),
       advisories: (byComponent.get(component) ?? []).map(({ advisory: { id, severity }, exception }) => ({
         id,
         severity,
@@ -137,7 +140,8 @@ function inventoryJson(assessment: Assessment): z.input<typeof inventoryList>['i
       })),
     }))
   type Item = (typeof items)[number]
-  const weight = ({ advisories: [worst] }: Item) => (worst ? SEVERITIES.indexOf(worst.severity) : -1)
+  const weight = ({ is_blocked, advisories: [worst] }: Item) =>
+    is_blocked ? SEVERITIES.length : worst ? SEVERITIES.indexOf(worst.severity) : -1
   const place = (one: Item) => `${one.package} ${one.version} ${one.platform} ${one.path}`
   return items.sort((a, b) => weight(b) - weight(a) || (place(a) < place(b) ? -1 : 1))
 }

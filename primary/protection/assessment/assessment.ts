@@ -1,7 +1,9 @@
 /** What is asked, and what is answered, when a version is assessed. */
 import type { Advisory, Severity } from '../../../protocol/advisories/advisory.js'
+import type { AdvisorySubject } from '../../../protocol/advisories/affects.js'
 import type { Gap, Outcome } from '../../../protocol/advisories/outcome.js'
 import type { AdvisoryExceptionRecord } from '../../../protocol/advisories/records.js'
+import type { Format } from '../../../protocol/format.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { Manifest, VersionKey } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -12,14 +14,17 @@ export interface AssessedVersion {
   record: Pick<Manifest, 'package' | 'version' | 'meta'>
   /** The version's display name. */
   shown: VersionKey
-  /** The repository whose exceptions count, such as the target of a promotion. Default: `repository`. */
-  exceptionsOf?: RepositoryRecord
+  /** The repository that a promotion brings it to. Its exceptions count instead of those of `repository`, and its blocks count as well. */
+  target?: RepositoryRecord
 }
 
-/** `itself`: the version. `contains`: a package in its inventory. `pins`: a dependency that names one version. */
-export type FindingRelation = 'itself' | 'contains' | 'pins'
+/**
+ * `itself`: the version. `contains`: a package in its inventory. `pins`: a dependency that names one version. `needs`: a dependency with a
+ * range, which stands in place of its version. Such a dependency is a finding only if every version of it is malware or blocked.
+ */
+type FindingRelation = 'itself' | 'contains' | 'pins' | 'needs'
 
-/** A package that advisories may name. */
+/** A package that advisories and blocks may name. */
 export interface VersionComponent extends VersionKey {
   format: string
   relation: FindingRelation
@@ -31,27 +36,40 @@ export interface VersionComponent extends VersionKey {
   isUncertain?: boolean
 }
 
-export interface VersionFinding {
-  advisory: Advisory
+export interface AdvisedComponent extends VersionComponent {
+  ecosystem: Format
+  subject: AdvisorySubject
+  /** Clients install the dependency only on request. */
+  isOptional?: boolean
+}
+
+export interface ComponentList {
+  components: AdvisedComponent[]
+  gaps: Gap[]
+}
+
+interface ComponentFinding {
   component: VersionComponent
-  relation: FindingRelation
-  /** The package that the advisory is about. */
-  affected: VersionKey & { format: string }
-  /** The affected package in messages, such as `debug@4.3.4 in shop@1.0`. */
+  /** The component in messages, such as `debug@4.3.4 in shop@1.0`. */
   label: string
-  /** The file inside the version that names the affected package. */
-  path?: string | undefined
-  /** The platform of the image that contains it, if the version is an index. */
-  platform?: string | undefined
+}
+
+export interface BlockFinding extends ComponentFinding {
+  /** undefined: the reader may not see it, or there is no reader. */
+  reason: string | undefined
+}
+
+export interface VersionFinding extends ComponentFinding {
+  advisory: Advisory
   fixes: string[]
   exception?: AdvisoryExceptionRecord | undefined
 }
 
-/** Findings come in the order of their severity, the most severe one first. */
-export type Assessment = Outcome<VersionFinding> & {
+/** Blocks come first, and then the advisories, the most severe one first. */
+export type Assessment = Outcome<BlockFinding | VersionFinding> & {
   /** Advisories that would be findings, if an administrator had not made an exception. */
   excepted: readonly VersionFinding[]
-  /** Those of the gaps that no source can close, because Cairn reads no advisories about such packages. */
+  /** The gaps that no source can close, because Cairn reads no advisories about such packages. */
   unsupported: readonly Gap[]
   /** What was compared with which data. Unlike `examined`, it is also there when there are findings or gaps. */
   compared: string
@@ -68,7 +86,7 @@ export interface AssessOptions {
 
 /**
  * Returns one assessment for each version. Advisories below `least` are left out, and unrated ones are gaps unless `least` is `unknown`,
- * which is the default. Callers pass only versions that their reader may see.
+ * which is the default. Blocks always count. Callers pass only versions that their reader may see.
  */
 export type Assess = (
   versions: readonly AssessedVersion[],

@@ -3,20 +3,19 @@
  * inventory from the table of dependencies. A caller that can wait asks the inventory itself, which reads what is missing.
  */
 import type { Gate } from '../../../protocol/access/gate.js'
-import { type AdvisorySubject, subjectOf } from '../../../protocol/advisories/affects.js'
+import { subjectOf } from '../../../protocol/advisories/affects.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
-import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import { pinnedVersion } from '../../../protocol/rules/requirement.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { namesEndingLike } from '../inventory/naming.js'
 import type { InventoryPackage } from '../inventory/version-inventory.js'
 import type { DependencyRowDetails } from '../who-uses/dependency-table.js'
 import { holdsFor, type RowAccess } from '../who-uses/visibility.js'
-import type { AssessedVersion, AssessOptions, VersionComponent } from './assessment.js'
+import type { AdvisedComponent, AssessedVersion, AssessOptions, ComponentList } from './assessment.js'
+import { declaredComponents } from './declared.js'
 import { type RecordedPart, type RecordedRowsParts, type RecordedVersion, recordedRows } from './recorded-rows.js'
 
 export interface ComponentParts extends RecordedRowsParts {
@@ -26,16 +25,10 @@ export interface ComponentParts extends RecordedRowsParts {
   lists: Pick<AdvisoryLists, 'names'>
 }
 
-export interface AdvisedComponent extends VersionComponent {
-  ecosystem: Format
-  subject: AdvisorySubject
-  /** The dependency is installed only for those who ask for it. */
-  isOptional?: boolean
-}
-
-export interface VersionComponents {
-  components: AdvisedComponent[]
-  gaps: Gap[]
+export interface VersionComponents extends ComponentList {
+  recorded: RecordedVersion
+  /** The dependencies that name no single version. */
+  ranges: AdvisedComponent[]
 }
 
 /** How long a page waits for the newest changes to be read. */
@@ -65,10 +58,16 @@ export async function componentsOf(
     const inside = read
       ? { components: read.packages.flatMap((found) => componentIn(parts, found)), gaps: read.gaps }
       : await recordedContents(parts, one, access)
-    const needed = pinned(one, access)
+    const needed = declaredComponents(one, access)
     const label = labelOf(one.version.shown)
     all.push({
-      components: [...itself(one), ...inside.components, ...needed.components],
+      recorded: one,
+      components: [
+        ...itself(one),
+        ...inside.components,
+        ...needed.components.filter(({ relation }) => relation === 'pins'),
+      ],
+      ranges: needed.components.filter(({ relation }) => relation === 'needs'),
       gaps: [...inside.gaps, ...needed.gaps].map(({ kind, reason }) => ({ kind, reason: `${label}: ${reason}` })),
     })
   }
@@ -107,8 +106,8 @@ async function recordedContents(
   parts: ComponentParts,
   recorded: RecordedVersion,
   access: RowAccess,
-): Promise<VersionComponents> {
-  const found: VersionComponents = { components: [], gaps: [...recorded.gaps] }
+): Promise<ComponentList> {
+  const found: ComponentList = { components: [], gaps: [...recorded.gaps] }
   for (const part of recorded.parts) {
     found.gaps.push(...unreadIn(parts, recorded, part))
     // A package has a row for each name by which advisories know it.
@@ -150,33 +149,4 @@ function unreadIn({ inventory }: ComponentParts, { format, version }: RecordedVe
   if (!unread && type === 'remote') reason = 'Nobody has downloaded it here, so its contents have not been examined'
   if (!unread && snapshot) reason = 'The source of the snapshot does not store it, so its contents are not known'
   return [{ kind: 'unread', reason }]
-}
-
-/** The table also knows the dependencies that an entry does not tell, such as those of cached versions. */
-function pinned({ format, parts: [{ record, rows }] }: RecordedVersion, access: RowAccess): VersionComponents {
-  if (!format || format.images) return { components: [], gaps: [] }
-  const declared = rows
-    .filter(({ kind }) => kind === 'needs' || kind === 'ends')
-    .map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
-    .filter(({ details }) => holdsFor(details, access))
-  const isRecorded = rows.some(({ kind }) => kind === 'is')
-  const dependencies = isRecorded
-    ? declared.flatMap(({ kind, key, wanted: range, details }) =>
-        kind === 'needs' ? { name: key.slice(format.name.length + 1), range, kind: details.place } : [],
-      )
-    : (format.facts?.(record, undefined).dependencies ?? [])
-  const components = dependencies.flatMap(({ name, range, kind }): AdvisedComponent[] => {
-    const version = kind === 'development' || kind === 'peer' ? undefined : pinnedVersion(range, format.grammar)
-    if (version === undefined) return []
-    const known = { package: name, version }
-    const isOptional = kind === 'optional' && !format.grammar?.installsOptional
-    const subject = subjectOf(format, known)
-    return [{ ...known, format: format.name, ecosystem: format, relation: 'pins', subject, isOptional }]
-  })
-  const reasons = declared.flatMap(({ kind, details }) => (kind === 'ends' ? (details.reason ?? '') : []))
-  if (!isRecorded && format.dependencies) reasons.push('its files have not been read for them')
-  const gaps = reasons.map(
-    (why): Gap => ({ kind: 'chain_ends', reason: `Not all dependencies are known, because ${why}` }),
-  )
-  return { components, gaps }
 }

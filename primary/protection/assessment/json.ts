@@ -2,9 +2,10 @@
 import type { z } from 'zod'
 import { SEVERITIES } from '../../../protocol/advisories/advisory.js'
 import type { assessmentShape, BriefAssessment } from '../../../protocol/api/shapes/assessment.js'
-import type { Assessment, VersionFinding } from './assessment.js'
+import type { Assessment, BlockFinding, VersionFinding } from './assessment.js'
 
-type FindingJson = z.output<typeof assessmentShape>['findings'][number]
+type AssessmentJson = z.output<typeof assessmentShape>
+type ComponentJson = Omit<AssessmentJson['blocks'][number], 'reason'>
 
 const GAPS_IN_BRIEF = 3
 
@@ -15,6 +16,7 @@ export function briefJson(assessment: Assessment, mostGaps = GAPS_IN_BRIEF): Bri
     gaps: gaps.slice(0, mostGaps),
     gap_count: gaps.length,
     examined: assessment.outcome === 'clean' ? assessment.examined : null,
+    block_count: blocksJson(assessment).length,
     severities: countsOf(findingsIn(assessment)),
     excepted: countsOf(assessment.excepted),
   }
@@ -27,18 +29,47 @@ function countsOf(findings: readonly VersionFinding[]): BriefAssessment['severit
     .filter(({ count }) => count > 0)
 }
 
-export function findingsIn(assessment: Assessment): readonly VersionFinding[] {
-  return assessment.outcome === 'found' ? assessment.findings : []
+export function findingsIn(assessment: Assessment): VersionFinding[] {
+  return assessment.outcome === 'found' ? assessment.findings.filter((one) => 'advisory' in one) : []
 }
 
-export function findingsJson(findings: readonly VersionFinding[]): FindingJson[] {
-  const distinct = new Map<string, FindingJson>()
-  for (const { advisory, affected, relation, path = null, platform, fixes, exception } of findings) {
-    const { id, summary, severity } = advisory
-    const key = JSON.stringify([id, affected])
-    const more = { relation, path, platforms: [], fixed_in: fixes, excepted_until: exception?.until ?? null }
-    const json: FindingJson = distinct.get(key) ?? { id, summary, severity, ...affected, ...more }
-    if (platform !== undefined && !json.platforms.includes(platform)) json.platforms.push(platform)
+export function blocksIn(assessment: Assessment): BlockFinding[] {
+  return assessment.outcome === 'found' ? assessment.findings.filter((one) => 'reason' in one) : []
+}
+
+export function findingsJson(findings: readonly VersionFinding[]): AssessmentJson['findings'] {
+  return acrossPlatforms(findings, ({ advisory: { id, summary, severity }, fixes, exception }) => ({
+    id,
+    summary,
+    severity,
+    fixed_in: fixes,
+    excepted_until: exception?.until ?? null,
+  }))
+}
+
+export function blocksJson(assessment: Assessment): AssessmentJson['blocks'] {
+  return acrossPlatforms(blocksIn(assessment), ({ reason = null }) => ({ reason }))
+}
+
+function acrossPlatforms<Finding extends BlockFinding | VersionFinding, Fields>(
+  findings: readonly Finding[],
+  fieldsOf: (finding: Finding) => Fields,
+): (Fields & ComponentJson)[] {
+  const distinct = new Map<string, Fields & ComponentJson>()
+  for (const finding of findings) {
+    const { format, package: name, version, relation, path = null, platform } = finding.component
+    const key = JSON.stringify(['advisory' in finding && finding.advisory.id, format, name, version])
+    const json = distinct.get(key) ?? {
+      ...fieldsOf(finding),
+      format,
+      package: name,
+      version,
+      relation,
+      path,
+      platforms: [],
+    }
+    const platforms: string[] = json.platforms
+    if (platform !== undefined && !platforms.includes(platform)) platforms.push(platform)
     distinct.set(key, json)
   }
   return [...distinct.values()]

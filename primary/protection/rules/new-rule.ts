@@ -2,6 +2,7 @@
 import { blockOf } from '../../../protocol/api/rules.js'
 import type { NewRule } from '../../../protocol/api/shapes/rules.js'
 import { RegistryError } from '../../../protocol/errors.js'
+import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -76,6 +77,9 @@ function blockTerms(
   if (platforms.length > 0 && !/^sha\d+:\w+$/.test(versions ?? ''))
     throw invalid('Only the block of an image index, named by its digest, has platforms')
   const ofPlatform = (platformMark(versions ?? '') + reason).slice(0, 1000)
+  const isImage =
+    !record && name !== undefined && known && hasTagsForVersions(known) && /^sha\d+:\w+$/.test(versions ?? '')
+  if (isImage) block.isUnderAnyName = true
   return [block, ...platforms.map((one) => ({ ...block, versions: one, reason: ofPlatform }))].map((one) => ({
     kind: 'block',
     block: one,

@@ -9,7 +9,7 @@ import type { Format } from '../../../protocol/format.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
-import { admits } from '../../../protocol/rules/requirement.js'
+import { admits, isInstalled } from '../../../protocol/rules/requirement.js'
 import { UNLESS_SEEN } from './declared.js'
 import { type DependencyRow, type Occurrence, occurrencesOf, requirementsAfter } from './dependency-table.js'
 import { accessIn, readVisibleRows, type UseVisibility } from './visibility.js'
@@ -72,7 +72,7 @@ async function missingIn(
   const gapOf = ({ key, wanted, details: { shown, place } }: DependencyRow, repository: RepositoryRecord) => {
     const needed = `${key.slice(prefix.length)} ${wanted}`.trim()
     const reason = `${labelOf(shown)} in ${repository.key} needs ${needed}, which is not stored here, so the chain ends there`
-    return place === 'optional' || place === 'peer' ? undefined : chainEnd(reason)
+    return place === 'development' || isInstalled(place, format.grammar) ? chainEnd(reason) : undefined
   }
   const gaps: Gap[] = []
   let after: Occurrence | undefined

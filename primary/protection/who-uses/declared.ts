@@ -6,7 +6,7 @@ import type pg from 'pg'
 import { packageKey } from '../../../protocol/advisories/advisory.js'
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import type { DeclaredDependencies, DependencySource } from '../../../protocol/format/dependencies.js'
+import type { DeclaredDependencies, DependencyGap, DependencySource } from '../../../protocol/format/dependencies.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
@@ -17,7 +17,7 @@ import { recordedFiles } from '../../../protocol/retention.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { readLockFile } from '../../fleet/lock-file.reader.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
-import type { DependencyRow, DependencyRowDetails, DependentVersion } from './dependency-table.js'
+import { type DependencyRow, type DependencyRowDetails, type DependentVersion, isStorable } from './dependency-table.js'
 
 export interface DeclaredParts {
   pool: Pick<pg.Pool, 'query'>
@@ -77,7 +77,9 @@ function rowsOf(
   { dependencies, gaps = [] }: DeclaredDependencies,
 ): DependencyRow[] {
   const needs = dependencies.filter(({ kind }) => repository.type === 'local' || kind !== 'development')
-  const cut = needs.length > MOST_NEEDS ? [{ reason: `it has more than ${MOST_NEEDS}`, awaits: '' }] : []
+  const cut: DependencyGap[] = needs.length >= MOST_NEEDS ? [{ reason: `it has ${MOST_NEEDS} or more` }] : []
+  if (needs.some(({ name, range }) => !isStorable(packageKey(format.name, name)) || !isStorable(range)))
+    cut.push({ reason: 'the name or the requirement of one is too long' })
   return [
     ...needs.slice(0, MOST_NEEDS).map(
       ({ name, range, kind }): DependencyRow => ({
@@ -148,13 +150,9 @@ function sourceOf(parts: DeclaredParts, version: DeclaringVersion, used: Set<str
       }
       return undefined
     },
-    readLockFile: async (file, content) => {
-      const sent = { file, format: format.name, withFiles: false }
-      const { locked } = await readLockFile(content, sent, reading).catch((error: unknown) => {
-        if (error instanceof RegistryError && error.code === 'no_versions') return { locked: [] }
-        throw error
-      })
-      return locked
+    readLockFile: (file, content) => {
+      const sent = { file, format: format.name, withFiles: false, mayBeEmpty: true }
+      return readLockFile(content, sent, reading)
     },
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The rules that block an image: one for its digest, and one for each platform of an index. The beginning of a rule's reason says which
- * block the rule belongs to, so a platform can have several rules, and stays blocked until the last of them is lifted.
+ * The rules that block an image under any name: one for its digest, and one for each platform of an index. The beginning of a rule's
+ * reason says which block the rule belongs to, so a platform can have several rules, and stays blocked until the last of them is lifted.
  */
 import { namesOnlyDigests } from '../../../protocol/format/tagged.js'
 import type { BlockRule } from '../../../protocol/records/repositories.js'
@@ -12,9 +12,15 @@ const LONGEST_MARK = 128
 
 export function imageRules(affected: AffectedPackage, reason: string): BlockRule[] {
   const { name, images = [] } = affected
+  const rule = (versions: string, mark: string): BlockRule => ({
+    name,
+    versions,
+    isUnderAnyName: true,
+    reason: mark + reason,
+  })
   return [...images].flatMap(([digest, platforms]) => [
-    { name, versions: digest, reason: tagMark(affected) + reason },
-    ...[...new Set(platforms)].map((versions) => ({ name, versions, reason: platformMark(digest) + reason })),
+    rule(digest, tagMark(affected)),
+    ...[...new Set(platforms)].map((platform) => rule(platform, platformMark(digest))),
   ])
 }
 
@@ -35,14 +41,14 @@ export function rulesOfImages(
 
 /** The digests that the rules name, whichever block they belong to. */
 export function blockedDigests(affected: AffectedPackage, rules: readonly BlockRule[]): Set<string> {
-  const terms = rulesOfName(affected, rules).flatMap(({ versions = '' }) => versions.match(/sha\d+:\w{64,}/g) ?? [])
-  return new Set(terms)
+  const naming = [...rulesOfName(affected, rules), ...rules.filter(({ isUnderAnyName }) => isUnderAnyName)]
+  return new Set(naming.flatMap(({ versions = '' }) => versions.match(/sha\d+:\w{64,}/g) ?? []))
 }
 
 /** The images that were blocked by the tag in the question, and have lost that tag since. */
 export function formerlyTagged(affected: AffectedPackage, rules: readonly BlockRule[]): string[] {
   const mark = tagMark(affected)
-  const marked = rules.filter(({ reason }) => mark !== '' && reason.startsWith(mark))
+  const marked = rulesOfName(affected, rules).filter(({ reason }) => mark !== '' && reason.startsWith(mark))
   return [...blockedDigests(affected, marked)].filter((digest) => !affected.images?.has(digest))
 }
 

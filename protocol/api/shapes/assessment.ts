@@ -21,6 +21,7 @@ export const briefAssessmentShape = z
   .object({
     ...outcomeFields,
     gap_count: z.int().meta({ description: '`gaps` has only the first ones' }),
+    block_count: z.int().meta({ description: 'The number of findings that are blocks and not advisories' }),
     severities: counts.meta({ description: 'The number of findings of each severity, the most severe one first' }),
     excepted: counts.meta({ description: 'The same for advisories with an exception, which are no findings' }),
   })
@@ -28,18 +29,30 @@ export const briefAssessmentShape = z
 
 export type BriefAssessment = z.output<typeof briefAssessmentShape>
 
-const relation = z.enum(['itself', 'contains', 'pins']).meta({
-  description: 'The package is the version itself, is inside it, or is a dependency that names one version',
+const relation = z.enum(['itself', 'contains', 'pins', 'needs']).meta({
+  description:
+    'The package is the version itself, is inside it, is a dependency that names one version, or is one with a range',
 })
 const component = { format: z.string(), package: z.string(), version: z.string(), relation }
 const path = z.string().nullable().meta({ description: 'The file inside the version that names the package' })
 const platform = z.string().nullable().meta({ description: 'The image of an index that has the package' })
+const platforms = z.array(z.string()).meta({ description: 'The images of an index that have the package' })
 
 export const assessmentShape = briefAssessmentShape
   .extend({
     repository: z.string().meta({ description: 'The local or remote repository that has the version' }),
     package: z.string(),
     version: z.string(),
+    blocks: z
+      .array(
+        z.object({
+          ...component,
+          path,
+          platforms,
+          reason: z.string().nullable().meta({ description: 'null: you see no repository that has the block' }),
+        }),
+      )
+      .meta({ description: 'The packages that a rule blocks, at most 1,000' }),
     findings: z
       .array(
         z.object({
@@ -48,7 +61,7 @@ export const assessmentShape = briefAssessmentShape
           severity: severityShape,
           ...component,
           path,
-          platforms: z.array(z.string()).meta({ description: 'The images of an index that have the package' }),
+          platforms,
           fixed_in: z.array(z.string()),
           excepted_until: time.nullable(),
         }),
@@ -63,6 +76,7 @@ export const inventoryList = pageOf(
     path,
     platform,
     is_certain: z.boolean().meta({ description: 'False: the file does not tell the whole name, or the version' }),
+    is_blocked: z.boolean(),
     advisories: z.array(z.object({ id: z.string(), severity: severityShape, is_excepted: z.boolean() })),
   }),
 ).extend({ total: z.int(), assessment: briefAssessmentShape })

@@ -1,0 +1,60 @@
+/** Turns the dependencies of a version into components. A dependency that clients fetch from outside a registry is a gap. */
+import { subjectOf } from '../../../protocol/advisories/affects.js'
+import type { Gap } from '../../../protocol/advisories/outcome.js'
+import type { Format } from '../../../protocol/format.js'
+import { isInstalled, pinnedVersion } from '../../../protocol/rules/requirement.js'
+import type { DependencyRowDetails } from '../who-uses/dependency-table.js'
+import { holdsFor, type RowAccess } from '../who-uses/visibility.js'
+import type { AdvisedComponent, ComponentList } from './assessment.js'
+import type { RecordedVersion } from './recorded-rows.js'
+
+interface DeclaredDependency {
+  name: string
+  range: string
+  kind: string | undefined
+}
+
+/** The table also knows the dependencies that an entry does not tell, such as those of cached versions. */
+export function declaredComponents(
+  { format, parts: [{ record, rows }] }: RecordedVersion,
+  access: RowAccess,
+): ComponentList {
+  if (!format || format.images) return { components: [], gaps: [] }
+  const declared = rows
+    .filter(({ kind }) => kind === 'needs' || kind === 'ends')
+    .map((row) => ({ ...row, details: JSON.parse(row.details) as DependencyRowDetails }))
+    .filter(({ details }) => holdsFor(details, access))
+  const isRecorded = rows.some(({ kind }) => kind === 'is')
+  const dependencies: readonly DeclaredDependency[] = isRecorded
+    ? declared.flatMap(({ kind, key, wanted: range, details }) =>
+        kind === 'needs' ? { name: key.slice(format.name.length + 1), range, kind: details.place } : [],
+      )
+    : (format.facts?.(record, undefined).dependencies ?? [])
+  const reasons = declared.flatMap(({ kind, details }) => (kind === 'ends' ? (details.reason ?? '') : []))
+  if (!isRecorded && format.dependencies) reasons.push('its files have not been read for them')
+  const components: AdvisedComponent[] = []
+  for (const one of dependencies.filter(({ kind }) => kind === 'optional' || isInstalled(kind, format.grammar))) {
+    // The address is left out, because it may have a password in it.
+    if (format.grammar?.isElsewhere?.(one.range))
+      reasons.push(`${one.name} comes from a URL, a Git repository or a file`)
+    else components.push(componentOf(format, one))
+  }
+  const gaps = reasons.map(
+    (why): Gap => ({ kind: 'chain_ends', reason: `Not all dependencies are known, because ${why}` }),
+  )
+  return { components, gaps }
+}
+
+function componentOf(format: Format, { name, range, kind }: DeclaredDependency): AdvisedComponent {
+  const pinned = pinnedVersion(range, format.grammar)
+  return {
+    package: name,
+    version: pinned ?? range,
+    format: format.name,
+    ecosystem: format,
+    relation: pinned === undefined ? 'needs' : 'pins',
+    // Only an advisory about every version certainly affects the empty one.
+    subject: subjectOf(format, { package: name, version: pinned ?? '' }),
+    isOptional: !isInstalled(kind, format.grammar),
+  }
+}

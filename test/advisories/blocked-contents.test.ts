@@ -1,0 +1,137 @@
+/** A package is often blocked by hand before any advisory names it. Whatever contains or pins it must not pass as clean. */
+import assert from 'node:assert/strict'
+import { after, before, describe, it } from 'node:test'
+import { assessmentShape } from '../../protocol/api/shapes/assessment.js'
+import { imageOf, indexOf } from '../formats/oci/images.js'
+import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
+import { consoleSession } from '../support/console-session.js'
+import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { tar } from '../support/tar-writer.js'
+import { zip } from '../support/zip-writer.js'
+import { affected, archiveOf, imported, osv, wholeEcosystems } from './osv.js'
+
+const layerWith = (name: string, version: string) =>
+  String(tar([{ name: `app/node_modules/${name}/package.json`, content: JSON.stringify({ name, version }) }]))
+
+describe('blocks and dependencies in the assessment of a version', () => {
+  let staged: StagedFleet
+  let admin: Commands
+  before(async () => {
+    staged = await StagedFleet.open({ nodes: 1, primary: { readImages: true } })
+    admin = staged.admin
+    const malware = [
+      osv('MAL-0000-1', affected('npm', 'hijacked', '', { versions: ['1.0.0'] })),
+      osv('MAL-0000-2', affected('npm', 'squatter', 'introduced:0')),
+    ]
+    await imported(staged.fleet, 'all', archiveOf([...wholeEcosystems('npm', 'Maven'), ...malware]))
+    await staged.stages('s', ['npm', 'oci', 'maven'], '--advisories-from malware')
+  })
+  after(() => staged?.fleet.close())
+
+  const create = (key: string, format: string, more: object = {}) =>
+    staged.fleet.api('POST', '/api/v1/repositories', { key, format, ...more })
+  const addBlock = (block: object) => staged.fleet.api('POST', '/api/v1/rules/blocks', { reason: 'bad', ...block })
+  const outcomeOf = async (key: string, name: string, version = '1.0.0') => {
+    const path = `/api/v1/repositories/${key}/version/assessment?package=${name}&version=${version}&wait=true`
+    return assessmentShape.parse(await staged.fleet.api('GET', path)).outcome
+  }
+
+  it('an image and a package with a blocked version are found, shown and kept out of a stage until it is unblocked', async () => {
+    await staged.image('oci-s1', 'shop', ['bad'], [layerWith('left-pad', '1.3.1')])
+    await staged.image('oci-s1', 'shop', ['good'], [layerWith('left-pad', '1.3.0')])
+    await staged.npm('npm-s1', 'web', '1.0.0', { dependencies: { 'left-pad': '1.3.1' } })
+    await admin.run('who-uses left-pad@1.3.1 --format npm --block steals-tokens')
+
+    assert.match(await admin.refused('assess oci-s1 shop bad'), /^8 .*left-pad@1\.3\.1 +app\/\S+ +steals-tokens/s)
+    assert.equal(await outcomeOf('oci-s1', 'shop', 'good'), 'clean')
+    for (const version of ['oci-s1/shop:bad', 'npm-s1/web@1.0.0'])
+      assert.match(
+        await admin.refused(`release promote ${version} --accept-gaps anyway`),
+        /^5 .*blocked package \(left-pad@1\.3\.1/,
+      )
+    const session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const page = async (path: string) => (await session.get(path)).text
+    await until(async () => /contains a blocked package/.test(await page('/browse/oci-s1/package/shop?version=bad')))
+    assert.match(await page('/browse/oci-s1/package/shop?version=bad&tab=contents'), /1 blocked.*left-pad <span/s)
+    assert.match(await page('/browse/npm-s1/package/web'), /depends on a blocked package.*despite a blocked package/s)
+    await admin.run('release create shown oci-s1/shop:bad npm-s1/web@1.0.0')
+    assert.match(await admin.run('release show shown'), /1, with a blocked package/)
+    assert.match(await page('/admin/releases/shown'), /Blocked by a rule: left-pad@1\.3\.1 in shop/)
+
+    await admin.run('who-uses left-pad@1.3.1 --format npm --unblock')
+    await admin.run('release promote shown')
+  })
+
+  it('a block counts where it applies, unless it only reports, and its reason is hidden with its repositories', async () => {
+    await staged.fleet.api('POST', '/api/v1/projects', { key: 'pay', name: 'Pay' })
+    await create('pay-images', 'oci', { project: 'pay' })
+    for (const key of ['pay-images', 'oci-s1']) await staged.image(key, 'app', ['1'], [layerWith('colours', '2.0.0')])
+    const outcomes = async () => [await outcomeOf('pay-images', 'app', '1'), await outcomeOf('oci-s1', 'app', '1')]
+    await addBlock({ name: 'colours', format: 'npm', only_reports: true })
+    await addBlock({ name: 'colours', format: 'pypi' })
+    await addBlock({ name: 'colours', repository: 'npm-s1' })
+    assert.deepEqual(await outcomes(), ['clean', 'clean'])
+    await addBlock({ name: 'colo*', versions: '>=2.0.0', format: 'npm', project: 'pay', reason: 'a secret case' })
+    assert.deepEqual(await outcomes(), ['found', 'clean'])
+    const reader = await staged.user('reader', { 'pay-images': ['read'] })
+    assert.match(await admin.refused('assess pay-images app 1'), /a secret case/)
+    const told = await reader.refused('assess pay-images app 1 --json')
+    assert.deepEqual([/^8 /.test(told), /a secret case/.test(told)], [true, false])
+    await addBlock({ name: 'colours', repository: 'npm-s2' })
+    assert.deepEqual(await outcomes(), ['found', 'found'], 'every npm repository has the block now')
+  })
+
+  it('a jar that may be a blocked package is a gap, and a version that is blocked itself is found', async () => {
+    const library = zip([{ name: 'org/acme/Logs.class', content: 'code' }])
+    const war = zip([{ name: 'WEB-INF/lib/logs-2.14.0.jar', content: library }])
+    await staged.send('PUT', 'maven-s1/g/web/1.0/web-1.0.war', war)
+    await addBlock({ name: 'org.acme:logs', versions: '2.14.0', format: 'maven' })
+    assert.match(await admin.refused('assess maven-s1 g:web'), /^9 .*A package like this one is blocked/s)
+    await addBlock({ name: 'g:web', repository: 'maven-s1' })
+    assert.match(await admin.refused('assess maven-s1 g:web 1.0'), /^8 .*the version itself/s)
+  })
+
+  it('an image that is blocked everywhere is refused under other names too, with its platforms, also at a node', async () => {
+    const push = async (key: string, name: string) => {
+      await staged.image(key, name, ['part'], ['leaked key'])
+      await staged.image(key, name, ['1'], [], indexOf(imageOf(['leaked key'])))
+    }
+    await push('oci-s1', 'leaky')
+    await create('later', 'oci')
+    await push('later', 'copy')
+    await admin.run('who-uses leaky:1 --format oci --block leaks')
+    await assert.rejects(push('later', 'another'), /403 .*leaks/)
+    const other = await staged.image('later', 'copy', ['2'], ['harmless'])
+    await staged.caughtUp()
+    for (const url of [staged.fleet.primaryUrl, ...staged.fleet.nodeUrls]) {
+      const states = ['1', 'part', '2'].map((tag) => staged.imageState('later', 'copy', tag, url))
+      assert.deepEqual(await Promise.all(states), ['403', '403', other])
+    }
+    assert.equal(await outcomeOf('later', 'copy', '1'), 'found')
+    await admin.run('who-uses leaky:1 --format oci --unblock')
+    assert.match(await staged.imageState('later', 'copy', '1'), /^sha256:/)
+    await addBlock({ name: 'elsewhere', versions: other, format: 'oci' })
+    assert.equal(await staged.imageState('later', 'copy', '2'), '403')
+  })
+
+  it('whatever npm installs with a package is a finding or a gap, unless clients choose among versions', async () => {
+    await addBlock({ name: 'unwanted', format: 'npm' })
+    const rows: [field: string, name: string, requirement: string, outcome: string][] = [
+      ['peerDependencies', 'hijacked', '1.0.0', 'found'],
+      ['optionalDependencies', 'hijacked', '=v1.0.0', 'found'],
+      ['dependencies', 'alias', 'npm:hijacked@1.0.0', 'found'],
+      ['dependencies', 'squatter', '^1.0.0', 'found'],
+      ['dependencies', 'unwanted', 'latest', 'found'],
+      ['dependencies', 'a', 'https://files.example/a.tgz', 'unknown'],
+      ['dependencies', 'a', `https://files.example/${'a'.repeat(500)}`, 'unknown'],
+      ['optionalDependencies', 'a', 'owner/name#main', 'unknown'],
+      ['peerDependencies', 'a', 'file:../a', 'unknown'],
+      ['dependencies', 'hijacked', '^1.0.0', 'clean'],
+      ['devDependencies', 'squatter', 'git+ssh://git.example/a', 'clean'],
+    ]
+    for (const [at, [field, name, requirement, outcome]] of rows.entries()) {
+      await staged.npm('npm-s1', `case${at}`, '1.0.0', { [field]: { [name]: requirement } })
+      assert.equal(await outcomeOf('npm-s1', `case${at}`), outcome, `${field} ${name} ${requirement}`)
+    }
+  })
+})
