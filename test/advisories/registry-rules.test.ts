@@ -178,7 +178,10 @@ describe('rules of the registry, of projects and of repositories', () => {
       assert.equal(await get('all', name, '1.1.0'), '200')
       const { outcome, items } = await report(id)
       assert.equal(outcome, 'found')
-      assert.ok(items.some((one) => `${one.repository} ${one.package}@${one.version}` === `cache ${name}@1.1.0`))
+      assert.ok(
+        items.some((one) => `${one.repository} ${one.package}@${one.version}` === `cache ${name}@1.1.0`),
+        JSON.stringify(items),
+      )
       assert.ok(items.every((one) => one.package !== 'worm' || one.repository === 'cache'))
       assert.match(await words(`/admin/safeguards/rules/${id}`), /It would have refused \d+ version.*Enforce the rule/)
       assert.match(await command('rule', 'report', String(id)), new RegExp(`${name}@1.1.0 +cache`))
