@@ -23,13 +23,20 @@ export function addressList(entries: readonly string[]): AddressList {
 
 /** The text form of an address of 4 or 16 bytes; '' for anything else, such as the peer of a closed socket. */
 export function addressText(bytes: Uint8Array): string {
-  if (bytes.byteLength === 4) return `${bytes[0]}.${bytes[1]}.${bytes[2]}.${bytes[3]}`
+  if (bytes.byteLength === 4) return dotted(bytes, 0)
   if (bytes.byteLength !== 16) return ''
-  if (bytes.subarray(0, 12).every((byte, index) => byte === (index < 10 ? 0 : 255))) return bytes.subarray(12).join('.')
+  if (MAPPED.every((byte, index) => bytes[index] === byte)) return dotted(bytes, MAPPED.length)
   const groups = Array.from({ length: 8 }, (_, i) =>
     (((bytes[i * 2] ?? 0) << 8) | (bytes[i * 2 + 1] ?? 0)).toString(16),
   )
   return normalizeAddress(groups.join(':')) ?? ''
+}
+
+/** An IPv6 address that begins with these bytes stands for the IPv4 address in its last four. */
+const MAPPED = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255]
+
+function dotted(bytes: Uint8Array, at: number): string {
+  return `${bytes[at]}.${bytes[at + 1]}.${bytes[at + 2]}.${bytes[at + 3]}`
 }
 
 /** The canonical form of an address from a header or setting, without port and brackets; undefined if it is not an address. */

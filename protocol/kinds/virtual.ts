@@ -83,11 +83,10 @@ export class VirtualRepository implements Repository {
   /** The result of `#stampOf` for a name that no local member has anything to do with. undefined: it cannot be told without waiting. */
   #publicStampAtOnce(name: string, reference: string | undefined, own: string): string | undefined {
     const { hidden, grammar, merges } = this.#parts
-    const lack = (members: readonly Repository[], one: string) =>
-      members.every((member) => atOnce(member.stamp(one)) === UNKNOWN)
-    const related = [grammar?.release?.(name)?.package ?? [], guardingNames(name, grammar, merges)].flat()
-    const isPublic = lack(hidden, name) && related.every((one) => lack(hidden, one) && lack(this.#local, one))
-    if (!isPublic || this.#leftOut.length > 0) return undefined
+    const isFree = (one: string) => lack(hidden, one) && lack(this.#local, one)
+    const released = grammar?.release?.(name)?.package
+    if (!lack(hidden, name) || (released !== undefined && !isFree(released))) return undefined
+    if (!guardingNames(name, grammar, merges).every(isFree) || this.#leftOut.length > 0) return undefined
     let joined = own
     for (const member of this.#remote) {
       const stamp = atOnce(member.stamp(name, reference))
@@ -434,6 +433,11 @@ function isIndexFile(found: unknown): boolean {
 
 function join(members: readonly Repository[], stamps: readonly string[]): string {
   return members.map((member, i) => `${member.record.scope}:${stamps[i]}`).join(',')
+}
+
+/** Whether it is known without waiting that none of the members has the name. */
+function lack(members: readonly Repository[], name: string): boolean {
+  return members.every((member) => atOnce(member.stamp(name)) === UNKNOWN)
 }
 
 async function known(members: readonly Repository[], name: string): Promise<Repository[]> {

@@ -70,10 +70,11 @@ export function joinReasons(sources: readonly ReasonSource[]): ReasonSource {
   if (first && others.length === 0) return first
   let parts: string[] = []
   let joined = ''
+  const isUnchanged = ({ digest }: ReasonSource, at: number) => digest === parts[at]
   return {
     // The same string is returned while nothing changes, so that comparing it costs nothing.
     get digest() {
-      if (sources.every(({ digest }, at) => digest === parts[at])) return joined
+      if (sources.every(isUnchanged)) return joined
       parts = sources.map(({ digest }) => digest)
       joined = parts.join('~')
       return joined

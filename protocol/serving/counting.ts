@@ -8,7 +8,8 @@ export type CountFor = (principal: Principal, request: HttpRequest) => CountDown
 export function counting(metadata: Pick<Metadata, 'access'>, count: CountDownload | undefined): CountFor {
   return (principal, request) => {
     if (!count || !metadata.access('safeguards', 'registry')?.downloaderDays) return count
-    const by = { user: principal.user?.name ?? '', address: request.remote }
-    return (record, path, times) => count(record, path, times, by)
+    // Most replies are no downloads, and need not ask for the address.
+    return (record, path, times) =>
+      count(record, path, times, { user: principal.user?.name ?? '', address: request.remote })
   }
 }
