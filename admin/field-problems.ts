@@ -34,7 +34,7 @@ export function problemInWords(problem: string, labels: ReadonlyMap<string, stri
       const [, path, said] = PROBLEM.exec(one) ?? []
       return path === undefined || said === undefined ? one : sentenceAbout(labelOf(path, labels), said)
     })
-  return `${sentences.join('. ')}.`
+  return `${[...new Set(sentences)].join('. ')}.`
 }
 
 function sentenceAbout(label: string, said: string): string {
@@ -45,6 +45,13 @@ function sentenceAbout(label: string, said: string): string {
 
 function labelOf(path: string, labels: ReadonlyMap<string, string>): string {
   const names = path.split('.').filter((name) => !/^\d+$/.test(name))
-  const known = labels.get(names.findLast((name) => labels.has(name)) ?? '')
-  return `“${known ?? (names.at(-1) ?? path).replaceAll('_', ' ')}”`
+  const last = names.at(-1) ?? path
+  const known = labels.get(names.findLast((name) => labels.has(name)) ?? shortNameOf(last, labels) ?? '')
+  return `“${known ?? last.replaceAll('_', ' ')}”`
+}
+
+/** A form's field often has one word of the name in REST, as `days` has of `minimum_age_days`. undefined: no field has, or several. */
+function shortNameOf(name: string, labels: ReadonlyMap<string, string>): string | undefined {
+  const [only, ...others] = name.split('_').filter((word) => labels.has(word))
+  return others.length === 0 ? only : undefined
 }

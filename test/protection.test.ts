@@ -92,12 +92,18 @@ describe('the area Protection', () => {
     const fields = { do: 'start', days: '3', own: '@acme/*', url: 'ftp://mirror.example' }
     const { status, text } = await session.post('/admin/protection/start', fields)
     assert.equal(status, 400)
-    assert.match(text, /must be an http or https URL.*value="@acme\/\*"/s)
+    assert.match(text, /“Mirror of the advisories” must be an http or https URL.*value="@acme\/\*"/s)
     assert.equal((await guard('minimum_age')).state, 'off')
     assert.match(
       await admin.refused(`protection start --distribution Slackware --advisories-url ${mirrorUrl}/osv`),
       /choose from Debian/,
     )
+  })
+
+  it("a repository's form refuses a minimum age that is no number, instead of removing it", async () => {
+    const { status, text } = await session.post('/browse/public/rules', { do: 'minimum-age', days: 'seven' })
+    assert.equal(status, 400)
+    assert.match(text, /“Days to wait” must be a number.*value="seven"/s)
   })
 
   it('a start that only reports enforces no minimum age', async () => {
@@ -109,6 +115,7 @@ describe('the area Protection', () => {
   it('one step blocks malware and sets a minimum age, and a second one keeps both', async () => {
     assert.match(await admin.run(`protection start --own @acme/* --advisories-url ${mirrorUrl}/osv`), /wait 3 days/)
     await until(async () => (await guard('malware')).repositories.includes('public'))
+    assert.doesNotMatch((await session.get('/admin/audit')).text, /started protection start/)
     const age = await guard('minimum_age')
     assert.deepEqual([age.state, age.repositories], ['on', ['hub', 'public']])
     assert.match(age.summary, /^New versions from other registries wait 3 days, except for @acme\/\*\.$/)
@@ -153,6 +160,7 @@ describe('the area Protection', () => {
       (await session.get('/')).text,
       /Waiting for you.*MAL-0000-2.*emergency stop is still on.*moss@1\.0\.0/s,
     )
+    assert.match((await session.get('/browse/reviewed/rules')).text, /"tag bad">quarantined</)
     assert.match(await reviewer.refused('protection'), /^4 /)
   })
 

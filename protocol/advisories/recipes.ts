@@ -3,7 +3,7 @@
 export interface AdvisoryRecipe {
   /** The name that the source gets. */
   name: string
-  /** As OSV writes it, up to its first dot. */
+  /** The name in OSV, up to its first dot. */
   ecosystem: string
   /** The format of its packages. Those of `alpine` are found only in images. */
   format: string

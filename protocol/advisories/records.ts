@@ -51,7 +51,7 @@ export interface ImportedList {
   counts: AdvisoryCounts
   /** Whether a zip file was imported. Earlier versions of Cairn take that for coverage. */
   hasArchive: boolean
-  /** By ecosystem: the name of a format, or that of a distribution in OSV. Lists of earlier versions of Cairn lack it. */
+  /** The keys are ecosystems: the name of a format, or that of a distribution in OSV. Lists of earlier versions of Cairn lack it. */
   archives?: Record<string, EcosystemArchive>
   /** The `LIST_REVISION` with which most of the advisories were imported. Default: 0. */
   revision?: number

@@ -192,7 +192,7 @@ async function savePolicy({ rest, form }: FormSubmission): Promise<FormResult> {
   const releases = linesOf(form, 'releases').map((line) => {
     const [, key, globs] = /^([^\s=]+)\s*=\s*(\S.*)$/.exec(line) ?? []
     if (key === undefined || globs === undefined)
-      throw new RegistryError('invalid', `“${line}” is not repository = release`)
+      throw new RegistryError('invalid', `“${line}” is not of the form repository = release`)
     return [key, globs.split(',').map((glob) => glob.trim())]
   })
   const policy = { block_from: filledValue(form, 'block_from'), own_names: listOf(form, 'own_names') }

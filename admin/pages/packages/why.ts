@@ -20,7 +20,7 @@ const RULES: Record<string, string> = {
   access: 'rights',
   reserved: 'a reserved name',
   blocked: 'a rule of the repository',
-  cooldown: 'a minimum age for new versions',
+  cooldown: 'a minimum age for new versions, or the emergency stop',
   withdrawn: 'the upstream',
   held: 'the quarantine',
   rejected: 'a review',

@@ -27,6 +27,7 @@ const list: AdminPage = {
       ),
     )
     const form = forms.form('create', { button: 'Create release' }, (fields) => [
+      html`<p>You can also tick the versions on the <a href="${adminPath`/stages`}">board of the stages</a>.</p>`,
       fields.text('name', 'Name', { required: true, hint: 'Such as shop-1.4' }),
       fields.select(
         'stage',

@@ -2,7 +2,9 @@
  * The rules in force for a repository, each with its origin, the forms for its own rules, and the versions that are withheld at the moment.
  * What the page says about a guard comes from the list of rules in force alone.
  */
+
 import type { RuleInForce } from '../../../protocol/api/shapes/rules.js'
+import { RegistryError } from '../../../protocol/errors.js'
 import { filledValue, linesOf } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -76,6 +78,8 @@ ${isVirtual ? html`<p class="note">The tab Rules of each member lists the versio
     allow: (submission) => allowNow(submission, 'rules'),
     'minimum-age': (submission) => {
       const { form } = submission
+      // JSON would turn NaN into null, which removes the minimum age.
+      if (Number.isNaN(daysOf(form))) throw new RegistryError('invalid', '“Days to wait” must be a number')
       if (form.has('only_reports'))
         return report(submission, api`/rules/minimum-age`, [
           { days: daysOf(form), exceptions: linesOf(form, 'exceptions') },

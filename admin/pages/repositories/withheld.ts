@@ -1,5 +1,6 @@
 /** The versions that the rules of a repository withhold at the moment. */
 import type { z } from 'zod'
+import { REFUSAL_WORDS } from '../../../protocol/api/shapes/refusal-words.js'
 import { withheldList } from '../../../protocol/api/shapes/withheld.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { type Content, html } from '../../html.js'
@@ -66,7 +67,7 @@ function withheldTable(
   const rows = items.map(({ package: name, version, rule, reason, until, exception }) =>
     row(
       html`<a href="${address.why(key, name, version)}">${name} ${nameOf({ version, tags: [] })}</a>`,
-      rule === 'cooldown' ? html`<span class="tag wait">too new</span>` : html`<span class="tag bad">${rule}</span>`,
+      html`<span class="tag ${rule === 'cooldown' ? 'wait' : 'bad'}">${REFUSAL_WORDS[rule]}</span>`,
       reason,
       moment(until),
       administers &&

@@ -9,6 +9,7 @@ import type { AuditRow } from './audit.js'
  * below /api/v1, `$4+` is the path from the fourth on, and `{kind}` is a detail.
  */
 const PHRASES: Readonly<Record<string, string>> = {
+  'advisory_sources.declare': 'declare what the source of advisories $2 covers',
   'artifacts.delete': 'remove the file $4+ from $2',
   'artifacts.put': 'store the file $4+ in $2',
   'artifacts.restore': 'restore a file in $2',
@@ -51,6 +52,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'project_members.remove_user': 'remove $4 from the project $2',
   'project_members.set_group': 'add the group $4 to the project $2',
   'project_members.set_user': 'add $4 to the project $2',
+  'protection.start': 'start protection',
   'providers.delete': 'remove the identity provider $2',
   'providers.sync': 'synchronize the identity provider $2',
   'providers.update': 'change the identity provider $2',
@@ -135,6 +137,8 @@ function phraseOf({ action, subject, detail }: AuditRow): string {
   const segments = subject.split('/').slice(2).map(decoded)
   if (action === 'repositories.update' && detail.fields !== undefined)
     return repositoryChange(segments[2] ?? '', detail)
+  // A request that is refused early has no details.
+  if (action.startsWith('rules.') && detail.holder === undefined) return 'change a rule'
   const described = auditPhrase(action, segments.slice(1), detail)
   if (described !== undefined) return described
   const known = PHRASES[action]?.replace(/\$(\d)(\+?)|\{(\w+)\}/g, (_, at: string, isRest: string, name?: string) =>

@@ -1,35 +1,15 @@
 /** The rows of the overview for the guards that need advisories: malware, vulnerabilities, and the inventory that finds packages inside others. */
-import { ecosystemsOf } from '../../../formats/ecosystems.js'
-import type { Severity } from '../../../protocol/advisories/advisory.js'
-import { type CoverageParts, coverageOf } from '../../../protocol/advisories/coverage.js'
 import { DEFAULT_POLICY, type ImportedList } from '../../../protocol/advisories/records.js'
 import type { GuardRow } from '../../../protocol/api/shapes/protection.js'
-import type { Format } from '../../../protocol/format.js'
-import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
-import type { Advisories } from '../advisories/advisories.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { counted, type GuardedRepositories, type GuardGap, gapAbout } from './guard-row.js'
+import { coverageGaps, coverageIn, hasImages, SOURCES_PAGE, type TopicCoverageParts } from './topic-coverage.js'
 
-export interface AdvisoryGuardParts {
-  metadata: Pick<Metadata, 'access' | 'accessAll'>
-  formats: readonly Format[]
-  advisories: Advisories
+export interface AdvisoryGuardParts extends TopicCoverageParts {
   inventory: Inventory
-  nowMs: () => number
 }
 
-/** The repositories where advisories of one topic are complete, and the gaps of all others. */
-interface TopicCoverage {
-  covered: string[]
-  /** True also if only packages inside images are covered. */
-  isAnyCovered: boolean
-  gaps: GuardGap[]
-  /** The gaps that a source can close. `isFault`: there is one, but its list is stale or unreadable. */
-  closable: (GuardGap & { isFault: boolean })[]
-}
-
-const SOURCES_PAGE = '/admin/advisories'
 const NOT_READING: GuardGap = {
   reason: 'CAIRN_READ_IMAGES is off, so nothing is known about the packages inside images and other packages.',
   page: '/docs/protection/inventory',
@@ -42,9 +22,9 @@ export async function advisoryGuards(parts: AdvisoryGuardParts, guarded: Guarded
 }
 
 function malwareRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): GuardRow {
-  const { covered, gaps } = coverageIn(parts, stores, 'malware')
+  const coverage = coverageIn(parts, stores, 'malware')
   const known = listsInUse(parts).reduce((sum, { counts }) => sum + counts.malware, 0)
-  const isOn = known > 0 || covered.length > 0
+  const isOn = known > 0 || coverage.covered.length > 0
   const inside =
     'Malware inside an image or another package is shown and can stop a promotion, but does not withhold it.'
   return {
@@ -53,11 +33,14 @@ function malwareRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord
     page: SOURCES_PAGE,
     state: isOn ? 'on' : 'off',
     summary: isOn
-      ? `Nobody gets the versions that ${counted(known, 'notice')} of malware name.`
+      ? `Nobody gets known malware. Cairn has ${counted(known, 'notice')} of it.`
       : 'Cairn knows of no malware, so it blocks none.',
-    repositories: covered,
+    repositories: coverage.covered,
     stopped: [],
-    gaps: [...gaps, ...(isOn && hasImages(parts, stores) ? [{ reason: inside, page: '/admin/stages' }] : [])],
+    gaps: [
+      ...coverageGaps(coverage),
+      ...(isOn && hasImages(parts, stores) ? [{ reason: inside, page: '/admin/stages' }] : []),
+    ],
   }
 }
 
@@ -66,7 +49,7 @@ async function vulnerabilityRow(
   { rules }: GuardedRepositories,
   stores: readonly RepositoryRecord[],
 ): Promise<GuardRow> {
-  const { covered, gaps } = coverageIn(parts, stores, 'low')
+  const coverage = coverageIn(parts, stores, 'vulnerabilities')
   const { blockFrom } = parts.metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
   const hasAny = listsInUse(parts).some(({ counts }) => counts.advisories > counts.malware)
   const trial = rules.find(({ kind, only_reports }) => kind === 'advisories' && only_reports)
@@ -82,66 +65,19 @@ async function vulnerabilityRow(
     summary: hasAny
       ? `${effect}${trial ? ` Only reports: ${trial.sentence}` : ''}`
       : 'Cairn knows of no vulnerabilities.',
-    repositories: covered,
+    repositories: coverage.covered,
     stopped: [],
-    gaps: [...gaps, ...(blockFrom === 'malware' ? [] : await unratedGaps(parts, stores)), ...exceptionGaps(parts)],
+    gaps: [
+      ...coverageGaps(coverage),
+      ...(blockFrom === 'malware' ? [] : await unratedGaps(parts, stores)),
+      ...exceptionGaps(parts),
+    ],
   }
 }
 
 /** A list that cannot be read blocks nothing, whatever its record says. */
 function listsInUse({ advisories: { sources, known } }: AdvisoryGuardParts): ImportedList[] {
   return sources.all().flatMap(({ id }) => known.lists.listOf(id) ?? [])
-}
-
-/** Images can hold packages of every ecosystem, so a repository of images needs advisories about all of them. */
-export function coverageIn(
-  parts: AdvisoryGuardParts,
-  stores: readonly RepositoryRecord[],
-  least: Severity,
-): TopicCoverage {
-  const { metadata, nowMs, advisories } = parts
-  const coverage: CoverageParts = { metadata, nowMs, lists: advisories.known.lists }
-  const { releases: named } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
-  const withImages = hasImages(parts, stores)
-  const covered: string[] = []
-  const unnamed: string[] = []
-  const unsourced = new Set<string>()
-  const others = new Map<string, TopicCoverage['closable'][number]>()
-  let isAnyCovered = false
-  for (const format of ecosystemsOf(parts.formats).filter(({ images }) => !images)) {
-    const keys = stores.filter((one) => one.format === format.name).map(({ key }) => key)
-    if (keys.length === 0 && !(withImages && format.installed)) continue
-    // Databases of malware name no packages of distributions.
-    if (!format.advisories || (format.advisories.distribution && least === 'malware')) {
-      if (keys.length > 0) unnamed.push(format.name)
-      continue
-    }
-    for (const key of keys.length > 0 ? keys : [undefined]) {
-      const releases = key !== undefined && Object.hasOwn(named, key) ? named[key] : ['*']
-      const answer = coverageOf(coverage, format, { least, releases })
-      if (!answer.gap) {
-        isAnyCovered = true
-        if (key !== undefined) covered.push(key)
-        continue
-      }
-      const reason = `${answer.gap.reason}.`
-      if (reason === noSourceFor(format.name)) unsourced.add(format.name)
-      else others.set(reason, { reason, page: SOURCES_PAGE, isFault: answer.isFault })
-    }
-  }
-  const closable = [
-    ...gapAbout([...unsourced], SOURCES_PAGE, noSourceFor).map((gap) => ({ ...gap, isFault: false })),
-    ...others.values(),
-  ]
-  const gaps = [
-    ...closable.map(({ reason, page }) => ({ reason, page })),
-    ...gapAbout(unnamed, '/docs/protection/advisories', (names) => `No such database exists for ${names}.`),
-  ]
-  return { covered: covered.sort(), isAnyCovered, gaps, closable }
-}
-
-function noSourceFor(names: string): string {
-  return `No source of advisories covers ${names}.`
 }
 
 /** No threshold blocks an advisory that has no severity. */
@@ -193,8 +129,4 @@ async function inventoryRow(parts: AdvisoryGuardParts, stores: readonly Reposito
     stopped: [],
     gaps: isCurrent ? gaps : [...gaps, BEHIND],
   }
-}
-
-function hasImages({ formats }: AdvisoryGuardParts, stores: readonly RepositoryRecord[]): boolean {
-  return stores.some((record) => formats.some(({ name, images }) => images && name === record.format))
 }

@@ -6,12 +6,14 @@ import { advice, type Diagnosis, orOk, warning } from '../../../protocol/doctor/
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
-import { type AdvisoryGuardParts, coverageIn, unreadGaps } from './advisory-guards.js'
+import { type AdvisoryGuardParts, unreadGaps } from './advisory-guards.js'
 import { signatureGaps } from './signature-gaps.js'
+import { coverageIn, noSourceFor, SOURCES_PAGE } from './topic-coverage.js'
 
 export type ProtectionCheckParts = AdvisoryGuardParts & { metadata: Pick<Metadata, 'repositories'> }
 
-const ADD_SOURCES = 'Run `cairn protection start`, or see with `cairn advisory sources` why a source gives nothing'
+const ADD_SOURCES =
+  'Run `cairn protection start`, with --distribution for those in your images. `cairn advisory sources` shows why a source gives nothing'
 const SEE_UNREAD = 'Cairn calls none of these versions clean. The area Protection of the console says why'
 const RENEW_TRUST = 'Supply the trust root or a newer key, or take the signer out of the policy'
 
@@ -37,11 +39,13 @@ function reliesOnAdvisories({ metadata }: ProtectionCheckParts): boolean {
 }
 
 function uncovered(parts: ProtectionCheckParts, stores: readonly RepositoryRecord[]): Diagnosis[] {
-  const topics = [coverageIn(parts, stores, 'malware'), coverageIn(parts, stores, 'low')]
+  const topics = [coverageIn(parts, stores, 'malware'), coverageIn(parts, stores, 'vulnerabilities')]
   const isBlind = topics.every(({ isAnyCovered }) => !isAnyCovered)
-  const gaps = new Map(topics.flatMap(({ closable }) => closable).map((gap) => [gap.reason, gap]))
-  return [...gaps.values()].map(({ reason, page, isFault }) =>
-    (isBlind || isFault ? warning : advice)(withoutStop(reason), ADD_SOURCES, page),
+  const unsourced = [...new Set(topics.flatMap((one) => [...one.unsourced]))].sort()
+  const gaps = new Map(topics.flatMap(({ others }) => others).map(({ reason, isFault }) => [reason, isFault]))
+  if (unsourced.length > 0) gaps.set(noSourceFor(unsourced.join(', ')), false)
+  return [...gaps].map(([reason, isFault]) =>
+    (isBlind || isFault ? warning : advice)(reason, ADD_SOURCES, SOURCES_PAGE),
   )
 }
 

@@ -51,10 +51,11 @@ function malwareItem({ advisory, downloaded, containedIn, pinnedBy }: MalwareUse
 }
 
 function emergencyStopItems({ metadata }: InboxParts): InboxItem[] {
-  const since = metadata.access('safeguards', 'registry')?.frozenAt
-  if (since === undefined) return []
-  const text = `The emergency stop is still on: nobody gets what other registries published after ${since.slice(0, 16).replace('T', ' ')} UTC.`
-  return [{ kind: 'emergency_stop', text, since, page: SAFEGUARDS_PAGE }]
+  const frozenAt = metadata.access('safeguards', 'registry')?.frozenAt
+  if (frozenAt === undefined) return []
+  const text = `The emergency stop is still on: nobody gets what other registries published after ${frozenAt.slice(0, 16).replace('T', ' ')} UTC.`
+  // The record has the time that the administrator chose, and not the time of that choice.
+  return [{ kind: 'emergency_stop', text, since: null, page: SAFEGUARDS_PAGE }]
 }
 
 async function quarantineItems(parts: InboxParts, principal: Principal): Promise<InboxItem[]> {
