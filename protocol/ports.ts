@@ -68,6 +68,8 @@ export interface Metadata {
   /** Log numbers of the change that recorded the bytes under a path, and of the change that last configured a repository. */
   recordedBy(scope: string, path: string): Promise<number | undefined>
   configuredBy(scope: string): number | undefined
+  /** The repositories whose records in the log do not have the rules that they inherit now (rules/inherited.ts). */
+  lackingCopies(): RepositoryRecord[]
   /** A removed file. Only the same bytes may be stored under its path again, by a publish or by a `restore` of its version. */
   removed(scope: string, path: string): Promise<RemovedFile | undefined>
 }

@@ -6,10 +6,12 @@ import type { RuleInForce } from '../../protocol/api/shapes/rules.js'
 import { printable, record, records } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { ask, type ClientFlags, connect, counted, type Fields, print, type Terminal, table } from '../terminal.js'
+import { readTextFile } from './input-file.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, type Options, rest } from './rest.js'
 
 interface BlockFlags extends ClientFlags {
+  file?: string
   reason: string
   repository?: string
   project?: string
@@ -22,6 +24,7 @@ interface BlockFlags extends ClientFlags {
 
 export const ONLY_REPORT = 'refuse nothing yet; `cairn rule report` shows what the rule would have refused'
 
+const MOST_NAMED = 20
 const REPORTING: Options = { '--only-report': { about: ONLY_REPORT, field: 'only_reports' } }
 const REPOSITORY = 'the repository that has the rule; default: the registry'
 const PROJECT = 'the project whose repositories inherit the rule'
@@ -32,9 +35,10 @@ export function ruleCommand(terminal: Terminal): Command {
     clientCommand('list', 'list all rules, or those in force for one repository, with their origins and gaps')
       .argument('[repository]')
       .action((key: string | undefined, flags: ClientFlags) => list(key, flags, terminal)),
-    clientCommand('block', 'add one block, and leave the others as they are')
+    clientCommand('block', 'add one block or a list of them, and leave the others as they are')
       .argument('[what]', 'NAME or NAME@VERSIONS')
       .requiredOption('--reason <text>', 'what clients are told')
+      .option('--file <path>', 'a file with one NAME or NAME@VERSIONS on each line')
       .option('--licence <glob>', 'only versions under such a licence')
       .option('--digest <sha256>', 'only versions with such a file')
       .option('--format <format>', FORMAT)
@@ -124,26 +128,53 @@ async function list(key: string | undefined, flags: ClientFlags, terminal: Termi
 }
 
 async function block(what: string | undefined, flags: BlockFlags, terminal: Terminal): Promise<void> {
-  const { reason, repository, project, format, licence, digest, onlyReport = false } = flags
-  // An '@' at the beginning belongs to an npm scope.
-  const at = what?.indexOf('@', 1) ?? -1
-  const [name, versions] = what === undefined || at < 0 ? [what] : [what.slice(0, at), what.slice(at + 1)]
+  const { file, reason, repository, project, format, licence, digest, onlyReport = false } = flags
+  if (file !== undefined && what !== undefined) throw usageError('Name either one package or a file')
+  const named = file === undefined ? [what] : await linesOf(file, terminal)
+  const blocks = named.map((text) => ({ ...nameAndVersions(text), licence, digest, reason }))
   const client = await connect(flags, terminal)
   const where = repository ?? `all ${format ?? ''} repositories${project === undefined ? '' : ` of ${project}`}`
-  const isWholeName = name !== undefined && (versions ?? licence ?? digest ?? '*') === '*'
-  if (isWholeName && !flags.yes && !onlyReport) await confirmEveryVersion([name], where, terminal)
-  const body = { name, versions, licence, digest, reason, repository, project, format, only_reports: onlyReport }
-  const rule = record(await client.json('POST', '/api/v1/rules/blocks', body))
-  print(terminal, flags, rule, () => addedText(rule))
+  const wholeNames = blocks.flatMap(({ name, versions }) =>
+    name !== undefined && (versions ?? licence ?? digest ?? '*') === '*' ? [name] : [],
+  )
+  if (!flags.yes && !onlyReport) await confirmEveryVersion(wholeNames, where, terminal)
+  const holder = { repository, project, format, only_reports: onlyReport }
+  if (file === undefined) {
+    const rule = record(await client.json('POST', '/api/v1/rules/blocks', { ...holder, ...blocks[0] }))
+    return print(terminal, flags, rule, () => addedText(rule))
+  }
+  const added = record(await client.json('POST', '/api/v1/rules/block-list', { ...holder, blocks }))
+  const mode = onlyReport ? 'only report' : 'are enforced'
+  print(terminal, flags, added, () =>
+    printable(`The blocks of ${counted(blocks.length, 'line')} ${mode} in ${reachText(added.repositories)}.`),
+  )
+}
+
+/** The lines of a file, without empty ones and comments. */
+async function linesOf(file: string, terminal: Terminal): Promise<string[]> {
+  const lines = (await readTextFile(file, terminal)).split('\n').map((line) => line.trim())
+  const named = lines.filter((line) => line !== '' && !line.startsWith('#'))
+  if (named.length === 0) throw usageError(`${file} names no package`)
+  return named
+}
+
+function nameAndVersions(text: string | undefined): { name: string | undefined; versions?: string } {
+  // An '@' at the beginning belongs to an npm scope.
+  const at = text?.indexOf('@', 1) ?? -1
+  return text === undefined || at < 0 ? { name: text } : { name: text.slice(0, at), versions: text.slice(at + 1) }
+}
+
+function reachText(repositories: unknown): string {
+  const keys = Array.isArray(repositories) ? repositories : []
+  return keys.length > MOST_NAMED ? `${keys.length} repositories` : keys.join(', ') || 'no repository yet'
 }
 
 function addedText({ id, sentence, only_reports: onlyReports, repositories, gaps }: Fields): string {
-  const reached = Array.isArray(repositories) ? repositories.join(', ') : ''
   return printableLines([
     onlyReports
       ? `Rule ${id} only reports. If it were enforced: ${sentence}`
       : `${id ? `Rule ${id}: ` : ''}${sentence}`,
-    `It applies in ${reached || 'no repository yet'}.`,
+    `It applies in ${reachText(repositories)}.`,
     ...records(gaps).map(({ reason }) => `Gap: ${reason}`),
   ])
 }

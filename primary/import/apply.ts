@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ImportStatus } from '../../protocol/api/shapes/imports.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { RepositoryRecord, RepositoryRules } from '../../protocol/records/repositories.js'
+import { withoutInherited } from '../../protocol/rules/inherited.js'
 import { checkDraft, checkUpstream, type RepositoryDraft } from '../packages/repositories/draft.js'
 import { withOtherNames } from '../packages/repositories/other-names.js'
 import { changedSettings } from '../packages/repositories/setting-changes.js'
@@ -106,7 +107,8 @@ async function reserveNames(
   by: string,
 ): Promise<void> {
   const { key, reserved_names: names = [] } = planned
-  const rules = metadata.repository(key)?.rules ?? NO_RULES
+  // A name that only the registry reserves becomes the repository's own, so that it outlasts that rule.
+  const rules = withoutInherited(metadata.repository(key)?.rules ?? NO_RULES)
   const reservedNames = [...new Set([...rules.reservedNames, ...names])]
   if (reservedNames.length > rules.reservedNames.length)
     await repositories.update(key, { rules: { ...rules, reservedNames } }, by)

@@ -18,8 +18,10 @@ import {
 import type { FileRecord, Package, RemovedFile, VersionRecord } from '../records/packages.js'
 import type { GrantRecord, Subject } from '../records/people.js'
 import type { RepositoryRecord } from '../records/repositories.js'
+import { copiesIn } from '../rules/inherited.js'
 import { lru } from '../runtime/lru.js'
 import { SnapshotRows } from '../snapshots/snapshot-rows.js'
+import { RuleInheritance, withOwnRules } from './inheritance.js'
 import { changedPackage } from './reduce.js'
 import { unmarked } from './review-mark.js'
 import { type Rows, rowKey, type Tables } from './rows.js'
@@ -41,6 +43,9 @@ export class MetadataState implements Metadata {
   readonly #scopes = new Map<string, RepositoryRecord>()
   /** Log numbers of the changes that last configured each repository, by scope. */
   readonly #numbers = new Map<string, number>()
+  #inheritance = new RuleInheritance([])
+  /** The copies of inherited rules that each repository has in the log, by key. */
+  readonly #loggedCopies = new Map<string, string>()
   readonly #access = new Map<FleetRecordKind, Map<string, FleetRecords[FleetRecordKind]>>()
   #grants = new GrantIndex()
   /** Stamps by name, then by scope. The names are strings that were used before, so their hashes are already computed. */
@@ -82,6 +87,7 @@ export class MetadataState implements Metadata {
     this.#repositories.clear()
     this.#scopes.clear()
     this.#numbers.clear()
+    this.#loggedCopies.clear()
     this.#access.clear()
     this.#grants = new GrantIndex()
     this.#stamps.clear()
@@ -89,6 +95,7 @@ export class MetadataState implements Metadata {
     this.configured++
     for (const { number, ...record } of repositories) this.#setRepository(record.key, record, number)
     for (const [kind, id, record] of access) this.#setAccess(kind, id, record)
+    this.#inherit()
     for (const listener of this.#onReplaced) listener()
   }
 
@@ -99,6 +106,7 @@ export class MetadataState implements Metadata {
       else if (change.kind !== 'access') this.#changed(change.scope, changedPackage(change) ?? '', number)
       else if (!isNote(change)) this.#setAccess(change.subject, change.id, change.record)
     }
+    if (changes.some(({ change }) => change.kind === 'access' && change.subject === 'rule')) this.#inherit()
     this.head = head
     for (const { change, number } of changes) for (const listener of this.#listeners) listener(change, number)
   }
@@ -136,6 +144,10 @@ export class MetadataState implements Metadata {
 
   configuredBy(scope: string): number | undefined {
     return this.#numbers.get(scope)
+  }
+
+  lackingCopies(): RepositoryRecord[] {
+    return [...this.#repositories.values()].filter(({ key, rules }) => copiesIn(rules) !== this.#loggedCopies.get(key))
   }
 
   async recordedBy(scope: string, path: string): Promise<number | undefined> {
@@ -277,7 +289,10 @@ export class MetadataState implements Metadata {
     return row?.removedAt ? { ...row, removedAt: row.removedAt } : undefined
   }
 
-  #setRepository(key: string, record: RepositoryRecord | null, number: number | undefined): void {
+  #setRepository(key: string, logged: RepositoryRecord | null, number: number | undefined): void {
+    const record = logged && this.#inheritance.appliedTo(withOwnRules(logged))
+    if (logged) this.#loggedCopies.set(key, copiesIn(logged.rules))
+    else this.#loggedCopies.delete(key)
     const before = this.#repositories.get(key)
     if (before) this.#scopes.delete(before.scope)
     if (before) this.#numbers.delete(before.scope)
@@ -287,6 +302,16 @@ export class MetadataState implements Metadata {
     if (record) this.#repositories.set(key, record)
     else this.#repositories.delete(key)
     this.configured++
+  }
+
+  /** Gives all repositories the rules that they inherit now. */
+  #inherit(): void {
+    this.#inheritance = new RuleInheritance(this.accessAll('rule'))
+    for (const before of this.#repositories.values()) {
+      const record = this.#inheritance.appliedTo(before)
+      this.#repositories.set(record.key, record)
+      this.#scopes.set(record.scope, record)
+    }
   }
 
   #setAccess(kind: FleetRecordKind, id: string, record: FleetRecords[FleetRecordKind] | null): void {

@@ -1,6 +1,6 @@
 /**
  * Rules that have a record of their own: the blocks and reserved names of the registry and of projects, and every rule that only reports.
- * No guard reads these records. Repositories get copies of the enforced ones (rules/inherited.ts).
+ * Guards do not read these records: repositories get copies of the enforced ones (rules/inherited.ts).
  */
 import type { AdvisoryPolicyRecord } from '../advisories/records.js'
 import type { BlockRule } from './repositories.js'

@@ -1,18 +1,36 @@
 /**
- * A repository inherits the blocks and reserved names of the registry and of its project. The primary copies them into the repository's
- * record in the commit that changes either, so guards read one list, and nodes of every version of Cairn enforce them. The record names the
- * copies by their fingerprints, which keeps them apart from the repository's own rules.
+ * A repository inherits the blocks and reserved names of the registry and of its project. Every machine copies them into the records that
+ * it keeps in memory (metadata/inheritance.ts), so guards read one list. The primary also writes those records to the log, so that nodes of
+ * the previous version of Cairn enforce the copies. A record names its copies by their fingerprints, which keeps them apart from the
+ * repository's own rules.
  */
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../records/repositories.js'
 import type { RuleRecord } from '../records/rules.js'
+import { lru } from '../runtime/lru.js'
 import { sha256 } from '../runtime/sha256.js'
 
 const stripped = new WeakMap<RepositoryRules, RepositoryRules>()
+const joinedFingerprints = new WeakMap<readonly string[], string>()
+/** Thousands of records can have copies of the same rules. */
+const fingerprints = lru<string>(10_000)
 
 /** Identifies a block or a reserved name by its content. */
 export function fingerprintOf(rule: BlockRule | string): string {
   const content = typeof rule === 'string' ? rule : [rule.name, rule.versions, rule.digest, rule.licence, rule.reason]
-  return sha256(JSON.stringify(content)).slice(0, 12)
+  const text = JSON.stringify(content)
+  const known = fingerprints.get(text)
+  if (known) return known
+  const fingerprint = sha256(text).slice(0, 12)
+  fingerprints.set(text, fingerprint)
+  return fingerprint
+}
+
+/** A text that is equal for rules with the same copies; '': they have none. */
+export function copiesIn(rules: RepositoryRules | undefined): string {
+  if (!rules?.inherited) return ''
+  const text = joinedFingerprints.get(rules.inherited) ?? sha256(rules.inherited.join())
+  joinedFingerprints.set(rules.inherited, text)
+  return text
 }
 
 /** Whether a rule applies in a repository itself. A virtual repository needs no rule of the registry, since all its members have it. */
@@ -43,23 +61,19 @@ export function withoutInherited(rules: RepositoryRules): RepositoryRules {
   return own
 }
 
-/** `own`: rules without copies. The copies come last, because the first block may be the sign of reviews (review.ts). */
-export function withInherited(own: RepositoryRules, rules: readonly RuleRecord[]): RepositoryRules {
-  const blocks = new Map<string, BlockRule>()
-  const names = new Map<string, string>()
-  for (const { terms } of rules)
-    if (terms.kind === 'block') blocks.set(fingerprintOf(terms.block), terms.block)
-    else if (terms.kind === 'reserved_name') names.set(fingerprintOf(terms.name), terms.name)
-  if (blocks.size + names.size === 0) return own
-  return {
+/** Joins rules without copies and rules with only copies. The copies come last, because the first block may be the sign of reviews (review.ts). */
+export function withInherited(own: RepositoryRules, copies: RepositoryRules): RepositoryRules {
+  const rules = {
     ...own,
-    blocked: [...own.blocked, ...blocks.values()],
-    reservedNames: [...own.reservedNames, ...names.values()],
-    inherited: [...blocks.keys(), ...names.keys()],
+    blocked: own.blocked.concat(copies.blocked),
+    reservedNames: own.reservedNames.concat(copies.reservedNames),
+    inherited: copies.inherited ?? [],
   }
+  stripped.set(rules, own)
+  return rules
 }
 
 /** Sorts rules so that every machine lists them alike, the oldest first. */
 export function byCreation(a: RuleRecord, b: RuleRecord): number {
-  return `${a.createdAt} ${a.id}` < `${b.createdAt} ${b.id}` ? -1 : 1
+  return (a.createdAt === b.createdAt ? a.id < b.id : a.createdAt < b.createdAt) ? -1 : 1
 }

@@ -1,5 +1,7 @@
 /** Rules in a fleet: those of the registry and of projects, the list of the rules in force, the mode that only reports, and licences. */
 import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, afterEach, before, describe, it } from 'node:test'
 import { refusalList, ruleList, ruleReportShape, ruleShape } from '../../protocol/api/shapes/rules.js'
 import { cairn } from '../deploy/scripted.js'
@@ -68,6 +70,20 @@ describe('rules of the registry, of projects and of repositories', () => {
     await api('PATCH', 'repositories/later', { blocked: [{ name: 'other', reason: 'Ours' }] })
     await api('PATCH', 'repositories/later', { blocked: [] })
     assert.equal(await get('later', 'worm'), '403', "a repository's own list does not hold the registry's blocks")
+  })
+
+  it('a file of blocks is added whole or not at all, and adding it again changes nothing', async () => {
+    await writeFile(join(fleet.dir, 'worm.txt'), '# The worm\r\nworm@1.1.0\r\n\r\n@acme/young@>=1.0.0 <2.0.0\r\n')
+    const blocks = async () =>
+      (await rulesIn()).flatMap(({ block }) => (block ? [`${block.name} ${block.versions}`] : []))
+    const wrong = [{ name: 'worm' }, { name: 'young', versions: '^1.0' }].map((one) => ({ ...one, reason: 'Bad' }))
+    await assert.rejects(api('POST', 'rules/block-list', { format: 'npm', blocks: wrong }), /block 2 \(young \^1\.0\)/)
+    assert.deepEqual(await blocks(), [])
+    const words = ['rule', 'block', '--file', 'worm.txt', '--format', 'npm', '--reason', 'Steals']
+    assert.match(await command(...words), /The blocks of 2 lines are enforced in .*outside/)
+    await command(...words)
+    assert.deepEqual((await blocks()).sort(), ['@acme/young >=1.0.0 <2.0.0', 'worm 1.1.0'])
+    assert.deepEqual([await get('outside', 'worm', '1.1.0'), await get('outside', 'worm')], ['403', '200'])
   })
 
   it('unblocking everywhere also removes equal blocks of repositories, and no others', async () => {

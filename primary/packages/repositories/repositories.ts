@@ -8,6 +8,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Grammar } from '../../../protocol/format/grammar.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
 import type { Ledger } from '../../../protocol/ledger.js'
+import { withOwnRules } from '../../../protocol/metadata/inheritance.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Step } from '../../../protocol/records/changes.js'
 import type { FormatSettings, RepositoryRecord } from '../../../protocol/records/repositories.js'
@@ -29,9 +30,9 @@ import {
   type RepositoryDraft,
 } from './draft.js'
 import { deniesFor, type FormerRepository, lineageOf, type RestorableRepository } from './former.js'
-import { withCopies, withOwnRules } from './inheritance.js'
 import { checkMember, MAX_MEMBERS, membersOf, withMembers } from './members.js'
 import { type FormatOf, type NameChanges, withFreeNames, withOtherNames } from './other-names.js'
+import { fewCopies, firstCommitOf, withCopies } from './rule-copies.js'
 import { changedSettings, type SettingChanges } from './setting-changes.js'
 
 export interface RepositoriesOptions extends OfferedRepositories {
@@ -55,6 +56,8 @@ export interface RepositoriesOptions extends OfferedRepositories {
 export class Repositories {
   readonly #options: RepositoriesOptions
   readonly #turn: SerialQueue
+  /** Events and histories name this account as the author of the copies that are written later. */
+  #rulesChangedBy = 'cairn'
 
   constructor(options: RepositoriesOptions) {
     this.#options = options
@@ -232,12 +235,25 @@ export class Repositories {
     })
   }
 
-  /** Commits changes of rules that have records of their own, together with the copies that repositories inherit. */
+  /** Commits changes of rules that have records of their own, and their copies if those are few (rule-copies.ts). */
   commitRules(makeSteps: () => Step[], by: string): Promise<void> {
     return this.#turn.run(async () => {
       const { ledger, metadata } = this.#options
-      const steps = withCopies(makeSteps(), metadata, true)
-      if (steps.length > 0) await ledger.commit({ scope: FLEET, steps, by })
+      const steps = makeSteps()
+      if (steps.length === 0) return
+      await ledger.commit({ scope: FLEET, steps: [...steps, ...fewCopies(steps, metadata)], by })
+      this.#rulesChangedBy = by
+    })
+  }
+
+  /** Writes the first of these repositories to the log with the rules that they inherit now, and returns the keys of the others. */
+  writeCopies(keys: readonly string[]): Promise<string[]> {
+    return this.#turn.run(async () => {
+      const { ledger, metadata } = this.#options
+      const records = keys.flatMap((key) => metadata.repository(key) ?? [])
+      const steps = firstCommitOf(records)
+      if (steps.length > 0) await ledger.commit({ scope: FLEET, steps, by: this.#rulesChangedBy })
+      return records.slice(steps.length).map(({ key }) => key)
     })
   }
 
@@ -348,7 +364,7 @@ export class Repositories {
 
   async #commit(steps: Step[], by: string): Promise<void> {
     const { ledger, metadata } = this.#options
-    await ledger.commit({ scope: FLEET, steps: withCopies(withFollowers(steps, metadata), metadata, false), by })
+    await ledger.commit({ scope: FLEET, steps: withCopies(withFollowers(steps, metadata), metadata), by })
   }
 }
 

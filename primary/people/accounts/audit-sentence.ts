@@ -60,6 +60,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'sbom.attach': 'attach an SBOM in $2',
   'sbom.detach': 'detach an SBOM in $2',
   'rules.block': 'add {what} to {holder}: {rule}',
+  'rules.block_list': 'add {what} to {holder}, the first of them: {rule}',
   'rules.reserve': 'add {what} to {holder}: {rule}',
   'rules.set_minimum_age': 'add {what} to {holder}: {rule}',
   'rules.set_threshold': 'add {what} to {holder}: {rule}',

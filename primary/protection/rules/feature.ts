@@ -5,6 +5,7 @@ import type { Format } from '../../../protocol/format.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
+import { COPYING_MS, copyingRules } from '../../packages/repositories/rule-copies.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { RulesInForce } from './in-force.js'
 import { ruleReportEndpoints } from './report.endpoints.js'
@@ -21,10 +22,12 @@ interface RulesFeatureParts extends ProcessParts, Pick<OpenRepositories, 'reposi
 }
 
 export const rulesFeature = feature({
-  open: async ({ storage, formats, knownAdvisories, admission, repositories, now, nowMs }: RulesFeatureParts) => {
+  open: (parts: RulesFeatureParts) => {
+    const { storage, formats, knownAdvisories, admission, repositories, life, now, nowMs } = parts
     const metadata = storage.state
-    // An earlier version of Cairn, run in between, gives new repositories no copies of the registry's rules.
-    await repositories.commitRules(() => [], 'cairn')
+    const writeSome = (keys: readonly string[]) => repositories.writeCopies(keys)
+    const copying = copyingRules({ metadata, writeSome, ending: life.ending })
+    life.regularly(copying, COPYING_MS, 'nodes of the previous version did not get the rules of the registry')
     return {
       rulesInForce: new RulesInForce({ metadata, formats, knownAdvisories, admission, nowMs }),
       ruleBook: new RuleBook({ metadata, repositories, now }),

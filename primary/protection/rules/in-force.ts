@@ -1,13 +1,14 @@
 /**
- * The rules in force for a repository, each with its origin and its gaps. The rows are read from what the guards enforce:
- * the repository's record, the rules that `reaches` has copied into it, `safeguardsFor`, the frozen rules of a snapshot, and the panel of validators. A page
- * that shows them therefore cannot contradict a refusal. Access is the caller's concern.
+ * The rules in force for a repository, each with its origin and its gaps. The rows are read from what the guards enforce: the repository's
+ * record, the rules that it inherits, the safeguards, the frozen rules of a snapshot, and the panel of validators. A page that shows them
+ * therefore cannot contradict a refusal. The caller decides who may see them.
  */
 import { DEFAULT_POLICY } from '../../../protocol/advisories/records.js'
 import { RULE_KINDS, type RuleInForce, type RuleOrigin } from '../../../protocol/api/shapes/rules.js'
 import { withNestedMembers } from '../../../protocol/kinds/nested.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/records/repositories.js'
+import type { RuleRecord } from '../../../protocol/records/rules.js'
 import type { SafeguardsRecord } from '../../../protocol/records/safeguards.js'
 import { byCreation, fingerprintOf, reaches, withoutInherited } from '../../../protocol/rules/inherited.js'
 import { enforcedBlocks, NO_RULES, ownBlocks } from '../../../protocol/rules/review.js'
@@ -20,6 +21,13 @@ export interface RulesInForceParts extends RuleGapParts {
   metadata: Pick<Metadata, 'access' | 'accessAll' | 'repository' | 'repositories' | 'scope'>
   admission: Pick<Admission, 'pluginsOf'>
   nowMs: () => number
+}
+
+/** Where a rule applies. */
+interface RuleReach {
+  repositories: string[]
+  /** One of the local and remote repositories of each format, since those of one format and type have the same gaps. */
+  stores: RepositoryRecord[]
 }
 
 export class RulesInForce {
@@ -43,6 +51,15 @@ export class RulesInForce {
     return this.#rulesOf(this.#parts.metadata.repositories())
   }
 
+  /** The rule with this id, as `all` has it. It is cheap for a rule that has a record. */
+  one(id: string): RuleInForce | undefined {
+    const { metadata } = this.#parts
+    const record = metadata.access('rule', id)
+    if (!record) return this.all().find((rule) => rule.id === id)
+    const holders = metadata.repositories()
+    return this.#recordRows([record], holders, new Set(holders))[0]
+  }
+
   #withMembers(record: RepositoryRecord): RepositoryRecord[] {
     return withNestedMembers(record, (key) => this.#parts.metadata.repository(key))
   }
@@ -57,34 +74,53 @@ export class RulesInForce {
       if (known) known.where.push(...where)
       else rules.set(identity, { rule, where })
     }
-    for (const rule of metadata.accessAll('rule').toSorted(byCreation))
-      add(rowOfRecord(rule, metadata.scope(rule.scope ?? '')?.key), ...holders.filter((one) => reaches(rule, one)))
     for (const rule of safeguardRows(metadata.access('safeguards', 'registry') ?? NO_SAFEGUARDS, NO_RULES)) add(rule)
     add(this.#advisoryRow(), ...holders.filter(({ type }) => type !== 'virtual'))
     for (const holder of holders) for (const rule of this.#rowsOf(holder)) add(rule, holder)
 
     const shown = new Set(holders)
-    const stores = new Map(
-      holders.map((holder) => [
-        holder,
-        this.#withMembers(holder).filter((one) => one.type !== 'virtual' && shown.has(one)),
-      ]),
+    return [
+      ...this.#recordRows(metadata.accessAll('rule').toSorted(byCreation), holders, shown),
+      ...[...rules.values()].map(({ rule, where }) => this.#within(rule, this.#reachOf(where, shown))),
+    ].sort(
+      (a, b) =>
+        RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind) || Number(a.only_reports) - Number(b.only_reports),
     )
-    return [...rules.values()]
-      .map(({ rule, where }) => ({
-        ...rule,
-        repositories: [...new Set(where.map(({ key }) => key))].sort(),
-        // The rules of a virtual repository act on the versions of its members.
-        gaps: gapsOf(
-          this.#parts,
-          rule,
-          where.flatMap((holder) => stores.get(holder) ?? []),
-        ),
-      }))
-      .sort(
-        (a, b) =>
-          RULE_KINDS.indexOf(a.kind) - RULE_KINDS.indexOf(b.kind) || Number(a.only_reports) - Number(b.only_reports),
-      )
+  }
+
+  /** Rules of one kind, format and holder reach the same repositories, so those are looked for once. */
+  #recordRows(
+    records: readonly RuleRecord[],
+    holders: readonly RepositoryRecord[],
+    shown: ReadonlySet<RepositoryRecord>,
+  ): RuleInForce[] {
+    const known = new Map<string, RuleReach>()
+    return records.map((rule) => {
+      const alike = JSON.stringify([rule.terms.kind, rule.format, rule.project, rule.scope])
+      const reach =
+        known.get(alike) ??
+        this.#reachOf(
+          holders.filter((one) => reaches(rule, one)),
+          shown,
+        )
+      known.set(alike, reach)
+      return this.#within(rowOfRecord(rule, this.#parts.metadata.scope(rule.scope ?? '')?.key), reach)
+    })
+  }
+
+  /** The rules of a virtual repository act on the versions of those of its members that are `shown`. */
+  #reachOf(where: readonly RepositoryRecord[], shown: ReadonlySet<RepositoryRecord>): RuleReach {
+    const stores = where
+      .flatMap((holder) => this.#withMembers(holder))
+      .filter((one) => one.type !== 'virtual' && shown.has(one))
+    return {
+      repositories: [...new Set(where.map(({ key }) => key))].sort(),
+      stores: [...new Map(stores.map((store) => [`${store.format} ${store.type}`, store])).values()],
+    }
+  }
+
+  #within(rule: RuleInForce, { repositories, stores }: RuleReach): RuleInForce {
+    return { ...rule, repositories, gaps: gapsOf(this.#parts, rule, stores) }
   }
 
   /** The rules that one repository applies, besides those that have records of their own and the advisories. */

@@ -1,6 +1,7 @@
 /** Checks a new rule, also one that only reports, so that enforcing it later cannot fail. */
 import { blockOf } from '../../../protocol/api/rules.js'
-import type { NewRule } from '../../../protocol/api/shapes/rules.js'
+import { blockedInWords } from '../../../protocol/api/shapes/rule-words.js'
+import type { NewBlockList, NewRule } from '../../../protocol/api/shapes/rules.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import { type Format, formatMissingError } from '../../../protocol/format.js'
@@ -40,6 +41,18 @@ export function checkedRules({ metadata, formats }: NewRuleParts, rule: NewRule)
     ...(project !== undefined && { project }),
     ...(rule.only_reports && { onlyReports: true }),
   }))
+}
+
+/** Throws `invalid`, and names the block that is wrong. */
+export function checkedBlocks(parts: NewRuleParts, { blocks, ...holder }: NewBlockList): RuleDraft[] {
+  return blocks.flatMap((block, at) => {
+    try {
+      return checkedRules(parts, { kind: 'block', ...holder, ...block })
+    } catch (error) {
+      if (!(error instanceof RegistryError) || error.kind !== 'invalid') throw error
+      throw invalid(`Nothing was blocked, because of block ${at + 1} (${blockedInWords(block)}): ${error.message}`)
+    }
+  })
 }
 
 function termsOf(rule: NewRule, format: Format | undefined, record: RepositoryRecord | undefined): RuleTerms[] {

@@ -26,7 +26,7 @@ export function ruleReportEndpoints(parts: ReportEndpointParts): ApiEndpoint[] {
       query: z.strictObject({ days: z.coerce.number().int().min(1).max(90).default(30) }),
       reply: ruleReportShape,
       handle: async ({ params: { id }, query, principal }) => {
-        const rule = rulesInForce.all().find((one) => one.id === id)
+        const rule = rulesInForce.one(id)
         if (!rule) throw new RegistryError('missing', `There is no rule ${id}`)
         return reportOn(parts, rule, principal, query.days)
       },

@@ -12,7 +12,7 @@ import type { Metadata } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { BlockRule, RepositoryRecord, RepositoryRules } from '../../../protocol/records/repositories.js'
 import type { RuleRecord, RuleTerms } from '../../../protocol/records/rules.js'
-import { withoutInherited } from '../../../protocol/rules/inherited.js'
+import { fingerprintOf, withoutInherited } from '../../../protocol/rules/inherited.js'
 import { platformMark } from '../../../protocol/rules/platform-mark.js'
 import { NO_RULES, ownBlocks } from '../../../protocol/rules/review.js'
 import { NO_SAFEGUARDS } from '../../../protocol/rules/safeguards.js'
@@ -46,29 +46,33 @@ export class RuleBook {
     replaces: (rule: RuleRecord) => boolean = () => false,
   ): Promise<(string | null)[]> {
     const ids = new Map<RuleDraft, string>()
-    const inRepositories = drafts.filter(({ scope, onlyReports }) => scope !== undefined && !onlyReports)
-    for (const [scope = '', some] of groupedByScope(inRepositories)) {
+    for (const [scope = '', some] of groupedByScope(drafts.filter(isInRepository))) {
       const record = this.#repository(scope)
       await this.#changeOwn(record, by, (own) => some.reduce((rules, { terms }) => withTerms(rules, terms), own))
       for (const draft of some) if (contentOf(draft.terms)) ids.set(draft, idOfOwn(record, contentOf(draft.terms)))
     }
+    const superseded = new Set(drafts.filter((one) => !one.onlyReports || contentOf(one.terms) === '').map(trialOf))
     await this.#parts.repositories.commitRules(() => {
       const all = this.#parts.metadata.accessAll('rule')
-      const isGone = (rule: RuleRecord) => replaces(rule) || drafts.some((draft) => supersedes(draft, rule))
-      const kept = all.filter((rule) => !isGone(rule))
+      const isGone = (rule: RuleRecord) =>
+        replaces(rule) || (rule.onlyReports === true && superseded.has(trialOf(rule)))
+      const kept = new Map(all.filter((rule) => !isGone(rule)).map((rule) => [identityOf(rule), rule]))
       const steps = all.filter(isGone).map(removal)
-      for (const draft of drafts.filter((one) => !inRepositories.includes(one))) {
+      const holders = new Map<string, RuleDraft>()
+      for (const draft of drafts.filter((one) => !isInRepository(one))) {
         const setting = draft.onlyReports ? undefined : this.#settingFor(draft.terms)
-        const known = kept.find((rule) => isSame(rule, draft) && rule.onlyReports === draft.onlyReports)
+        const known = kept.get(identityOf(draft))
         if (setting) steps.push(setting)
         else if (known) ids.set(draft, known.id)
         else {
-          const record = this.#recordOf(draft, kept, by)
-          kept.push(record)
+          const record = { ...draft, id: randomBytes(6).toString('hex'), createdAt: this.#parts.now(), createdBy: by }
+          kept.set(identityOf(record), record)
+          holders.set(holderOf(draft), draft)
           ids.set(draft, record.id)
           steps.push({ kind: 'access', subject: 'rule', id: record.id, record })
         }
       }
+      for (const draft of holders.values()) this.#checkHolder(draft, [...kept.values()])
       return steps
     }, by)
     return drafts.map((draft) => ids.get(draft) ?? null)
@@ -135,14 +139,13 @@ export class RuleBook {
     return record
   }
 
-  #recordOf(draft: RuleDraft, others: readonly RuleRecord[], by: string): RuleRecord {
-    const { metadata, now } = this.#parts
+  /** Throws unless the holder of the draft exists and has room for its share of the rules. */
+  #checkHolder(draft: RuleDraft, rules: readonly RuleRecord[]): void {
     const { project, scope } = draft
-    if (project !== undefined && !metadata.access('project', project))
+    if (project !== undefined && !this.#parts.metadata.access('project', project))
       throw new RegistryError('invalid', `There is no project ${project}`, { code: 'project_missing' })
     const holder = scope === undefined ? (project ?? 'The registry') : this.#repository(scope).key
-    if (others.filter((rule) => hasSameHolder(rule, draft)).length >= MAX_RULES) throw tooMany(holder)
-    return { ...draft, id: randomBytes(6).toString('hex'), createdAt: now(), createdBy: by }
+    if (rules.filter((rule) => holderOf(rule) === holderOf(draft)).length > MAX_RULES) throw tooMany(holder)
   }
 
   /** The step that enforces a rule of the registry which is a setting; undefined: the rule is none. */
@@ -163,7 +166,7 @@ export class RuleBook {
     if (rule.terms.kind !== 'block') return [rule]
     const beside = this.#parts.metadata
       .accessAll('rule')
-      .filter((one) => hasSameHolder(one, rule) && one.onlyReports === rule.onlyReports)
+      .filter((one) => holderOf(one) === holderOf(rule) && one.onlyReports === rule.onlyReports)
     const blocks = beside.flatMap(({ terms }) => (terms.kind === 'block' ? [terms.block] : []))
     const platforms = platformsOf(rule.terms.block, blocks)
     return [rule, ...beside.filter(({ terms }) => terms.kind === 'block' && platforms.includes(terms.block))]
@@ -186,8 +189,10 @@ function withTerms(rules: RepositoryRules, terms: RuleTerms): RepositoryRules {
       cooldownDays: terms.days,
       cooldownExceptions: joined(rules.cooldownExceptions, terms.exceptions),
     }
-  if (terms.kind !== 'block' || rules.blocked.some((one) => isDeepStrictEqual(one, terms.block))) return rules
-  return { ...rules, blocked: [...rules.blocked, terms.block] }
+  if (terms.kind !== 'block') return rules
+  const { block } = terms
+  const isKnown = rules.blocked.some((one) => one.name === block.name && isDeepStrictEqual(one, block))
+  return isKnown ? rules : { ...rules, blocked: [...rules.blocked, block] }
 }
 
 /** The content from which the id of a repository's own rule follows; '': the rule has no id. */
@@ -196,19 +201,22 @@ function contentOf(terms: RuleTerms): BlockRule | string {
   return terms.kind === 'reserved_name' ? terms.name : ''
 }
 
-/** A rule that only reports ends when it is enforced. A holder tries one minimum age and one threshold at a time. */
-function supersedes(draft: RuleDraft, rule: RuleRecord): boolean {
-  if (!rule.onlyReports) return false
-  if (contentOf(draft.terms) === '') return hasSameHolder(rule, draft) && rule.terms.kind === draft.terms.kind
-  return !draft.onlyReports && isSame(rule, draft)
+function isInRepository({ scope, onlyReports }: RuleDraft): boolean {
+  return scope !== undefined && !onlyReports
 }
 
-function isSame(a: RuleDraft, b: RuleDraft): boolean {
-  return hasSameHolder(a, b) && a.format === b.format && isDeepStrictEqual(a.terms, b.terms)
+/** Equal for a rule and for the one that only reports and which it ends. A holder tries one minimum age and one threshold at a time. */
+function trialOf(rule: RuleDraft): string {
+  const content = contentOf(rule.terms)
+  return JSON.stringify([holderOf(rule), rule.terms.kind, content && [rule.format, fingerprintOf(content)]])
 }
 
-function hasSameHolder(a: RuleDraft, b: RuleDraft): boolean {
-  return a.project === b.project && a.scope === b.scope
+function identityOf(rule: RuleDraft): string {
+  return `${rule.onlyReports === true} ${trialOf(rule)}`
+}
+
+function holderOf({ project = '', scope = '' }: RuleDraft): string {
+  return `${project}/${scope}`
 }
 
 function groupedByScope(drafts: readonly RuleDraft[]): [string | undefined, RuleDraft[]][] {

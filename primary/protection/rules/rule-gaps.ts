@@ -19,11 +19,8 @@ const FOR_UPSTREAMS: ReadonlySet<RuleInForce['kind']> = new Set(['minimum_age', 
 
 /** `stores`: the local and remote repositories whose versions the rule judges. */
 export function gapsOf(parts: RuleGapParts, rule: RuleInForce, stores: readonly RepositoryRecord[]): Gap[] {
-  // Repositories of one format and type have the same gaps.
-  const kinds = new Map<string, RepositoryRecord>()
-  for (const store of stores)
-    if (store.type === 'remote' || !FOR_UPSTREAMS.has(rule.kind)) kinds.set(`${store.format} ${store.type}`, store)
-  const gaps = [...kinds.values()].flatMap((store) => gapsIn(parts, rule, store))
+  const judged = stores.filter(({ type }) => type === 'remote' || !FOR_UPSTREAMS.has(rule.kind))
+  const gaps = judged.flatMap((store) => gapsIn(parts, rule, store))
   return [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
 }
 

@@ -5,8 +5,10 @@ import { type ApiEndpoint, endpoint } from '../../../protocol/api/endpoint.js'
 import { API } from '../../../protocol/api/reads.js'
 import { originInWords } from '../../../protocol/api/shapes/rule-words.js'
 import {
+  addedBlocks,
   type NewRule,
   newBlock,
+  newBlockList,
   newMinimumAge,
   newReservedName,
   newThreshold,
@@ -17,7 +19,7 @@ import {
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RulesInForce } from './in-force.js'
-import { checkedRules, type NewRuleParts } from './new-rule.js'
+import { checkedBlocks, checkedRules, type NewRuleParts } from './new-rule.js'
 import type { RuleBook, RuleDraft } from './rule-book.js'
 import { rowOfRecord } from './rule-rows.js'
 
@@ -101,6 +103,22 @@ function newRuleEndpoints(parts: RuleEndpointParts): ApiEndpoint[] {
     }),
     endpoint({
       ...adding,
+      name: 'rules.block_list',
+      path: `${RULES}/block-list`,
+      summary: 'Adds many blocks to the registry, a project or a repository: all of them, or none if one is invalid',
+      body: newBlockList,
+      reply: addedBlocks,
+      handle: async ({ body, principal, note }) => {
+        const drafts = checkedBlocks(parts, body)
+        const ids = (await parts.ruleBook.add(drafts, principal.name)).filter((id) => id !== null)
+        const { repositories, origin, sentence, only_reports } = ruleOf(parts, ids[0] ?? null)
+        const what = `${ids.length} blocks${only_reports ? ' that only report' : ''}`
+        Object.assign(note, { rule: sentence, holder: originInWords(origin), what })
+        return { ids, only_reports, repositories }
+      },
+    }),
+    endpoint({
+      ...adding,
       name: 'rules.reserve',
       path: `${RULES}/reserved-names`,
       summary: 'Reserves one name for the registry, a project or a repository, and leaves the others as they are',
@@ -131,8 +149,8 @@ function ruleOf({ metadata, rulesInForce }: RuleEndpointParts, id: string | null
   const wanted =
     draft && rowOfRecord({ ...draft, id: '', createdAt: '', createdBy: '' }, metadata.scope(draft.scope ?? '')?.key)
   const isMeant = (rule: RuleInForce) =>
-    rule.id === id && (id !== null || (rule.kind === wanted?.kind && isDeepStrictEqual(rule.origin, wanted.origin)))
-  const found = rulesInForce.all().find(isMeant)
+    rule.id === null && rule.kind === wanted?.kind && isDeepStrictEqual(rule.origin, wanted.origin)
+  const found = id === null ? rulesInForce.all().find(isMeant) : rulesInForce.one(id)
   if (!found) throw new RegistryError('missing', `There is no rule ${id}`)
   return found
 }

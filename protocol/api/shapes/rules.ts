@@ -4,7 +4,7 @@ import { GAP_KINDS } from '../../advisories/outcome.js'
 import { BLOCKING_SEVERITIES } from '../../advisories/records.js'
 import { STOPPING } from '../../observe/refusal-tally.js'
 import { pageOf } from '../page.js'
-import { blockFields, ruleGlob } from '../rules.js'
+import { blockFields, MAX_RULES, ruleGlob } from '../rules.js'
 import { time } from '../shapes.js'
 
 /** In the order in which lists show them. */
@@ -74,13 +74,26 @@ export const newBlock = z.strictObject({
     .meta({ description: 'For an image index: the digests of its platforms, which are blocked with it' }),
 })
 
+export const newBlockList = z.strictObject({
+  ...holder,
+  blocks: z.array(z.strictObject(blockFields)).min(1).max(MAX_RULES),
+})
+
+export type NewBlockList = z.output<typeof newBlockList>
+
+export const addedBlocks = z.object({
+  ids: z.array(z.string()).meta({ description: 'The ids of the rules, in the order of the blocks' }),
+  only_reports: ruleShape.shape.only_reports,
+  repositories: ruleShape.shape.repositories,
+})
+
 export const newReservedName = z.strictObject({ ...holder, name: ruleGlob })
 
 export const newMinimumAge = z.strictObject({
   repository,
   only_reports,
   days: z.int().min(1).max(3650),
-  exceptions: z.array(ruleGlob).max(1000).default([]).meta({ description: 'They are added to the existing ones' }),
+  exceptions: z.array(ruleGlob).max(MAX_RULES).default([]).meta({ description: 'They are added to the existing ones' }),
 })
 
 export const newThreshold = z.strictObject({ only_reports, block_from: z.enum(BLOCKING_SEVERITIES) })
