@@ -54,7 +54,7 @@ const indexSets: UpstreamIndexSupport = {
     setOf: () => undefined,
     lists: (path, document) => (path.endsWith('/repomd.xml') ? listsToMerge(path, document) : undefined),
     partOf,
-    entries: { begin: '<package ', end: '</package>', after: '\n', nameOf, versionOf: versionIn },
+    entries: { begin: '<package ', end: '</package>', after: '\n', nameOf, versionOf: versionIn, dateOf },
   },
 }
 
@@ -163,6 +163,14 @@ function versionIn(entry: Uint8Array): string {
   const [, about = ''] = /<version\s([^<>]*)>/.exec(text) ?? []
   const attribute = (name: string) => new RegExp(`\\b${name}="([^"]*)"`).exec(about)?.[1] ?? ''
   return versionOf({ epoch: Number(attribute('epoch')), version: attribute('ver'), release: attribute('rel'), arch })
+}
+
+/** Only the primary list has the time of the file. Clients ignore entries of the other lists that it lacks. */
+function dateOf(entry: Uint8Array): string | undefined {
+  const bytes = Buffer.from(entry.buffer, entry.byteOffset, entry.byteLength)
+  const at = bytes.indexOf('<time ')
+  const seconds = at < 0 ? undefined : /\bfile="(\d{1,11})"/.exec(bytes.toString('latin1', at, at + 100))?.[1]
+  return seconds === undefined ? undefined : new Date(Number(seconds) * 1000).toISOString()
 }
 
 function headOf(entry: Uint8Array): string {

@@ -193,6 +193,8 @@ export interface EntryShape {
   /** The name under which the package would be recorded here. */
   nameOf(entry: Uint8Array): string
   versionOf(entry: Uint8Array): string
+  /** ISO 8601: when the upstream got the package's file. Default, and undefined: the list does not tell. */
+  dateOf?(entry: Uint8Array): string | undefined
 }
 
 export interface SignedDocument {

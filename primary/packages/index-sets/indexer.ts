@@ -71,6 +71,8 @@ export class Indexer implements IndexProgress {
   readonly #indexed = new Map<string, IndexedRepository>()
   /** Resolves when the newest call of `propose` has ended. */
   #proposing: Promise<unknown> | undefined
+  /** The rebuilds that wait for their time, by scope. */
+  readonly #planned = new Map<string, { atMs: number; cancel: AbortController }>()
   readonly #stop = new AbortController()
 
   constructor(options: IndexerOptions) {
@@ -104,6 +106,21 @@ export class Indexer implements IndexProgress {
       if (isAwaited) indexed.noted++
       this.#build(indexed)
     }
+  }
+
+  /** Builds the indexes of a repository anew after a delay, unless that is planned for an earlier time already. */
+  rebuildAfter({ scope }: RepositoryRecord, delayMs: number): void {
+    const [known, atMs] = [this.#planned.get(scope), performance.now() + delayMs]
+    if (known && known.atMs <= atMs) return
+    known?.cancel.abort()
+    const cancel = new AbortController()
+    this.#planned.set(scope, { atMs, cancel })
+    const rebuild = () => {
+      this.#planned.delete(scope)
+      const record = this.#options.repositories().find((one) => one.scope === scope)
+      if (record && !this.#stop.signal.aborted) this.#rebuild(record)
+    }
+    setTimeout(delayMs, undefined, { signal: cancel.signal, ref: false }).then(rebuild, () => undefined)
   }
 
   isBehind({ scope }: RepositoryRecord): boolean {
@@ -208,6 +225,7 @@ export class Indexer implements IndexProgress {
 
   async close(): Promise<void> {
     this.#stop.abort()
+    for (const { cancel } of this.#planned.values()) cancel.abort()
     await this.settled()
   }
 

@@ -11,12 +11,14 @@ import type {
   UpstreamSet,
 } from '../../../protocol/format/index-set.js'
 import { ignoreMissing } from '../../../protocol/kinds/checks.js'
+import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { compressPiece, GZIP_HEADER, ListText, PlainText } from './list-text.js'
 import type { RecordedSet } from './upstream-sets.js'
+import { whyTooYoung, type YoungPackages, youngPackagesOf } from './young-packages.js'
 
 export interface MergedListsParts {
   scope: string
@@ -31,6 +33,9 @@ export interface MergedListsParts {
   write: (body: AsyncIterable<Uint8Array>) => Promise<StoredBlob>
   frame: (list: string, entries: number) => ListFrame
   support: Pick<IndexSetSupport, 'alongside' | 'repeats'>
+  metadata: Pick<Metadata, 'files'>
+  /** Called with the time at which a package that is left out reaches the minimum age. */
+  onYoung: (untilMs: number) => void
   /** Called with the reason when a list is left out. */
   onFault: (error: RegistryError) => void
 }
@@ -73,6 +78,8 @@ export class MergedLists {
   readonly #parts: MergedListsParts
   /** The lists, by their paths. */
   readonly #beginnings = new Map<string, Beginning>()
+  /** They are read once, because a young package that arrives leads to new lists (open.ts). */
+  readonly #young = new Map<SingleRepository, YoungPackages | undefined>()
 
   constructor(parts: MergedListsParts) {
     this.#parts = parts
@@ -184,6 +191,7 @@ export class MergedLists {
     const earlier = new Set<string>()
     for (const { set, path } of sources) {
       const own = new Set<string>()
+      const isYoung = await this.#ageFilter(set.member)
       for await (const entries of entriesIn(unpackList(path, await set.open(path)), merging.entries)) {
         const visible: Buffer[] = []
         for (const entry of entries) {
@@ -192,7 +200,7 @@ export class MergedLists {
           own.add(name)
           const isMerged = merges(name)
           const isTaken = (earlier.has(name) && !isMerged) || set.member.reserves?.(name) === true
-          const isRefused = !isTaken && isBlocked(set.member, name, versionOf(entry))
+          const isRefused = !isTaken && (isBlocked(set.member, name, versionOf(entry)) || isYoung(name, entry))
           const isHidden = isTaken || isRefused || (await hides(name, () => versionOf(entry)))
           if (!isHidden) visible.push(entry)
           if (!notes) continue
@@ -202,6 +210,25 @@ export class MergedLists {
         yield visible
       }
       if (!mergesUpstreams) for (const name of own) earlier.add(name)
+    }
+  }
+
+  /** Returns a function that tells whether the package of an entry is known to be too young. */
+  async #ageFilter(member: SingleRepository): Promise<(name: string, entry: Buffer) => boolean> {
+    const { merging, metadata, onYoung } = this.#parts
+    const { versionOf, dateOf }: EntryShape = merging.entries
+    if (!this.#young.has(member)) this.#young.set(member, await youngPackagesOf(member, metadata))
+    const fetched = this.#young.get(member)
+    if (!fetched) return () => false
+    return (name, entry) => {
+      const [version, upstreamAt] = [versionOf(entry), dateOf?.(entry)]
+      const refusal =
+        fetched.get(`${name} ${version}`) ??
+        (upstreamAt === undefined
+          ? undefined
+          : whyTooYoung(member, { package: name, version, publishedAt: '', upstreamAt }))
+      if (refusal?.untilMs !== undefined) onYoung(refusal.untilMs)
+      return refusal !== undefined
     }
   }
 
@@ -273,7 +300,7 @@ function isShort({ set, texts }: { set: RecordedSet; texts: string[] }): boolean
   return texts.some((path) => (set.lists.get(path)?.size ?? Number.POSITIVE_INFINITY) <= SHORT)
 }
 
-/** The age of a package that nobody has requested is not known. */
+/** Whether the package is refused whatever its age. */
 function isBlocked(member: SingleRepository, name: string, version: string): boolean {
   return member.judge?.({ package: name, version, publishedAt: '', files: [], meta: '' }) !== undefined
 }

@@ -17,7 +17,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { SingleRepository } from '../../../protocol/repository.js'
 import { WebPageError } from '../upstream/web-page.js'
 import type { ListText } from './list-text.js'
-import { MergedLists, type MergePlan } from './merged-lists.js'
+import { MergedLists, type MergedListsParts, type MergePlan } from './merged-lists.js'
 import type { PackageSource } from './packages.js'
 import { type RecordedSet, readUpstreamSet } from './upstream-sets.js'
 
@@ -30,8 +30,9 @@ export interface IndexMergingParts {
   merging: MergeSupport
   packages: PackageSource
   merges: (name: string) => boolean
-  metadata: Pick<Metadata, 'version'>
+  metadata: Pick<Metadata, 'version' | 'files'>
   blobs: Pick<Blobs, 'open'>
+  onYoung: MergedListsParts['onYoung']
   /** Called with the reason when a member is left out. */
   onFault: (error: RegistryError) => void
 }
@@ -51,7 +52,7 @@ export class IndexMerging {
 
   constructor(parts: IndexMergingParts, write: (body: AsyncIterable<Uint8Array>) => Promise<StoredBlob>) {
     this.#parts = parts
-    const { record, merging, merges, packages, support, blobs, onFault } = parts
+    const { record, merging, merges, packages, support, blobs, metadata, onYoung, onFault } = parts
     this.#lists = new MergedLists({
       scope: record.scope,
       merging,
@@ -60,6 +61,8 @@ export class IndexMerging {
       blobs,
       write,
       support,
+      metadata,
+      onYoung,
       onFault,
       frame: (list, entries) => support.frame?.(list, entries) ?? {},
       hides: (name, version) => this.#known.has(name) && (!merges(name) || hasVersion(packages, name, version())),

@@ -4,7 +4,9 @@ import type { Blobs } from '../../../protocol/blobs/store.js'
 import { withNestedMembers } from '../../../protocol/kinds/nested.js'
 import type { Ledger } from '../../../protocol/ledger.js'
 import type { MetadataState } from '../../../protocol/metadata/state.js'
+import type { Change } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import { Keyring } from '../openpgp/keyring.js'
 import { removeSets, type SetRemovalParts } from './former-members.js'
@@ -12,9 +14,15 @@ import { Indexer, type IndexerOptions, type OneIndex } from './indexer.js'
 import { packagesOf, proposedMember } from './packages.js'
 import { RepositoryIndex } from './repository-index.js'
 import type { SigningKeys } from './signing-keys.js'
+import { whyTooYoung } from './young-packages.js'
 
 /** For ecosystems whose clients check no signatures. */
 const UNSIGNED = new Keyring([])
+
+/** A client that meets young packages asks for several at once. */
+const GATHER_MS = 500
+/** Packages of a distribution come of age all day, and its lists take seconds to merge. */
+const SOONEST_MS = 15 * 60_000
 
 export interface IndexerParts extends Pick<IndexerOptions, 'onError' | 'everyMs'> {
   state: MetadataState
@@ -56,6 +64,7 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
               upstream: upstream.indexSets,
               merging,
               merges,
+              onYoung: (untilMs) => indexer.rebuildAfter(record, delayUntil(untilMs, now())),
               onFault: (error) => options.onError(error, record),
             }
           : undefined,
@@ -70,7 +79,7 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
     withNestedMembers(record, (key) => state.repository(key)).some((one) => one !== record && one.scope === scope)
   const above = (scope: string) =>
     state.repositories().filter((record) => record.type === 'virtual' && contains(record, scope))
-  const indexer = new Indexer({
+  const indexer: Indexer = new Indexer({
     ...options,
     open,
     repositories: () => state.repositories(),
@@ -86,8 +95,26 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
       return type === 'remote' && merged.has(format) ? above(scope) : []
     },
   })
-  state.onChange((change) => indexer.note(change))
+  /** The virtual repositories whose merged lists may name a package that the change makes too young, or lack one that it allows. */
+  const agedBy = (change: Change): RepositoryRecord[] => {
+    const isMerging = ({ type, format }: RepositoryRecord) => type === 'virtual' && merged.has(format)
+    if (change.kind === 'access' && change.subject === 'safeguards') return state.repositories().filter(isMerging)
+    if (change.kind !== 'hold' || change.version === '' || !merged.has(state.scope(change.scope)?.format ?? ''))
+      return []
+    const file = { ...change.file, package: change.package, version: change.version, publishedAt: change.at }
+    return above(change.scope).filter((record) =>
+      registry.members(record).some((one) => one.record.scope === change.scope && whyTooYoung(one.repository, file)),
+    )
+  }
+  state.onChange((change) => {
+    indexer.note(change)
+    for (const record of agedBy(change)) indexer.rebuildAfter(record, GATHER_MS)
+  })
   return indexer
+}
+
+function delayUntil(untilMs: number, now: string): number {
+  return Math.min(Math.max(untilMs - Date.parse(now), SOONEST_MS), DAY_MS)
 }
 
 /** A virtual repository that has lost its last local member must not keep the sets that list its packages. */

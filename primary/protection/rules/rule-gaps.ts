@@ -28,7 +28,7 @@ function gapsIn(parts: RuleGapParts, rule: RuleInForce, record: RepositoryRecord
   const format = parts.formats.find(({ name }) => name === record.format)
   if (!format) return []
   if (rule.kind === 'advisories') return advisoryGaps(parts, rule, record)
-  if (rule.kind === 'minimum_age') return ageGaps(parts, format)
+  if (rule.kind === 'minimum_age') return [...ageGaps(parts, format), ...signedListGaps(format)]
   const unfit =
     (rule.block && whyUnfit(rule.block, format, record.type)) ??
     (rule.kind === 'reserved_name' ? whyUnfitName(rule.name ?? '', format) : undefined)
@@ -53,6 +53,15 @@ function advisoryGaps(
   if (least !== 'malware' && gaps.length === 0)
     gaps.push({ kind: 'unrated', reason: 'Advisories whose severity nobody has rated block nothing' })
   return gaps.map(({ kind, reason }) => ({ kind, reason: `${reason}.` }))
+}
+
+/** The rule holds, but clients choose a package from a list that cannot leave it out, and then fail. */
+function signedListGaps({ name, upstream }: Format): Gap[] {
+  const { merging } = upstream?.indexSets ?? {}
+  if (!merging) return []
+  const when = merging.entries.dateOf ? '' : ' once a download of them has been refused'
+  const reason = `Remote ${name} repositories pass on signed lists, so clients choose packages that are too young, and fail. A virtual repository leaves those out${when}.`
+  return [{ kind: 'uncertain', reason }]
 }
 
 function ageGaps({ metadata }: RuleGapParts, format: Format): Gap[] {

@@ -4,6 +4,8 @@ import { createHash } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { RepositoryRecord } from '../../../../protocol/records/repositories.js'
+import { DAY_MS } from '../../../../protocol/rules/minimum-age.js'
+import { NO_SAFEGUARDS } from '../../../../protocol/rules/safeguards.js'
 import { debOf } from '../../../support/debian-package.js'
 import { until } from '../../../support/fleet.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
@@ -14,6 +16,12 @@ import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../..
 const SUITE = 'dists/bookworm/'
 const AMD64 = `${SUITE}main/binary-amd64/Packages.gz`
 const TTL_MS = 61_000
+const WAIT_A_WEEK = {
+  kind: 'access',
+  subject: 'safeguards',
+  id: 'registry',
+  record: { ...NO_SAFEGUARDS, minimumAgeDays: 7 },
+} as const
 
 describe('a virtual Debian repository over an upstream', () => {
   it('lists everything with one signature, and passes on unchanged what nothing here concerns', async () => {
@@ -75,6 +83,33 @@ describe('a virtual Debian repository over an upstream', () => {
     await block('>1:1.0')
     await w.fleet.indexer.settled()
     assert.deepEqual(await w.packages(), ['fern 1.0', 'moss 1:1.0'])
+  })
+
+  it('leaves out a package once a client has found it too young, and lists it again when it has come of age', async (t) => {
+    await using w = await world()
+    w.replace({ moss: '1.0', fern: '1.0' })
+    for (const [name, days] of [
+      ['moss', 1],
+      ['fern', 9],
+    ] as const) {
+      const modified = new Date(w.fleet.nowMs - days * DAY_MS).toUTCString()
+      w.upstream.answer(
+        `/pool/main/${name}_1.0_amd64.deb`,
+        bytes(Buffer.from(`${name} 1.0`), { 'last-modified': modified }),
+      )
+    }
+    await w.fleet.configure([WAIT_A_WEEK])
+    assert.deepEqual(await w.packages(), ['fern 1.0', 'moss 1.0'])
+    const planning = t.mock.method(w.fleet.indexer, 'rebuildAfter')
+    await w.get('pool/main/fern_1.0_amd64.deb')
+    assert.equal(planning.mock.callCount(), 0)
+    assert.equal((await w.ask('pool/main/moss_1.0_amd64.deb')).status, 403)
+    await until(async () => (await w.packages('node')).join() === 'fern 1.0')
+    const [record, delayMs] = planning.mock.calls.at(-1)?.arguments ?? assert.fail()
+    assert.equal(delayMs, DAY_MS)
+    w.fleet.nowMs += 7 * DAY_MS
+    w.fleet.indexer.rebuildAfter(record, 0)
+    await until(async () => (await w.packages()).length === 2)
   })
 
   it('a merged suite has packages for every architecture in the list of each one, so that debootstrap finds them', async () => {
@@ -177,6 +212,35 @@ describe('a virtual RPM repository over an upstream', () => {
       }
       assert.match(String(w.fleet.failures[0]), /upstream/)
     })
+
+  it('leaves out the packages that the list dates within the minimum age, for as long as the registry has one', async () => {
+    await using w = await world('rpm')
+    const dated = (version: string, days: number) => {
+      const seconds = Math.floor((w.fleet.nowMs - days * DAY_MS) / 1000)
+      return entryOf('moss', version).replace('</package>', `<time file="${seconds}" build="1"/></package>`)
+    }
+    const list = gzipSync(`<x packages="2">\n${dated('1.0', 9)}\n${dated('2.0', 1)}\n</x>\n`)
+    const href = `repodata/${sha256(list)}-primary.xml.gz`
+    const data = `<checksum type="sha256">${sha256(list)}</checksum><location href="${href}"/><size>${list.length}</size>`
+    w.upstream.answer(`/${href}`, bytes(list))
+    w.upstream.answer(
+      '/repodata/repomd.xml',
+      bytes(Buffer.from(`<repomd><data type="primary">${data}</data></repomd>`)),
+    )
+    const listed = async () => {
+      const [, primary = ''] = /href="([^"]+primary[^"]+)"/.exec(await w.text('repodata/repomd.xml')) ?? []
+      return String(
+        gunzipSync(await w.get(primary))
+          .toString()
+          .match(/(?<= ver=")[^"]+/g),
+      )
+    }
+    assert.equal(await listed(), '1.0,2.0')
+    await w.fleet.configure([WAIT_A_WEEK])
+    await until(async () => (await listed()) === '1.0')
+    await w.fleet.configure([{ ...WAIT_A_WEEK, record: NO_SAFEGUARDS }])
+    await until(async () => (await listed()) === '1.0,2.0')
+  })
 
   async function listsAll(sum: string, digest: (content: Buffer) => string): Promise<void> {
     await using w = await world('rpm')
