@@ -79,7 +79,6 @@ export const cargo: Format = {
     name: idOf,
     compare: compareSemver,
     licence: (meta) => textOr(fieldsIn(meta).license),
-    upstreamHasNoLicences: true,
     // A version alone stands for all that are compatible with it.
     admits: (range, version) => admitsSemver(range.replace(/(^|,\s*)(\d[^*,]*)(?=,|$)/g, '$1^$2'), version),
   },

@@ -47,7 +47,6 @@ export const maven: Format = {
   upkeep,
   grammar: {
     licence: storedLicence,
-    upstreamHasNoLicences: true,
     whyNoName: (glob) =>
       /[:*]/.test(glob)
         ? undefined

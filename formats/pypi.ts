@@ -77,7 +77,6 @@ export const pypi: Format = {
 
   grammar: {
     licence: storedLicence,
-    upstreamHasNoLicences: true,
     name: normalName,
     compare: compareTexts,
     isElsewhere: (requirement) => requirement.startsWith('@'),

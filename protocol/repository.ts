@@ -71,6 +71,13 @@ export interface Repository {
    * upstreams may give packages any path.
    */
   readonly identify?: ((file: FileRecord | Arrival) => Promise<PackageIdentity | undefined>) | undefined
+  /**
+   * The licence that a recorded file names; '': none. Other files that describe it are fetched, unless their names are reserved. Remote
+   * repositories only, and only where listings name no licences.
+   */
+  readonly licenceOf?: ((file: RecordedFile, isReserved: (name: string) => boolean) => Promise<string>) | undefined
+  /** The version as licence blocks judge one of its recorded files. Only repositories that have rules. */
+  withLicence?(version: JudgedVersion, file: RecordedFile): Promise<JudgedVersion>
   /** In byte order of the path. */
   files(page: PageRequest): Promise<FileRecord[]>
   open(file: RecordedFile): Promise<Bytes>

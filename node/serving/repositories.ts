@@ -1,6 +1,8 @@
 /** Opens a node's repositories: hosted ones, in which it publishes leased names itself, and all others as remotes of the primary. */
+import { archiveReader } from '../../formats/contents.js'
 import { formats } from '../../formats/index.js'
 import type { Absences } from '../../protocol/kinds/absences.js'
+import { FileLicences } from '../../protocol/kinds/file-facts.js'
 import { type HostedParts, HostedRepository } from '../../protocol/kinds/hosted.js'
 import { ListingCache } from '../../protocol/kinds/listings.js'
 import { RemoteRepository } from '../../protocol/kinds/remote.js'
@@ -32,6 +34,7 @@ export function openRepositories({
   absences,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
+  const licences = new FileLicences(archiveReader())
   const listings = new ListingCache(LISTINGS_BYTES)
   const origin = new LinkOrigin({
     link,
@@ -47,7 +50,7 @@ export function openRepositories({
     if (record.type !== 'remote' || !upstream)
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
     const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }
-    return new RemoteRepository(record, state, blobs, { origin, upstream, listings, absences, ...times })
+    return new RemoteRepository(record, state, blobs, { origin, upstream, listings, absences, licences, ...times })
   }
   return {
     open,

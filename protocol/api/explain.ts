@@ -18,6 +18,7 @@ import type { VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../repository.js'
 import { unknownLicence } from '../rules/block.js'
+import type { JudgedVersion } from '../rules/reason.js'
 import { enforcedBlocks } from '../rules/review.js'
 import { refusalJson } from './refusal.js'
 import { type explanationShape, type memberShape, rule } from './shapes/explanation.js'
@@ -188,15 +189,32 @@ async function judgement(
     return { allowed: usable > 0, reason: `${usable} of its versions may be used, from ${record.key}` }
   }
   const files = await filesOf(over, record, version)
-  const refusal = (await judgeOf(repository, asked.name))(version)
-  if (refusal) return { ...files, ...refusalJson(refusal) }
+  const judge = await judgeOf(repository, asked.name)
   const blocks = [record, asked.through].flatMap(({ rules }) => enforcedBlocks(rules))
+  const lacksLicence = !judge(version) && unknownLicence(blocks, version, grammar ?? {}) !== undefined
+  const read = lacksLicence ? await withLicenceOfFiles(over, member, version) : version
+  const refusal = judge(read ?? version)
+  if (refusal) return { ...files, ...refusalJson(refusal) }
   const sentences = [
     `${label(asked)} is given out by ${record.key}`,
     await whyTagStays(repository, asked, version),
-    unknownLicence(blocks, version, grammar ?? {}),
+    read ? unknownLicence(blocks, read, grammar ?? {}) : 'Its licence is judged when one of its files is downloaded',
   ]
   return { ...files, allowed: true, reason: sentences.filter(Boolean).join('. ') }
+}
+
+/** undefined: only its files tell the licence, and none of them has been fetched. */
+async function withLicenceOfFiles(
+  { metadata, formats }: ExplainContext,
+  { repository, record }: RepositoryMember,
+  version: VersionRecord,
+): Promise<JudgedVersion | undefined> {
+  if (record.type !== 'remote' || !formats.find(({ name }) => name === record.format)?.upstream?.factsIn) return version
+  for (const { path } of version.files) {
+    const file = await metadata.file(record.scope, path)
+    if (file) return repository.withLicence?.(version, file)
+  }
+  return undefined
 }
 
 /** undefined: the question names no tag, or the tag gives the version that it is recorded with. */

@@ -56,7 +56,7 @@ export interface Grammar {
   version?(meta: string): string | undefined
   /** The licence named in a version's entry. */
   licence?(meta: string): string | undefined
-  /** Only the entries of versions that were published here name a licence. */
+  /** Only versions that were published here have a known licence: neither the listings of upstreams nor `factsIn` tell one. */
   readonly upstreamHasNoLicences?: true
   /** A sentence that says why no package can match a glob over names; undefined: one can. */
   whyNoName?(glob: string): string | undefined

@@ -85,7 +85,7 @@ export interface UpstreamProtocol {
    */
   identify?(body: AsyncIterable<Uint8Array>): Promise<PackageIdentity | undefined>
   /**
-   * For ecosystems whose listings name no licence: reads the facts for validators from the package itself. undefined: the file only
+   * For ecosystems whose listings name no licence: reads the facts for blocks and validators from the package itself. undefined: the file only
    * accompanies a package. Throws `invalid` or `too_large`. Default: the listing tells them.
    */
   factsIn?(file: ArrivedUpstreamFile): Promise<VersionFacts | undefined>

@@ -3,6 +3,7 @@
 import type { UpstreamProtocol } from '../format/upstream.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Absences } from './absences.js'
+import type { FileLicences } from './file-facts.js'
 import type { ListingCache } from './listings.js'
 import type { RepositoryOrigin } from './origin.js'
 
@@ -12,6 +13,8 @@ export interface RemoteParts {
   listings: Pick<ListingCache, 'read'>
   /** Default: the origin's "absent" is forgotten after `absentMs`. */
   absences?: Pick<Absences, 'has' | 'note'> | undefined
+  /** Default: no file is read for its licence. */
+  licences?: Pick<FileLicences, 'of'> | undefined
   nowMs: () => number
   /** How long an answer that something does not exist is cached. */
   absentMs?: number

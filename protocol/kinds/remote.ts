@@ -8,6 +8,7 @@ import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
 import type { PackageIdentity } from '../format/upstream.js'
 import type { Metadata, PageRequest } from '../ports.js'
+import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionKey, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { SingleRepository } from '../repository.js'
@@ -42,6 +43,7 @@ const NOWHERE: RepositoryOrigin = {
 export class RemoteRepository extends RecordedRepository {
   readonly identify: SingleRepository['identify']
   readonly askDates: SingleRepository['askDates']
+  readonly licenceOf: SingleRepository['licenceOf']
   readonly #parts: RemoteParts | undefined
   readonly #nameOf: Grammar['name']
   readonly #index: RemoteIndex
@@ -74,6 +76,7 @@ export class RemoteRepository extends RecordedRepository {
     this.identify = plain ? plain.identify : parts?.upstream.identify && ((file) => this.#identify(file))
     this.askDates =
       this.#parts?.origin.askDates && !this.#index.looksUp ? (name, path) => this.#askDates(name, path) : undefined
+    this.licenceOf = parts?.upstream.factsIn && ((file, isReserved) => this.#licenceOf(file, isReserved))
     this.#dateQuestions = plain ? plain.#dateQuestions : new DateQuestions(parts?.nowMs ?? (() => 0))
   }
 
@@ -240,6 +243,12 @@ export class RemoteRepository extends RecordedRepository {
     const [file] = version.files
     if (!this.#parts || this.#index.lists || !file || !('digest' in file)) return version
     return { ...version, ...(file.upstreamAt ? { publishedAt: file.upstreamAt } : { seenAt: version.publishedAt }) }
+  }
+
+  async #licenceOf(file: RecordedFile, isReserved: (name: string) => boolean): Promise<string> {
+    const { upstream, licences } = this.#requireParts()
+    const find = async (path: string) => (isReserved(this.packageOf(path) ?? '') ? undefined : this.file(path))
+    return (await licences?.of({ record: this.record, upstream, open: (one) => this.open(one), find }, file)) ?? ''
   }
 
   async #identify(file: FileRecord | Arrival): Promise<PackageIdentity | undefined> {

@@ -172,7 +172,7 @@ export class ScreenedRepository implements SingleRepository {
     if (!('digest' in found)) {
       const arriving = await this.#forFile(version, path, found)
       this.#refuse(arriving)
-      if (this.#answer(arriving) !== UNDECIDED) return found
+      if (this.#answer(arriving) !== UNDECIDED && !this.#needsLicence(arriving)) return found
     }
     let file = 'digest' in found ? found : await found.done
     let judged = await this.#forFile(version, path, file)
@@ -182,7 +182,8 @@ export class ScreenedRepository implements SingleRepository {
       judged = await this.#forFile(version, path, file)
     }
     // A block may name the digest of any file of the version, or one that is known only now.
-    this.#refuse({ ...judged, files: [...judged.files, file] })
+    const whole = { ...judged, files: [...judged.files, file] }
+    this.#refuse(this.#needsLicence(whole) ? await this.withLicence(whole, file) : whole)
     return file
   }
 
@@ -275,6 +276,22 @@ export class ScreenedRepository implements SingleRepository {
   judge(recorded: JudgedVersion, atMs?: number): VersionRefusal | undefined {
     const answer = this.#answer(recorded, atMs)
     return answer === UNDECIDED ? undefined : answer
+  }
+
+  /** The version with the licence that one of its files names, where the upstream's listing names none. */
+  async withLicence(judged: JudgedVersion, file: RecordedFile): Promise<JudgedVersion> {
+    const licence = await this.#inner.licenceOf?.(file, (name) => this.reserves(name))
+    return licence === undefined ? judged : { ...judged, licenceInFile: () => licence }
+  }
+
+  /** Whether a block asks for a licence that only the files of the version tell, and nothing else refuses it. */
+  #needsLicence(judged: JudgedVersion): boolean {
+    let isAsked = false
+    const licenceInFile = () => {
+      isAsked = true
+      return ''
+    }
+    return this.#inner.licenceOf !== undefined && !this.judge({ ...judged, licenceInFile }) && isAsked
   }
 
   /** Whether a recorded file is refused for good. */

@@ -18,9 +18,14 @@ export function blockJudge(key: string, block: BlockRule, grammar: Grammar): Ver
     const isHit = digest === undefined || digests.includes(digest)
     const isOpen = !isHit && (digests.length === 0 || digests.includes(undefined))
     if (!isHit && !isOpen) return undefined
-    if (licence !== undefined && !namesLicence(licence, grammar.licence?.(judged.meta) ?? '')) return undefined
+    if (licence !== undefined && !namesLicence(licence, licenceOf(judged, grammar))) return undefined
     return isHit ? { rule: 'blocked', reason: `${labelOf(judged)} is blocked in ${key}: ${reason}` } : UNDECIDED
   }
+}
+
+/** '': it is not known. */
+function licenceOf({ meta, licenceInFile }: JudgedVersion, grammar: Grammar): string {
+  return grammar.licence?.(meta) || (licenceInFile?.() ?? '')
 }
 
 function digestOf(file: PackageFile): string | undefined {
@@ -41,7 +46,7 @@ export function unknownLicence(
       namesPackage(others.name ?? '*', judged.package, grammar) &&
       blockJudge('', others, grammar)(judged, 0) !== undefined,
   )
-  const written = concerning && (grammar.licence?.(judged.meta) ?? '')
+  const written = concerning && licenceOf(judged, grammar)
   if (written === undefined || normalLicence(written) !== undefined) return undefined
   const why =
     written === ''

@@ -38,6 +38,8 @@ export interface JudgedVersion extends VersionKey, UpstreamDates {
   datedFile?: string | undefined
   /** The administrator's choice for a version with `seenAt`. Default: `wait`. */
   undated?: UndatedChoice
+  /** The licence that the requested file names. Blocks ask for it only if they need it and `meta` has none. */
+  licenceInFile?: () => string
   files: readonly PackageFile[]
   meta: string
   review?: VersionReview

@@ -40,6 +40,6 @@ function whyNoLicences({ name, grammar }: Format, type: RepositoryType | undefin
   if (!grammar?.licence)
     return `Cairn does not know the licences of ${name} packages, so it cannot block them by licence`
   if (type === 'remote' && grammar.upstreamHasNoLicences)
-    return `The indexes of ${name} upstreams name no licences, so a block by licence matches nothing in a remote repository. The plugin licence-gate reads the packages themselves`
+    return `The indexes of ${name} upstreams name no licences, so a block by licence matches nothing in a remote repository`
   return undefined
 }

@@ -3,6 +3,7 @@
  * same program as everywhere (Registry over Remote), its link to the primary is a function call that can be cut.
  */
 
+import { archiveReader } from '../../formats/contents.js'
 import { formats } from '../../formats/index.js'
 import { guard } from '../../primary/network/guard.js'
 import { Admission } from '../../primary/packages/admission/admission.js'
@@ -27,6 +28,7 @@ import { negotiate } from '../../protocol/http/conditional.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
 import { Absences } from '../../protocol/kinds/absences.js'
+import { FileLicences } from '../../protocol/kinds/file-facts.js'
 import { HostedRepository } from '../../protocol/kinds/hosted.js'
 import { ListingCache } from '../../protocol/kinds/listings.js'
 import type { RepositoryOrigin } from '../../protocol/kinds/origin.js'
@@ -252,7 +254,7 @@ export class MemoryFleet {
       record,
       this.ledger.state,
       this.blobs,
-      upstream && { origin, upstream, listings, absences, ...times },
+      upstream && { origin, upstream, listings, absences, licences: new FileLicences(archiveReader()), ...times },
     )
   }
 

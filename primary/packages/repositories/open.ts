@@ -3,10 +3,12 @@
  * is opened on the content store and the ledger, a remote one on its upstream; virtual ones are put together by the registry.
  */
 
+import { archiveReader } from '../../../formats/contents.js'
 import { formats } from '../../../formats/index.js'
 import type { Accounts } from '../../../protocol/access/accounts.js'
 import type { Gate } from '../../../protocol/access/gate.js'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
+import { FileLicences } from '../../../protocol/kinds/file-facts.js'
 import { HostedRepository } from '../../../protocol/kinds/hosted.js'
 import { RecordedRepository } from '../../../protocol/kinds/recorded.js'
 import { RemoteRepository } from '../../../protocol/kinds/remote.js'
@@ -162,11 +164,12 @@ function opener(
       'the upstream could not be asked; what is held is served',
     )
   const { origin, listings, absences } = upstreams
+  const licences = new FileLicences(archiveReader())
   const restoreMs = restorableMs(restoreDays)
   return (record) => {
     const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
     if (record.type === 'remote') {
-      const source = upstream && { origin, upstream, listings, absences, nowMs: Date.now, onFault }
+      const source = upstream && { origin, upstream, listings, absences, licences, nowMs: Date.now, onFault }
       return new RemoteRepository(record, state, upstreams.blobs, source)
     }
     if (record.snapshot) return new RecordedRepository(record, state, blobs, grammar?.name)

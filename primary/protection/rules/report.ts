@@ -19,6 +19,7 @@ import type { FileRecord } from '../../../protocol/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { unknownLicence } from '../../../protocol/rules/block.js'
 import { DAY_MS } from '../../../protocol/rules/minimum-age.js'
+import type { JudgedVersion } from '../../../protocol/rules/reason.js'
 import type { Registry } from '../../../protocol/serving/registry.js'
 import type { Downloads } from '../../packages/repositories/downloads.js'
 import { type RuleReasonParts, reasonsOfRule } from './rule-reasons.js'
@@ -165,14 +166,21 @@ async function judgement(
   try {
     await guard.file(file.path)
   } catch (error) {
-    if (!(error instanceof RegistryError) || !error.about) throw error
+    if (!(error instanceof RegistryError)) throw error
+    // The file that tells the licence is no longer stored.
+    if (block?.licence !== undefined && error.kind === 'unavailable')
+      return { isRefused: false, version: { ...named, reason: `Its licence could not be read: ${error.message}` } }
+    if (!error.about) throw error
     const { package: name, version } = error.about
     return { isRefused: true, version: { package: name, version, reason: error.message } }
   }
   if (block?.licence === undefined) return undefined
   const format = formats.find(({ name }) => name === guard.record.format)
-  const recorded = format?.isVersion?.(named) === false ? undefined : await guard.recorded(file.package, file.version)
-  const reason = recorded && unknownLicence([blockOf(block)], recorded, format?.grammar ?? {})
+  if (format?.isVersion?.(named) === false || file.version === '') return undefined
+  // Builds fetch the files of Maven versions without the upstream's listing.
+  const recorded = (await guard.recorded(file.package, file.version)) ?? { ...file, files: [file], meta: '' }
+  const whyUnknown = (judged: JudgedVersion) => unknownLicence([blockOf(block)], judged, format?.grammar ?? {})
+  const reason = whyUnknown(recorded) && whyUnknown(await guard.withLicence(recorded, file))
   return reason === undefined ? undefined : { isRefused: false, version: { ...named, reason } }
 }
 
