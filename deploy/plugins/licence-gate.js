@@ -25,6 +25,8 @@ export function validate({ package: name, format, facts, isComplete, isFromUpstr
     return { refuse: `The licence ${facts.spdxLicence} is not allowed here. Allowed are: ${settings.allowed.join(', ')}` }
   if (facts.licence) return { hold: `Its licence "${facts.licence}" is not recognised` }
   if (!WITH_LICENCES.includes(format)) return
+  if (isComplete && format === 'maven' && !isFromUpstream)
+    return { wait: 'It names no licence, and no parent POM in this repository does' }
   if (isComplete) return { hold: 'It names no licence' }
   // From an upstream, only files such as signatures come without the package.
   if (!isFromUpstream) return { wait: 'Its licence is not known until its POM has arrived' }

@@ -11,8 +11,8 @@
 
 import { isAttachment } from '../../protocol/format/attachment.js'
 import type { VersionFacts } from '../../protocol/format/facts.js'
-import type { Manifest } from '../../protocol/records/packages.js'
-import { encodeFacts } from '../text/facts.js'
+import type { Manifest, VersionKey } from '../../protocol/records/packages.js'
+import { decodeFacts, encodeFacts } from '../text/facts.js'
 import { isObject, type JsonObject, parseJson } from '../text/json.js'
 
 const PLUGIN = 'plugin:'
@@ -24,6 +24,8 @@ export interface MavenEntry {
   isEarly?: boolean
   /** Facts from the POM (facts.ts). */
   about?: VersionFacts | undefined
+  /** The parent whose licence the version inherits, until that licence is known. */
+  licensedBy?: VersionKey | undefined
 }
 
 /** The newest versions of an artifact, as an upstream states them next to its list of versions. */
@@ -40,10 +42,21 @@ export interface PluginEntry {
 
 /** Returns undefined when the record is not that of an artifact's version. */
 export function readEntry(meta: string): MavenEntry | undefined {
-  const { base, packaging, isEarly } = fields(meta)
-  return typeof base === 'string'
-    ? { base, packaging: typeof packaging === 'string' ? packaging : undefined, ...(isEarly === true && { isEarly }) }
-    : undefined
+  const { base, packaging, isEarly, licensedBy } = fields(meta)
+  if (typeof base !== 'string') return undefined
+  const { package: name, version } = isObject(licensedBy) ? licensedBy : {}
+  return {
+    base,
+    packaging: typeof packaging === 'string' ? packaging : undefined,
+    ...(isEarly === true && { isEarly }),
+    ...(typeof name === 'string' && typeof version === 'string' && { licensedBy: { package: name, version } }),
+  }
+}
+
+/** The same record with the licence that it inherits. */
+export function withLicence(meta: string, licence: string): string {
+  const { licensedBy: _, ...entry } = fields(meta)
+  return JSON.stringify({ ...entry, ...encodeFacts({ ...decodeFacts(entry), licence }) })
 }
 
 /** Whether the POM and the artifact that it describes have both arrived. */
@@ -57,13 +70,13 @@ export function isComplete({ meta, files }: Manifest): boolean {
 }
 
 /** `before`: an existing record, whose other fields are kept. */
-export function writeEntry({ base, packaging, isEarly, about }: MavenEntry, before = ''): string {
+export function writeEntry({ base, packaging, isEarly, about, licensedBy }: MavenEntry, before = ''): string {
   return JSON.stringify({
     ...fields(before),
     base,
     ...(packaging === undefined ? {} : { packaging }),
     ...(isEarly === undefined ? {} : { isEarly: isEarly || undefined }),
-    ...(about ? encodeFacts(about) : {}),
+    ...(about ? { ...encodeFacts(about), licensedBy } : {}),
   })
 }
 

@@ -14,11 +14,10 @@ import type { StoredBlob } from '../../protocol/records/files.js'
 import type { PublishTarget } from '../../protocol/repository.js'
 import { bodyDigests, checkDigests, type Digests, digestsOf, fileDigests, mergeDigests } from '../generic/digests.js'
 import { storeAgain } from '../generic/repeated.js'
-import { storedLicence } from '../text/facts.js'
 import { putChecksum } from './checksum.js'
-import { readEntry } from './entry.js'
 import { showFinishedVersions } from './finished.js'
-import { type ArtifactPath, checksumOf, folderOf, metadataFolder, parseArtifact } from './layout.js'
+import { passLicenceDown, withParentLicence } from './inherited-licence.js'
+import { type ArtifactPath, checksumOf, isSnapshot, metadataFolder, parseArtifact } from './layout.js'
 import { checkVersionPolicy } from './policy.js'
 import { POM_LIMIT, type Pom } from './pom.js'
 import { readPom } from './pom.reader.js'
@@ -48,18 +47,11 @@ export async function put(call: FileCall): Promise<Reply> {
     return empty(200)
   }
   const { stored, pom } = await receive(call, target, at, expected)
-  return recordFile(call, target, at, stored, pom && (await withParentLicence(call, pom)))
-}
-
-/** Maven deploys a parent before its modules. A parent in another repository, or one that the publisher may not read, is not known. */
-async function withParentLicence(call: FileCall, pom: Pom): Promise<Pom> {
-  const parent = pom.licensedBy
-  if (!parent || !call.may('read', folderOf(parent.package) ?? '')) return pom
-  let licence: string | undefined
-  // A snapshot is recorded under the versions of its builds.
-  for await (const { meta } of call.repository.versions(parent.package))
-    if (readEntry(meta)?.base === parent.version) licence = storedLicence(meta) ?? licence
-  return licence === undefined ? pom : { ...pom, about: { ...pom.about, licence } }
+  const described = pom && (await withParentLicence(call, pom))
+  const reply = await recordFile(call, target, at, stored, described)
+  const licence = described?.packaging === 'pom' ? described.about.licence : undefined
+  if (licence !== undefined && !isSnapshot(at.base)) await passLicenceDown(call, at, licence)
+  return reply
 }
 
 /** `folder`: the folder that the metadata describes; undefined when the body is only the checksum of the metadata. */

@@ -1,6 +1,6 @@
 /**
  * After a validator was changed, disabled or removed, a job judges again the versions of upstreams that it had refused or quarantined.
- * Versions that were published here stay in quarantine until a person decides.
+ * It also judges the images that it had freed that way. Versions that were published here stay in quarantine until a person decides.
  */
 import { EventEmitter, once } from 'node:events'
 import type pg from 'pg'
@@ -15,7 +15,7 @@ import { type JobData, jobKind, type RunningJob } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { Admission } from '../../packages/admission/admission.js'
 import type { ReviewedVersion } from '../../packages/admission/decisions.js'
-import { judgeAgain, objectsTo } from '../../packages/admission/new-verdict.js'
+import { judgeAgain, objectsTo, wasFreedBy } from '../../packages/admission/new-verdict.js'
 import { allUnderReview } from '../../packages/admission/review-list.js'
 
 export interface JudgingParts {
@@ -77,7 +77,7 @@ async function* objectedBy(
   plugin: string,
 ): AsyncGenerator<{ repository: RepositoryRecord; version: ReviewedVersion }> {
   for (const repository of metadata.repositories().filter((one) => one.type === 'remote' && hasReviews(one)))
-    for (const state of ['held', 'rejected'] as const)
+    for (const state of ['released', 'held', 'rejected'] as const)
       for await (const version of allUnderReview(pool, { scope: repository.scope, state }))
-        if (objectsTo(version, plugin)) yield { repository, version }
+        if (objectsTo(version, plugin) || wasFreedBy(version, plugin)) yield { repository, version }
 }

@@ -1,21 +1,22 @@
 /**
  * Asks the validators again about a version of an upstream that they refused or quarantined. What a person or a webhook has rejected
  * stays rejected. If they no longer object, their verdict is withdrawn rather than turned into an approval, so the next download meets
- * the validators of that moment. Only a version whose files are recorded already, such as an image, is approved.
+ * the validators of that moment. A version whose files are recorded already, such as an image, does not arrive again, so it is judged
+ * whenever that validator changes.
  */
 import { RegistryError } from '../../../protocol/errors.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
 import { markOf } from '../../../protocol/metadata/review-mark.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { RecordedFile } from '../../../protocol/records/files.js'
-import type { Manifest, VersionReview } from '../../../protocol/records/packages.js'
-import { AWAITS_APPROVAL, reasonsOf } from '../../../protocol/rules/review.js'
+import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/records/packages.js'
+import { AWAITS_APPROVAL, reasonsOf, withholds } from '../../../protocol/rules/review.js'
 import { manifestOf } from './arrivals.js'
 import type { AdmissionContext } from './context.js'
 import { approvalSteps, decide, fingerprintOf, type ReviewDecision, type ReviewedVersion } from './decisions.js'
 import type { PanelVerdict } from './panel.js'
 import { factsForPanel } from './upstream-facts.js'
-import { includesFile, noteOf } from './versions.js'
+import { includesFile, noteOf, storedFiles } from './versions.js'
 
 const NO_OBJECTION: PanelVerdict = { refusals: [], holds: [] }
 
@@ -24,12 +25,23 @@ export function objectsTo({ review }: ReviewedVersion, validator: string): boole
   return review.reasons.some((one) => one.validator === validator)
 }
 
-/** Returns whether the version is still withheld. Throws what a validator throws. */
+/** Whether the version is usable only because the validator has withdrawn its verdict, and no download will ask it again. */
+export function wasFreedBy({ review, files }: VersionRecord, validator: string): boolean {
+  return (
+    review?.state === 'released' &&
+    review.by === `plugin:${validator}` &&
+    review.arrived.length === 0 &&
+    files.length > 0
+  )
+}
+
+/** Returns whether the version is withheld now. Throws what a validator throws. */
 export async function judgeAgain(
   context: AdmissionContext,
   seen: ReviewedVersion,
   validator: string,
 ): Promise<boolean> {
+  if (seen.review.state === 'released') return judgeFreed(context, seen, validator)
   const decision = {
     by: `plugin:${validator}`,
     reason: `${validator} no longer objects`,
@@ -51,6 +63,21 @@ export async function judgeAgain(
     if (!(error instanceof RegistryError && ['changed', 'not_held'].includes(error.code))) throw error
   })
   return isWithheld
+}
+
+function judgeFreed(context: AdmissionContext, key: VersionKey, validator: string): Promise<boolean> {
+  const { repository, metadata, ledger, locks } = context
+  return locks.run(repository.scope, [key], async () => {
+    const found = await metadata.version(repository.scope, key.package, key.version)
+    if (!found?.review || !wasFreedBy(found, validator)) return withholds(found?.review)
+    const version = { ...found, review: { ...found.review, arrived: storedFiles(found.files), by: 'upstream' } }
+    const verdict = await verdictNow(context, version, undefined)
+    const review = verdict.refusals.length + verdict.holds.length > 0 && reviewAfter(context, version, verdict)
+    if (!review) return false
+    const steps = [markStep(context, version, review)]
+    await ledger.commit({ scope: repository.scope, steps, by: `plugin:${validator}`, redeploy: true })
+    return true
+  })
 }
 
 /** undefined: nothing withholds the version any more. */
@@ -95,11 +122,12 @@ async function withdrawalSteps(
   version: ReviewedVersion,
   decision: ReviewDecision,
 ): Promise<Step[]> {
-  if (!unrecordedFileOf(version)) return approvalSteps(context, version, decision)
   const { by, reason } = decision
-  return [
-    markStep(context, version, { state: 'released', reasons: [{ reason }], since: context.now(), by, arrived: [] }),
-  ]
+  const withdrawn: VersionReview = { state: 'released', reasons: [{ reason }], since: context.now(), by, arrived: [] }
+  if (unrecordedFileOf(version)) return [markStep(context, version, withdrawn)]
+  const files = [markOf({ ...withdrawn, tags: version.review.tags ?? [] })]
+  const approval = await approvalSteps(context, version, decision)
+  return [...approval, { kind: 'add', package: version.package, version: version.version, files }]
 }
 
 function markStep({ format }: AdmissionContext, version: ReviewedVersion, review: VersionReview): Step {

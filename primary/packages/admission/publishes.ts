@@ -121,10 +121,12 @@ class PublishAdmission {
     const arrived = storedFiles(after.files).filter(
       (file) => !includesFile(before?.files ?? [], file) && (isReplaced || !isAttachment(file)),
     )
+    // What a validator waits for may come with a file of another version, as the licence of a parent POM does.
+    const isWaiting = before?.review?.reasons.some(({ waits }) => waits) === true
     const isChanged =
       arrived.length > 0 ||
-      (isReplaced && after.meta !== before?.meta) ||
-      (!after.review && (await becomesVersion(this.#context, after, tagsIn(this.#steps, key))))
+      ((isReplaced || isWaiting) && after.meta !== before?.meta) ||
+      (!withholds(after.review) && (await becomesVersion(this.#context, after, tagsIn(this.#steps, key))))
     const earlier = withholds(before?.review) ? before.review : undefined
     const tags = [...new Set([...(earlier?.tags ?? []), ...tagsIn(this.#steps, key)])]
     const judged = isChanged ? await this.#judge({ before, after, arrived, isReplaced, tags }) : earlier

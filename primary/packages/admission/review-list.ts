@@ -1,4 +1,4 @@
-/** Finds the versions of a repository that are quarantined or rejected, by an index that contains no others. */
+/** Finds the versions of a repository that have a review, by an index that contains no others. */
 import type pg from 'pg'
 import { unmarked } from '../../../protocol/metadata/review-mark.js'
 import type { Tables } from '../../../protocol/metadata/rows.js'
@@ -7,7 +7,8 @@ import { isUnderReview, type ReviewedVersion } from './decisions.js'
 
 export interface ReviewQuery {
   scope: string
-  state: 'held' | 'rejected'
+  /** `released`: versions of upstreams whose approval is recorded. */
+  state: 'held' | 'rejected' | 'released'
 }
 
 /** The same expressions as in the index `record_review`. */
@@ -25,7 +26,9 @@ export async function listUnderReview(
     `select value from record where ${IN_STATE} and (name, sub) > ($3, $4) order by name, sub limit $5`,
     [scope, state, after?.package ?? '', after?.version ?? '', limit],
   )
-  return rows.map(({ value }) => unmarked(JSON.parse(value) as Tables['version'])).filter(isUnderReview)
+  return rows
+    .map(({ value }) => unmarked(JSON.parse(value) as Tables['version']))
+    .filter((one): one is ReviewedVersion => one.review?.state === state)
 }
 
 const PAGE = 1000
@@ -48,7 +51,7 @@ export async function countUnderReview(pool: Pick<pg.Pool, 'query'>, { scope, st
   return Number(rows[0]?.count ?? 0)
 }
 
-/** By scope. A scope without quarantined versions is left out. */
+/** Counts the quarantined versions of each scope. A scope without any is left out. */
 export async function countQuarantined(
   pool: Pick<pg.Pool, 'query'>,
   scopes: readonly string[],

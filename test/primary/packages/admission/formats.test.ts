@@ -111,6 +111,13 @@ for (const format of formats)
         seen.push(`${status} ${(await underReview('far')).map(({ review }) => review.state)}`)
       }
       assert.deepEqual(seen, ['403 rejected', '403 held', '403 rejected', '200 '])
+      // The files of other formats have been downloaded by now, so they are admitted for good.
+      if (format.name !== 'oci') return
+      validate('far', () => ({ verdict: 'refuse', reason: 'too purple' }))
+      const far = fleet.ledger.state.repository('far') ?? assert.fail()
+      for await (const { review, ...version } of fleet.ledger.state.allVersions(far.scope))
+        if (review) await judgeAgain(fleet.admission.contextOf(far), { ...version, review }, 'gate')
+      assert.equal((await fleet.client('node')(`/repository/far/${path}`)).status, 403)
     })
 
     it(`a file of an upstream is judged once, before its first download: ${format.name}`, async (t) => {

@@ -1,15 +1,19 @@
-/** Validators get the licence of an upstream's package from its files, where the upstream's listing does not name it. */
+/** Validators and blocks get the licence of an upstream's package from its files, where the upstream's listing does not name it. */
 import assert from 'node:assert/strict'
 import { it, type TestContext } from 'node:test'
+import { NO_RULES } from '../../../../protocol/rules/review.js'
 import { crateOf, manifestOf, publishBody } from '../../../support/crate.js'
 import { gemOf } from '../../../support/gem.js'
 import type { Send } from '../../../support/memory-fleet.js'
 import { FORM_TYPE, metadataOf, sdist, uploadForm, wheel } from '../../../support/python-package.js'
-import { admittingFleet } from './admitting-fleet.js'
+import { admittingFleet, PASS } from './admitting-fleet.js'
 
 const OWN = '/repository/own'
 
-/** Returns what a client gets for each path of a remote repository, whose validator refuses every licence but MIT. */
+/**
+ * Returns what a client gets for each path of a remote repository, whose validator refuses every licence but MIT. Asserts that blocks of the
+ * refused licences agree: at a node that has nothing cached, and for files that were cached before the blocks, also while it is cut off.
+ */
 async function judged(
   t: TestContext,
   format: string,
@@ -20,10 +24,8 @@ async function judged(
   await fleet.repository('own', format)
   await publish(ann)
   await fleet.indexer.settled()
-  await fleet.repository('far', format, {
-    type: 'remote',
-    upstream: `${await front()}${OWN}/${format === 'pypi' ? 'simple/' : ''}`,
-  })
+  const remote = { type: 'remote', upstream: `${await front()}${OWN}/${format === 'pypi' ? 'simple/' : ''}` } as const
+  await fleet.repository('far', format, remote)
   fleet.admission.setValidators([
     {
       name: 'gate',
@@ -34,11 +36,30 @@ async function judged(
         licence === 'MIT' ? { verdict: 'pass' } : { verdict: 'refuse', reason: licence },
     },
   ])
-  const answers: string[] = []
-  for (const path of paths) {
-    const reply = await fleet.client('node')(`/repository/far/${path}`)
-    answers.push(reply.ok ? 'served' : (/gate: ([\w.-]*\w)/.exec(await reply.text())?.[1] ?? String(reply.status)))
+  const answersOf = async (key: string, side: 'primary' | 'node' = 'node') => {
+    const answers: string[] = []
+    for (const path of paths) {
+      const reply = await fleet.client(side)(`/repository/${key}/${path}`)
+      const text = await reply.text()
+      answers.push(reply.ok ? 'served' : (/gate: ([\w.-]*\w)/.exec(text)?.[1] ?? `${reply.status} ${text}`))
+    }
+    return answers
   }
+  const answers = await answersOf('far')
+
+  const expected = answers.map((answer) => (answer === 'none' ? 'served' : answer))
+  const blocked = expected.flatMap((licence) => (licence === 'served' ? [] : { licence, reason: `gate: ${licence}` }))
+  const rules = { ...NO_RULES, blocked }
+  await fleet.repository('cold', format, { ...remote, rules })
+  assert.deepEqual(await answersOf('cold'), expected)
+  await fleet.repository('warm', format, remote)
+  assert.ok((await answersOf('warm')).every((answer) => answer === 'served'))
+  await fleet.repository('all', format, { type: 'virtual', members: ['warm'], rules })
+  assert.deepEqual(await answersOf('all', 'primary'), expected)
+  await fleet.repository('warm', format, { ...remote, rules })
+  assert.deepEqual(await answersOf('warm'), expected)
+  fleet.cutOff = true
+  assert.deepEqual(await answersOf('cold'), expected)
   return answers
 }
 
@@ -89,4 +110,23 @@ it('a jar that is asked for before its POM has the licence of that POM or of its
     for (const path of jars) await send(`${OWN}/${path}`, { method: 'PUT', body: 'a jar' })
   }
   assert.deepEqual(await judged(t, 'maven', publish, jars), ['served', 'EPL-2.0', 'GPL-2.0-only', 'none'])
+})
+
+it('modules that wait for the licence of their parent are served when the parent has been deployed here', async (t) => {
+  const { fleet, ann, validate } = await admittingFleet(t)
+  await fleet.repository('own', 'maven')
+  validate('own', ({ facts }) => (facts.licence ? PASS : { verdict: 'wait', reason: 'no licence' }))
+  const pathOf = (name: string) => `${OWN}/org/example/${name}/1/${name}-1.pom`
+  const named = (name: string) => `<groupId>org.example</groupId><artifactId>${name}</artifactId><version>1</version>`
+  const deploy = async (name: string, more: string) => {
+    const body = `<project>${named(name)}<packaging>pom</packaging>${more}</project>`
+    assert.ok((await ann(pathOf(name), { method: 'PUT', body })).ok)
+  }
+  const parents = { leaf: 'middle', middle: 'root', stray: 'other' }
+  const statuses = () =>
+    Promise.all(Object.keys(parents).map(async (name) => (await fleet.client('node')(pathOf(name))).status))
+  for (const [name, parent] of Object.entries(parents)) await deploy(name, `<parent>${named(parent)}</parent>`)
+  assert.deepEqual(await statuses(), [403, 403, 403])
+  await deploy('root', '<licenses><license><name>MIT</name></license></licenses>')
+  assert.deepEqual(await statuses(), [200, 200, 403])
 })
