@@ -202,6 +202,7 @@ describe('the area Protection', () => {
     for (const [format, name] of [
       ['npm', '@acme/*'],
       ['maven', 'g:*'],
+      ['oci', 'acme/*'],
     ])
       await staged.fleet.api('POST', '/api/v1/rules/reserved-names', { format, name })
     const absent = [
@@ -211,7 +212,12 @@ describe('the area Protection', () => {
       'all-jars/g/web/1.0/web-1.0-sources.jar',
     ]
     for (const path of absent) assert.equal((await staged.get(path)).status, 404, path)
-    assert.deepEqual((await stoppedBy('reserved_names')).sort(), ['@acme/ghost in public', 'g:ghost in all-jars'])
+    assert.equal((await fetch(`${staged.fleet.primaryUrl}/v2/hub/acme/ghost/manifests/latest`)).status, 404)
+    assert.deepEqual((await stoppedBy('reserved_names')).sort(), [
+      '@acme/ghost in public',
+      'acme/ghost in hub',
+      'g:ghost in all-jars',
+    ])
   })
 
   it('a command says that a primary which does not know it must be upgraded', async () => {

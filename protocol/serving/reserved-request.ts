@@ -12,8 +12,8 @@ export async function reservedNameIn(
   const file = path.slice(1)
   const [name] = members.flatMap(({ repository }) => {
     if (!repository.reserves) return []
-    const named = repository.packageOf?.(file) ?? route?.subject?.(params) ?? format.grammar?.mentioned?.(file)[0]
-    return named !== undefined && repository.reserves(named) ? named : []
+    const names = [repository.packageOf?.(file), route?.subject?.(params), ...(format.grammar?.mentioned?.(file) ?? [])]
+    return names.find((one) => one !== undefined && repository.reserves?.(one)) ?? []
   })
   if (name === undefined) return undefined
   for (const { record } of members)
