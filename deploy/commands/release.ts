@@ -130,7 +130,9 @@ function promoteCommand(terminal: Terminal): Command {
 function describe(release: Fields): string {
   const next = lines(records(release.next).flatMap(nextLines))
   const history = tableOf({ WHEN: 'at', WHO: 'by', WHAT: actionOf, STAGE: 'stage' }, release.history)
-  return [`${headline(release)}\n${contentsOf(release)}`, next, history].filter((part) => part !== '').join('\n\n')
+  return [`${headline(release)}\n${contentsOf(release)}`, lines(findingLines(release)), next, history]
+    .filter((part) => part !== '')
+    .join('\n\n')
 }
 
 function actionOf({ action, accepted }: Fields): string {
@@ -161,6 +163,22 @@ function contentsOf({ versions }: Fields): string {
     },
     versions,
   )
+}
+
+/** A stage without a condition on advisories would not name them. */
+function findingLines({ versions }: Fields): string[] {
+  return records(versions).flatMap(({ findings, finding_count: count = 0, gaps }) => {
+    const listed = records(findings).map(({ affected, advisory, severity }) =>
+      advisory === null ? `${affected}: blocked by a rule` : `${affected}: ${advisory} (${severity})`,
+    )
+    const more = Number(count) - listed.length
+    const [gap, ...others] = records(gaps)
+    return [
+      ...listed.map((line) => `Found: ${line}`),
+      ...(more > 0 ? [`And ${more} more.`] : []),
+      ...(gap ? [`Gap: ${gap.reason}${others.length > 0 ? `, and ${others.length} more` : ''}`] : []),
+    ]
+  })
 }
 
 function nextLines(check: Fields): string[] {

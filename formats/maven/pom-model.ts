@@ -24,13 +24,22 @@ export interface PomModel {
 const LIMITS = { dependencies: 10_000, properties: 10_000 }
 const LONGEST_VALUE = 400
 
-/** Profiles that are active by default count, and others do not. Throws `too_large`. */
+/**
+ * Profiles that are active by default count. The dependencies of a profile that the client's system may activate count as optional. The
+ * target of a relocation counts as a dependency, because Maven fetches it instead. Throws `too_large`.
+ */
 export function modelOf(project: XmlNode): PomModel {
   const isActive = (profile: XmlNode) => childText(child(profile, 'activation'), 'activeByDefault') === 'true'
-  const parts = [project, ...childrenNamed(child(project, 'profiles'), 'profile').filter(isActive)]
+  const profiles = childrenNamed(child(project, 'profiles'), 'profile')
+  const parts = [project, ...profiles.filter(isActive)]
+  const conditional = profiles.filter((profile) => !isActive(profile) && dependsOnSystem(profile))
   const listed = (within: XmlNode | undefined) => childrenNamed(child(within, 'dependencies'), 'dependency')
-  const properties = parts.flatMap((part) => child(part, 'properties')?.children ?? [])
-  const dependencies = parts.flatMap(listed)
+  const properties = [...conditional, ...parts].flatMap((part) => child(part, 'properties')?.children ?? [])
+  const dependencies = [
+    ...relocationIn(project),
+    ...parts.flatMap(listed).map(dependencyIn),
+    ...conditional.flatMap(listed).map((one) => ({ ...dependencyIn(one), optional: 'true' })),
+  ]
   const managed = parts.flatMap((part) => listed(child(part, 'dependencyManagement')))
   const budget = new Budget('The POM', LIMITS)
   budget.spend('properties', properties.length)
@@ -40,9 +49,25 @@ export function modelOf(project: XmlNode): PomModel {
     own: dependencyIn(project),
     parent: parent && dependencyIn(parent),
     properties: properties.map(({ name, text }) => [name, text.trim().slice(0, LONGEST_VALUE)]),
-    dependencies: dependencies.map(dependencyIn),
+    dependencies,
     managed: managed.map(dependencyIn),
   }
+}
+
+/** A condition such as `!skip` holds wherever that property is not set. */
+function dependsOnSystem(profile: XmlNode): boolean {
+  const activation = child(profile, 'activation')
+  const isNegated = (field: string) => childText(child(activation, 'property'), field)?.startsWith('!')
+  return ['jdk', 'os', 'file'].some((name) => child(activation, name)) || ['name', 'value'].some(isNegated)
+}
+
+function relocationIn(project: XmlNode): PomDependency[] {
+  const relocation = child(child(project, 'distributionManagement'), 'relocation')
+  if (!relocation) return []
+  const target = dependencyIn(relocation)
+  const orOwn = (value: string, field: string) => value || `\${project.${field}}`
+  const [group, artifact] = [orOwn(target.group, 'groupId'), orOwn(target.artifact, 'artifactId')]
+  return [{ ...target, group, artifact, version: orOwn(target.version, 'version') }]
 }
 
 function dependencyIn(element: XmlNode): PomDependency {

@@ -15,7 +15,7 @@ import type { Repository } from '../../protocol/repository.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { fieldsIn, objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject } from '../text/json.js'
-import { isFileSystem, mayHoldPackages } from '../text/layer-types.js'
+import { isEvidence, isFileSystem } from '../text/layer-types.js'
 import { withoutAnnotations } from './annotations.js'
 import { digestOf } from './digest.js'
 import { readEntry } from './entry.js'
@@ -42,10 +42,10 @@ async function partsOf(repository: Repository, image: VersionRecord): Promise<Im
   const attestations = manifests.length === 0 ? [] : await attestationsIn(repository, image)
   const attesting = new Set(attestations.map(({ referrer }) => referrer))
   return {
-    layers: [...foreign, ...blobs.slice(1)].filter(mayHoldPackages).map((layer) => {
+    layers: [...foreign, ...blobs.slice(1)].map((layer) => {
       const { digest } = layer
       const name = titles?.get(digest) ?? (isFileSystem(layer) ? undefined : digest)
-      return { digest, path: blobPath(image.package, digest), name }
+      return { digest, path: blobPath(image.package, digest), name, isEvidence: isEvidence(layer) }
     }),
     images: manifests
       .filter(({ mediaType, digest }) => MANIFESTS.includes(mediaType) && !attesting.has(digest))

@@ -1,13 +1,15 @@
 /** What the media type of a layer says about its contents. Tools such as oras push any file as a layer, under any type. */
 
-/** Texts, signatures, attestations and SBOMs. */
-const DOCUMENT = /^text\/|[/+.](?:json|xml|ya?ml|cose|prov|pgp-signature)(?:;|$)/
+const EVIDENCE = /in-toto|dsse|sigstore|cosign|spdx|cyclonedx|jose|cose|provenance|pgp-signature/
 
 export function isFileSystem({ mediaType }: { mediaType: string }): boolean {
   return /[./]tar\b/.test(mediaType)
 }
 
-/** A type that Cairn does not know may be that of a jar or a program, so only documents are left out. */
-export function mayHoldPackages(layer: { mediaType: string }): boolean {
-  return isFileSystem(layer) || !DOCUMENT.test(layer.mediaType)
+/**
+ * Whether a layer is labelled as a signature, an attestation or an SBOM. Clients seldom fetch these through a cache, so a missing one is no
+ * gap. One that is stored is read like any other layer, because the label may be wrong.
+ */
+export function isEvidence(layer: { mediaType: string }): boolean {
+  return !isFileSystem(layer) && EVIDENCE.test(layer.mediaType)
 }

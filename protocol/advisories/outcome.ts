@@ -41,3 +41,11 @@ export function outcomeOf<Finding>(
   if (findings.length > 0) return { outcome: 'found', findings, gaps }
   return gaps.length > 0 ? { outcome: 'unknown', gaps } : { outcome: 'clean', examined }
 }
+
+export function gapsIn(outcome: Outcome<unknown>): readonly Gap[] {
+  return outcome.outcome === 'clean' ? [] : outcome.gaps
+}
+
+export function distinctGaps(gaps: readonly Gap[]): Gap[] {
+  return [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
+}

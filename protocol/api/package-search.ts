@@ -1,6 +1,7 @@
 /** REST endpoints that search packages in all repositories that the principal may see, and list the dependents of a package. */
 import { z } from 'zod'
 import { refuseStale } from '../access/refusal.js'
+import { looksLikeAdvisoryId } from '../advisories/advisory-id.js'
 import { type PackageHit, PackageSearch } from '../catalogue/candidates.js'
 import { countPackages, SearchCounts } from '../catalogue/counts.js'
 import { unknownEntry } from '../catalogue/entry.js'
@@ -60,6 +61,7 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
           isAsked,
         }))
         const assessed = query.assess === 'true' ? await reads.listedFindings?.ofPackages(listed, principal) : undefined
+        const notice = advisoryNotice(query.q)
         const staged = new Set(reads.metadata.accessAll('stage').flatMap(({ repositories }) => repositories))
         return {
           items: found.map(({ record, entry, match, path = null, isOffered = false, refusal }, i) => ({
@@ -79,7 +81,8 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
             ...(record.type === 'local' && staged.has(record.key) && { is_staged: true }),
           })),
           next,
-          is_complete: reads.catalogue.isComplete,
+          is_complete: reads.catalogue.isComplete && notice === undefined,
+          ...(notice !== undefined && { notice }),
           ...(query.counts === 'true' && { counts: countsJson(await count()) }),
         }
       },
@@ -109,6 +112,14 @@ export function packageSearchEndpoints(reads: ReadOptions): ApiEndpoint[] {
       },
     }),
   ]
+}
+
+/** An empty list must not look like an all-clear to somebody who searches for a CVE. */
+function advisoryNotice(q: string): string | undefined {
+  const id = q.split(/\s+/).find(looksLikeAdvisoryId)
+  if (id === undefined) return undefined
+  const path = `/api/v1/who-uses?q=${encodeURIComponent(id)}`
+  return `This search does not look at advisories. For the packages that ${id} affects, run "cairn who-uses ${id}", or ask the primary for ${path}`
 }
 
 function countsJson(counts: SearchCounts): z.output<typeof searchCountsShape> {

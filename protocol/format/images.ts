@@ -14,8 +14,11 @@ export interface ImageSupport {
 }
 
 export interface ImageParts {
-  /** The layers that may hold packages, the lowest first. One with a `name` is a single file, and the others are file systems. */
-  layers: { digest: string; path: string; name?: string | undefined }[]
+  /**
+   * The layers, the lowest first. One with a `name` is a single file, and the others are file systems. `isEvidence`: it is labelled as a
+   * signature or the like, so it need not be stored.
+   */
+  layers: { digest: string; path: string; name?: string | undefined; isEvidence?: boolean }[]
   /** The images of an index, as versions of the same package. */
   images: { version: string; platform: string | undefined }[]
 }

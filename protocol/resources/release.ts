@@ -1,7 +1,7 @@
 /** Replies of REST about releases, promotions and rollbacks. */
 import { z } from 'zod'
 import { pageOf } from '../api/page.js'
-import { outcomeFields } from '../api/shapes/assessment.js'
+import { outcomeFields } from '../api/shapes/outcome.js'
 import { time } from '../api/time.js'
 import { conditionKind } from './stage.js'
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { assessmentShape, inventoryList } from '../../protocol/api/shapes/assessment.js'
 import { packageList } from '../../protocol/api/shapes/packages.js'
+import { foundPackageList } from '../../protocol/api/shapes/search.js'
 import { containerList, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { digestOf, IMAGE, indexOf } from '../formats/oci/images.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
@@ -221,7 +222,9 @@ describe('the assessment of a version', () => {
     })
 
     it('the search finds a CVE, and lists a promoted package once', async () => {
-      assert.match(await page('/search?q=cve-2099-3'), /Advisory TEST-3/)
+      assert.match(await page('/search?q=cve-2099-3'), /Advisory TEST-3.*Find the affected packages/)
+      const found = foundPackageList.parse(await staged.fleet.api('GET', '/api/v1/search/packages?q=CVE-2099-3'))
+      assert.deepEqual([found.is_complete, /cairn who-uses CVE-2099-3/.test(found.notice ?? '')], [false, true])
       await staged.stages('s', ['npm'])
       await staged.npm('npm-s1', 'climber', '1.0.0')
       await admin.run('release promote npm-s1/climber@1.0.0')

@@ -114,6 +114,22 @@ describe('blocks and dependencies in the assessment of a version', () => {
     assert.equal(await staged.imageState('later', 'copy', '2'), '403')
   })
 
+  it('the target of a Maven relocation is a dependency, and one in a profile for some systems is a gap', async () => {
+    const blocked = '<groupId>org.acme</groupId><artifactId>worm</artifactId>'
+    const profile = (activation: string) =>
+      `<profiles><profile>${activation}<dependencies><dependency>${blocked}<version>1.0</version></dependency></dependencies></profile></profiles>`
+    await addBlock({ name: 'org.acme:worm', versions: '1.0', format: 'maven' })
+    for (const [name, xml, outcome] of [
+      ['moved', `<distributionManagement><relocation>${blocked}</relocation></distributionManagement>`, 'found'],
+      ['modern', profile('<activation><jdk>[11,)</jdk></activation>'), 'unknown'],
+      ['manual', profile(''), 'clean'],
+    ]) {
+      const pom = `<project><groupId>g</groupId><artifactId>${name}</artifactId><version>1.0</version>${xml}</project>`
+      await staged.send('PUT', `maven-s1/g/${name}/1.0/${name}-1.0.pom`, pom)
+      assert.equal(await outcomeOf('maven-s1', `g:${name}`, '1.0'), outcome, name)
+    }
+  })
+
   it('whatever npm installs with a package is a finding or a gap, unless clients choose among versions', async () => {
     await addBlock({ name: 'unwanted', format: 'npm' })
     const rows: [field: string, name: string, requirement: string, outcome: string][] = [

@@ -94,6 +94,8 @@ describe('advisories about a release', () => {
     const nameless = zip([{ name: 'org/example/Logger.class', content: 'code' }])
     const rows: [PushedFile, RegExp][] = [
       [{ title: 'leaky.tgz', mediaType: 'application/gzip', bytes: gzipSync(npmTar('leaky')) }, /^5 .*TEST-CRITICAL/s],
+      [{ title: 'notes.txt', mediaType: 'text/plain', bytes: LOGGER }, /^5 .*TEST-LOGGER \(critical\)/s],
+      [{ mediaType: 'application/vnd.in-toto+json', bytes: LOGGER }, /^5 .*TEST-LOGGER \(critical\)/s],
       [{ mediaType: 'application/octet-stream', bytes: LOGGER }, /^5 .*TEST-LOGGER \(critical\)/s],
       [{ title: 'a.jar', mediaType: 'application/java-archive', bytes: LOGGER.subarray(0, 60) }, /^5 +unknown/],
       [{ title: 'logger-2.14.1.jar', mediaType: ORAS_DEFAULT, bytes: nameless }, /^5 +unknown.*TEST-LOGGER/s],
@@ -115,8 +117,15 @@ describe('advisories about a release', () => {
     await admin.run('release create attached oci-t1/files:v1')
     await pushFile('oci-t1', [], NOTES, imageOf(layers))
     assert.equal((await conditionOf('attached')).outcome, 'clean')
-    await pushFile('oci-t1', [], { title: 'logger.jar', mediaType: ORAS_DEFAULT, bytes: LOGGER }, imageOf(layers))
+    await pushFile('oci-t1', [], { title: 'scan.json', mediaType: 'application/json', bytes: LOGGER }, imageOf(layers))
     assert.match(await admin.refused('release promote attached'), /^5 .*TEST-LOGGER \(critical\)/s)
+    assert.match(await admin.run('release show attached'), /1, up to critical.*Found: org.example:logger/s)
+  })
+
+  it('an archive in a repository of plain files is examined, whatever its name', async () => {
+    await staged.stages('n', ['generic'], '--advisories-from critical')
+    await staged.send('PUT', 'generic-n1/notes.txt', LOGGER)
+    assert.match(await admin.refused('release promote generic-n1/notes.txt'), /^5 .*TEST-LOGGER \(critical\)/s)
   })
 
   it('unrated advisories are counted and listed, and stop a release only where the stage refuses them', async () => {

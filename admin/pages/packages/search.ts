@@ -88,7 +88,8 @@ async function results(wanted: RestQuery, context: PageContext): Promise<Html> {
     ([name, value]) => value && html`<input type="hidden" form="search" name="${name}" value="${value}">`,
   )
   const others = after === null && q !== undefined && (await places(q, context))
-  if (!found.counts || found.items.length === 0) return html`${kept}${others}${nothing(wanted, context)}${syntax()}`
+  const empty = found.notice === undefined ? nothing(wanted, context) : noAdvisorySearch(q ?? '', context)
+  if (!found.counts || found.items.length === 0) return html`${kept}${others}${empty}${syntax()}`
   const groups = withStages(found.items)
   const { is_exact } = found.counts
   const total = found.counts.total - (found.items.length - groups.length)
@@ -108,6 +109,12 @@ function nothing({ q, sort: _, ...filters }: RestQuery, { visitor, query, hasAcc
     !visitor.session &&
     html` <a href="/admin/login?${queryOf({ next: `/search?${query}` })}">Log in</a> to search private repositories, too.`
   return html`<p class="empty" role="status">No package that you may see matches${q !== undefined && html` <strong>${q}</strong>`}.${wider}${login}</p>`
+}
+
+function noAdvisorySearch(q: string, { visitor, hasAccounts }: PageContext): Html {
+  const link =
+    hasAccounts && visitor.session && html` <a href="/admin/who-uses?${queryOf({ q })}">Find the affected packages</a>`
+  return html`<p class="empty" role="status">The search goes by names and descriptions, so it does not list the packages that an advisory affects.${link}</p>`
 }
 
 /** The link of a selected value clears that filter. */

@@ -3,19 +3,14 @@
  * dependencies. Exceptions count as they do in the target. A gap makes it unknown, unless the stage tolerates its kind or no source could
  * close it. Every gap is listed, also when the condition is met.
  */
-import { mayHoldPackages } from '../../../formats/text/layer-types.js'
+
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
-import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import { distinctGaps, type Gap, gapsIn, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import { recordsOf } from '../../../protocol/resources/release-records.js'
 import type { StageConditions } from '../../../protocol/resources/stage.js'
-import type {
-  Assess,
-  AssessedVersion,
-  Assessment,
-  BlockFinding,
-  VersionFinding,
-} from '../../protection/assessment/assessment.js'
+import type { Assess, AssessedVersion, BlockFinding, VersionFinding } from '../../protection/assessment/assessment.js'
 import { blocksIn, findingsIn } from '../../protection/assessment/json.js'
+import { attachmentsOf, mayHavePackages } from './attachments.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
 
 export interface AdvisoryConditionParts {
@@ -38,15 +33,14 @@ export async function advisoryCondition(
 ): Promise<CheckedCondition> {
   const asked = [...versions.map(assessedVersion), ...versions.flatMap(attachedArtifacts)]
   const answers = await parts.assess(asked, demand.least, { readWithinMs: PATIENCE_MS })
-  const assessments = answers.filter((one, at) => at < versions.length || !isWithoutPackages(one))
+  const assessments = answers.filter((one, at) => at < versions.length || mayHavePackages(one))
   // A version that is blocked itself is a problem of the promotion, whatever the conditions are.
   const blocked = assessments
     .flatMap(blocksIn)
     .filter(({ component }) => component.relation !== 'itself')
     .map(lineOf)
   const affected = assessments.flatMap(findingsIn).map(lineOf)
-  const found = [...assessments.flatMap((one) => (one.outcome === 'clean' ? [] : one.gaps)), ...listGaps(parts.lists)]
-  const gaps = [...new Map(found.map((gap) => [gap.reason, gap])).values()]
+  const gaps = distinctGaps([...assessments.flatMap(gapsIn), ...listGaps(parts.lists)])
   const unsupported = new Set(assessments.flatMap((one) => one.unsupported.map(({ reason }) => reason)))
   const unrated = gaps.filter(({ kind }) => kind === 'unrated')
   const doubts = gaps.filter(
@@ -113,22 +107,9 @@ function assessedVersion({ released, records, source, target = source }: Checked
   return { repository: source.record, record, shown: released.shown, target: target.record }
 }
 
-/** Artifacts that refer to an image enter the stage with it, and can hold any file. */
 function attachedArtifacts(version: CheckedVersion): AssessedVersion[] {
   const { released, records, source } = version
-  return records
-    .slice(recordsOf(released).length)
-    .filter(({ record }) => source.format.facts?.(record, undefined).layers?.some(mayHoldPackages))
-    .map(({ record }) => ({
-      ...assessedVersion(version),
-      record,
-      shown: { ...released.shown, version: record.version },
-    }))
-}
-
-/** Everything was read, and no package was found. */
-function isWithoutPackages({ components, unsupported }: Assessment): boolean {
-  return components.length === 0 && unsupported.length > 0
+  return attachmentsOf(assessedVersion(version), source.format, records.slice(recordsOf(released).length))
 }
 
 export function lineOf(finding: BlockFinding | VersionFinding): string {

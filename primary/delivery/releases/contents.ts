@@ -97,7 +97,7 @@ function changedFile({ files }: ReleasedRecord, record: VersionRecord): string |
  * Finds signatures and similar records, which may be newer than the release. Nobody has approved them, so they bring only the tags that
  * link them to their subjects, and none of them may be a version in its own right.
  */
-async function descriptionsOf(source: StageRepository, own: readonly VersionKey[]): Promise<TaggedRecord[]> {
+export async function descriptionsOf(source: StageRepository, own: readonly VersionKey[]): Promise<TaggedRecord[]> {
   const keys = await source.closure(own, ['describedBy', 'needs'])
   const tags = new Map<string, readonly string[]>()
   for (const key of keys)

@@ -1,52 +1,74 @@
-/** What advisories say about the versions of a release, and about those that a rollback brings back into use. */
+/** What advisories and blocks say about the versions of a release, and about those that a rollback brings back into use. */
 
+import { bySeverity } from '../../../protocol/advisories/advisory.js'
+import { distinctGaps, type Gap, gapsIn, type Outcome, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import type { Principal } from '../../../protocol/ports.js'
-import type { StageRecord } from '../../../protocol/resources/release-records.js'
+import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/resources/release-records.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { includesFile, shownAs } from '../../packages/admission/versions.js'
-import type { Assess, AssessedVersion, Assessment } from '../../protection/assessment/assessment.js'
+import type {
+  Assess,
+  AssessedVersion,
+  Assessment,
+  BlockFinding,
+  VersionFinding,
+} from '../../protection/assessment/assessment.js'
+import { blocksIn, findingsIn } from '../../protection/assessment/json.js'
 import { lineOf } from './advisory-condition.js'
+import { attachmentsOf, mayHavePackages } from './attachments.js'
+import { descriptionsOf } from './contents.js'
 import type { ReleaseContext } from './context.js'
 import { placesOf, type Release } from './history.js'
 import { listed } from './refusal.js'
 import type { RollbackPlan } from './rollback-plan.js'
+import type { StageRepository } from './stage-repository.js'
 
 /** How long a page or a rollback waits for inventories that have not been read yet. */
 const PATIENCE_MS = 5000
+const GONE: Gap = { kind: 'unread', reason: 'The version is no longer in a stage that you may see' }
+
+export type ReleasedOutcome = Outcome<BlockFinding | VersionFinding>
 
 /**
- * Assesses each version in the furthest stage that the principal sees and that still has the released bytes, whatever conditions the
- * stages have. undefined: there is no such stage.
+ * Assesses each version with its attachments, in the furthest stage that the principal sees and that still has the released bytes,
+ * whatever conditions the stages have.
  */
 export async function assessRelease(
   context: ReleaseContext,
   assess: Assess,
   release: Release,
   principal: Principal,
-): Promise<(Assessment | undefined)[]> {
+): Promise<ReleasedOutcome[]> {
   const places = placesOf(release)
     .toReversed()
     .flatMap((entry) => context.openScopes(entry))
     .filter(({ record }) => context.gate.sees(principal, record))
-  const located = await Promise.all(
-    release.versions.map(async (released): Promise<AssessedVersion | undefined> => {
-      for (const place of places.filter(({ format }) => format.name === released.format)) {
-        const record = await place.version(released)
-        if (record && released.files.every((file) => includesFile(record.files, file)))
-          return { repository: place.record, record, shown: released.shown }
-      }
-      return undefined
-    }),
-  )
-  const assessments = (
-    await assess(
-      located.filter((one) => one !== undefined),
-      'unknown',
-      { reader: principal, readWithinMs: PATIENCE_MS },
-    )
-  ).values()
-  return located.map((one) => one && assessments.next().value)
+  const located = await Promise.all(release.versions.map((released) => locate(places, released)))
+  const options = { reader: principal, readWithinMs: PATIENCE_MS }
+  const assessments = await assess(located.flat(), 'unknown', options)
+  return located.map(({ length }) => {
+    const [own, ...attached] = assessments.splice(0, length)
+    return own ? joined(own, attached.filter(mayHavePackages)) : outcomeOf([], [GONE], '')
+  })
+}
+
+/** Returns the version and then its attachments, or nothing. */
+async function locate(places: readonly StageRepository[], released: ReleasedVersion): Promise<AssessedVersion[]> {
+  for (const place of places.filter(({ format }) => format.name === released.format)) {
+    const record = await place.version(released)
+    if (!record || !released.files.every((file) => includesFile(record.files, file))) continue
+    const version = { repository: place.record, record, shown: released.shown }
+    return [version, ...attachmentsOf(version, place.format, await descriptionsOf(place, recordsOf(released)))]
+  }
+  return []
+}
+
+function joined(own: Assessment, attached: readonly Assessment[]): ReleasedOutcome {
+  const all = [own, ...attached]
+  const advisories = all.flatMap(findingsIn).sort((a, b) => bySeverity(a.advisory, b.advisory))
+  const gaps = distinctGaps(all.flatMap(gapsIn))
+  return outcomeOf([...all.flatMap(blocksIn), ...advisories], gaps, own.compared)
 }
 
 /**

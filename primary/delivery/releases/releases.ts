@@ -8,13 +8,13 @@ import type { Principal } from '../../../protocol/ports.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import { type ReleaseEntry, recordsOf, type StageRecord } from '../../../protocol/resources/release-records.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
-import type { Assess, Assessment } from '../../protection/assessment/assessment.js'
+import type { Assess } from '../../protection/assessment/assessment.js'
 import { type AwaitedApproval, awaitedApprovals } from './awaiting.js'
 import type { CheckedCondition } from './checked.js'
 import type { Conditions } from './conditions.js'
 import type { ReleaseContext } from './context.js'
 import { prepareRelease, type ReleaseDraft, stageOf } from './creation.js'
-import { assessRelease, rollbackWarnings } from './findings.js'
+import { assessRelease, type ReleasedOutcome, rollbackWarnings } from './findings.js'
 import { ReleaseGroup, type ReleaseGroupParts } from './group.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import { KeptVersions } from './kept.js'
@@ -123,7 +123,7 @@ export class Releases {
     )
   }
 
-  assessments(release: Release, principal: Principal): Promise<(Assessment | undefined)[]> {
+  assessments(release: Release, principal: Principal): Promise<ReleasedOutcome[]> {
     return assessRelease(this.context, this.#parts.assess, release, principal)
   }
 

@@ -1,7 +1,7 @@
 /** Releases as REST shows them. */
 
 import type { z } from 'zod'
-import type { Gap } from '../../../protocol/advisories/outcome.js'
+import { gapsIn } from '../../../protocol/advisories/outcome.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { Step } from '../../../protocol/records/changes.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
@@ -16,7 +16,7 @@ import type {
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
-import type { Assessment } from '../../protection/assessment/assessment.js'
+import type { ReleasedOutcome } from './findings.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import type { RepositoryChange } from './package-change.js'
 import { hasAcceptableGaps } from './refusal.js'
@@ -126,12 +126,11 @@ export class ReleaseReplies {
   }
 }
 
-function assessmentJson(assessment: Assessment | undefined) {
-  const gone: Gap = { kind: 'unread', reason: 'The version is no longer in a stage that you may see' }
+function assessmentJson(assessment: ReleasedOutcome | undefined) {
   const findings = assessment?.outcome === 'found' ? assessment.findings : []
   return {
     outcome: assessment?.outcome ?? 'unknown',
-    gaps: assessment?.outcome === 'clean' ? [] : [...(assessment?.gaps ?? [gone])],
+    gaps: assessment ? [...gapsIn(assessment)] : [],
     examined: assessment?.outcome === 'clean' ? assessment.examined : null,
     findings: findings
       .slice(0, MOST_FINDINGS)

@@ -4,7 +4,7 @@
  */
 import { Advisor, type AdvisorParts } from '../../../protocol/advisories/advisor.js'
 import { type Advisory, bySeverity, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
-import { type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import { distinctGaps, type Gap, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
 import { pace } from '../../../protocol/reading/pace.js'
@@ -88,10 +88,9 @@ async function assessOne(
     ...undecided,
     ...unidentified(components, own),
   ]
-  const distinct = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()]
   findings.sort((a, b) => bySeverity(a.advisory, b.advisory))
   const examined = [examinedIn(components, ranges, own), ...compared].join('. ')
-  const outcome = outcomeOf([...blocked.findings, ...findings], distinct, examined)
+  const outcome = outcomeOf([...blocked.findings, ...findings], distinctGaps(gaps), examined)
   return { ...outcome, excepted, unsupported, compared: examined, components }
 }
 

@@ -1,6 +1,7 @@
 /** An assessment as REST describes it. A finding that several platforms of an index share counts once. */
 import type { z } from 'zod'
 import { SEVERITIES } from '../../../protocol/advisories/advisory.js'
+import { gapsIn } from '../../../protocol/advisories/outcome.js'
 import type { assessmentShape, BriefAssessment } from '../../../protocol/api/shapes/assessment.js'
 import type { Assessment, BlockFinding, VersionFinding } from './assessment.js'
 
@@ -10,7 +11,7 @@ type ComponentJson = Omit<AssessmentJson['blocks'][number], 'reason'>
 const GAPS_IN_BRIEF = 3
 
 export function briefJson(assessment: Assessment, mostGaps = GAPS_IN_BRIEF): BriefAssessment {
-  const gaps = assessment.outcome === 'clean' ? [] : assessment.gaps
+  const gaps = gapsIn(assessment)
   return {
     outcome: assessment.outcome,
     gaps: gaps.slice(0, mostGaps),

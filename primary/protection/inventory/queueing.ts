@@ -4,7 +4,7 @@
  */
 import type pg from 'pg'
 import { KEPT_LAYERS } from '../../../formats/text/facts.js'
-import { mayHoldPackages } from '../../../formats/text/layer-types.js'
+import { isEvidence } from '../../../formats/text/layer-types.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import type { Format } from '../../../protocol/format.js'
 import type { Metadata } from '../../../protocol/ports.js'
@@ -153,12 +153,12 @@ async function entriesOf(
     }
     const image = await recorded(record).held().recorded(key.package, key.version).catch(ignoreRefusal)
     const { layers = [] } = (image && format.facts?.(image, undefined)) ?? {}
-    const archives = layers.filter(mayHoldPackages)
-    if (archives.length === 0) continue
+    const awaited = layers.filter((layer) => !isEvidence(layer))
+    if (layers.length === 0) continue
     entries.push({
       ...entry,
       priority: PRIORITY.image,
-      layers: archives.map(({ digest }) => digest.replace('sha256:', '')),
+      layers: awaited.map(({ digest }) => digest.replace('sha256:', '')),
       problem: layers.length < KEPT_LAYERS ? null : `The image has more than ${KEPT_LAYERS - 1} layers`,
     })
   }

@@ -3,7 +3,7 @@
  * of a package. Nothing is fetched from upstreams, and only blobs that the version's own repository has are looked at.
  */
 import { KEPT_LAYERS } from '../../../formats/text/facts.js'
-import { isFileSystem, mayHoldPackages } from '../../../formats/text/layer-types.js'
+import { isEvidence, isFileSystem } from '../../../formats/text/layer-types.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
@@ -106,7 +106,7 @@ class VersionReader {
       const { path = '', name } = layers.get(digest) ?? {}
       const file = (await this.#held.file(path).catch(ignoreRefusal)) ?? (await this.#fileWith(digest))
       if (file) return this.#contentsOf(`The layer ${digest}`, file, { name, links })
-      if (!links) this.#addGap(`The layer ${digest} is not here`)
+      if (!links && !layers.get(digest)?.isEvidence) this.#addGap(`The layer ${digest} is not here`)
       return undefined
     }
     const digests = parts.layers.map(({ digest }) => digest)
@@ -136,9 +136,12 @@ class VersionReader {
   #layersIn(image: VersionRecord): ImageParts | undefined {
     const { layers = [] } = this.#format.facts?.(image, undefined) ?? {}
     if (layers.length === 0 || layers.length >= KEPT_LAYERS) return undefined
-    const named = layers
-      .filter(mayHoldPackages)
-      .map((layer) => ({ digest: layer.digest, path: '', name: isFileSystem(layer) ? undefined : layer.digest }))
+    const named = layers.map((layer) => ({
+      digest: layer.digest,
+      path: '',
+      name: isFileSystem(layer) ? undefined : layer.digest,
+      isEvidence: isEvidence(layer),
+    }))
     return { layers: named, images: [] }
   }
 

@@ -1,11 +1,11 @@
 /** Turns a question into affected packages. A question names an advisory, or a package with some or all of its versions. */
 import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
+import { looksLikeAdvisoryId } from '../../../protocol/advisories/advisory-id.js'
 import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/advisories/affects.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
 import { parseRange } from '../../../protocol/rules/range.js'
-import { looksLikeAdvisoryId } from './advisory-id.js'
 
 /** A package, and which of its versions the question is about. */
 export interface AffectedPackage {

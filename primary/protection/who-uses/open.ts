@@ -25,8 +25,6 @@ export type WhoUses = UseReportParts &
   BlockParts & {
     /** Lists the malware that was downloaded, or is in the organisation's own versions. */
     malwareInUse: (principal: Principal) => Promise<MalwareInUse>
-    /** Reads new versions and images now, instead of within the next seconds. */
-    catchUp: () => Promise<void>
   }
 
 export interface WhoUsesParts
@@ -69,10 +67,6 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   })
   life.onClose(() => dependencies.follower.close())
   inventory.onAdded(onAdded)
-  const catchUp = async () => {
-    await dependencies.catchUp()
-    await inventory.readAll()
-  }
   life.regularly(() => warnings.notifyUsers(Date.now()), FOLLOW_MS, 'the users of a bad version were not told')
   const reporting: UseReportParts = {
     pool,
@@ -92,7 +86,6 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   return {
     ...reporting,
     ruleBook,
-    catchUp,
     malwareInUse: (principal) => malwareInUse({ ...reporting, warnings }, principal),
   }
 }

@@ -1,10 +1,10 @@
 /** Replies of REST about advisories, their sources, the policy and its exceptions. */
 import { z } from 'zod'
 import { SEVERITIES } from '../../advisories/advisory.js'
-import { GAP_KINDS } from '../../advisories/outcome.js'
 import { BLOCKING_SEVERITIES, COVERED_TOPICS } from '../../advisories/records.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
+import { outcomeFields } from './outcome.js'
 
 export const severityShape = z.enum(SEVERITIES)
 
@@ -74,13 +74,7 @@ export const heldAdvisoryList = pageOf(heldAdvisoryShape).extend({
   total: z.number(),
   formats: z.array(z.string()).meta({ description: 'The formats whose vulnerabilities a source covers' }),
   unrated: z.number().meta({ description: 'Advisories without a severity, which the filter by severity has left out' }),
-  outcome: z
-    .enum(['found', 'clean', 'unknown'])
-    .meta({ description: '`unknown`: nothing was found, but there are gaps' }),
-  gaps: z
-    .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
-    .meta({ description: 'What could not be examined or decided' }),
-  examined: z.string().nullable().meta({ description: 'If it is clean: what was compared with which data' }),
+  ...outcomeFields,
 })
 
 export const affectedVersionShape = z

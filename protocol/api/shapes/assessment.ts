@@ -1,19 +1,9 @@
 /** The REST replies about the assessment of a version, and about its inventory. */
 import { z } from 'zod'
-import { GAP_KINDS } from '../../advisories/outcome.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
 import { severityShape } from './advisories.js'
-
-export const outcomeFields = {
-  outcome: z
-    .enum(['found', 'clean', 'unknown'])
-    .meta({ description: '`unknown`: nothing was found, but there are gaps' }),
-  gaps: z
-    .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
-    .meta({ description: 'What could not be examined or decided' }),
-  examined: z.string().nullable().meta({ description: 'If it is clean: what was compared with which data' }),
-}
+import { outcomeFields } from './outcome.js'
 
 const counts = z.array(z.object({ severity: severityShape, count: z.int() }))
 

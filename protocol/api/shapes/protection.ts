@@ -1,7 +1,7 @@
 /** Replies of REST about protection as a whole: the guards, and what waits for a person. */
 import { z } from 'zod'
-import { GAP_KINDS } from '../../advisories/outcome.js'
 import { time } from '../shapes.js'
+import { gapList } from './outcome.js'
 
 /** In the order of the overview. */
 export const GUARDS = [
@@ -55,11 +55,9 @@ export const protectionStartShape = z
   .object({ done: z.array(z.string()).meta({ description: 'A sentence for everything that was set, or kept' }) })
   .meta({ id: 'ProtectionStart' })
 
-const gapShape = z.object({ kind: z.enum(GAP_KINDS), reason: z.string() })
-
 export const unreadList = z
   .object({
-    items: z.array(z.object({ package: z.string(), version: z.string(), gaps: z.array(gapShape) })),
+    items: z.array(z.object({ package: z.string(), version: z.string(), gaps: gapList })),
     has_more: z.boolean(),
   })
   .meta({ id: 'UnreadVersions' })

@@ -1,11 +1,11 @@
 /** Rules in REST: those that are in force, with their origin, new ones, and what rules refuse or would refuse. */
 import { z } from 'zod'
-import { GAP_KINDS } from '../../advisories/outcome.js'
 import { BLOCKING_SEVERITIES } from '../../advisories/records.js'
 import { STOPPING } from '../../observe/refusal-tally.js'
 import { pageOf } from '../page.js'
 import { blockFields, MAX_RULES, ruleGlob } from '../rules.js'
 import { time } from '../shapes.js'
+import { gapList, outcomeFields } from './outcome.js'
 
 /** In the order in which lists show them. */
 export const RULE_KINDS = [
@@ -27,9 +27,7 @@ const originShape = z.object({
   key: z.string().nullable().meta({ description: 'The key of the project or repository' }),
 })
 
-const gaps = z
-  .array(z.object({ kind: z.enum(GAP_KINDS), reason: z.string() }))
-  .meta({ description: 'What the rule cannot examine' })
+const gaps = gapList.meta({ description: 'What the rule cannot examine' })
 
 export const ruleShape = z
   .object({
@@ -116,7 +114,7 @@ const reportedShape = z.object({
 export const ruleReportShape = z
   .object({
     rule: ruleShape,
-    outcome: z.enum(['found', 'clean', 'unknown']),
+    outcome: outcomeFields.outcome,
     examined: z.string(),
     gaps,
     total: z.number().meta({ description: 'The number of versions that the rule would have refused' }),

@@ -53,7 +53,13 @@ export const searchCountsShape = z
   .meta({ id: 'SearchCounts' })
 
 export const foundPackageList = pageOf(foundPackageShape).extend({
-  is_complete: z.boolean().meta({ description: 'False while packages may be missing, after an upgrade' }),
+  is_complete: z
+    .boolean()
+    .meta({ description: 'False while packages may be missing after an upgrade, and if there is a `notice`' }),
+  notice: z
+    .string()
+    .optional()
+    .meta({ description: 'The search names an advisory. This sentence says where to ask instead' }),
   counts: searchCountsShape.optional(),
 })
 

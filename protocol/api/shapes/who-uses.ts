@@ -4,9 +4,9 @@ import { z } from 'zod'
 import { FORMER_UNBLOCK_NAMES, withFormerSchemas } from '../former-names.js'
 import { pageOf } from '../page.js'
 import { time } from '../shapes.js'
-import { outcomeFields } from './assessment.js'
 import { usingBuildShape } from './builds.js'
 import { refusalShape } from './explanation.js'
+import { outcomeFields } from './outcome.js'
 
 const version = z.object({ repository: z.string(), format: z.string(), package: z.string(), version: z.string() })
 const certain = z.boolean().meta({ description: 'False: the advisory or the requirement does not tell for sure' })
