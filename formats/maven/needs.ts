@@ -37,7 +37,8 @@ const models = new LRUCache<string, PomModel>({
 export const readDependencies: DependencyReader = async (source) => {
   const { repository } = source
   const stored = await source.files()
-  const file = stored.find(({ path }) => path.endsWith('.pom'))
+  // A snapshot has a POM for each build, and clients get the newest.
+  const file = stored.findLast(({ path }) => path.endsWith('.pom'))
   if (file) return new PomResolver(source).dependenciesOf({ file, open: () => repository.open(file) })
   const lacksPom = repository.record.type === 'remote' && stored.some(({ path }) => !path.endsWith('.xml'))
   return { dependencies: [], gaps: lacksPom ? [{ reason: 'its POM is not stored here' }] : [] }

@@ -1,8 +1,9 @@
 /**
- * The requirements in the core metadata of a stored distribution. A wheel always tells them. A source archive may compute them when it is
- * built, and its PKG-INFO rules that out only from version 2.2 of the metadata on (PEP 643).
+ * The requirements in the core metadata of a version's stored distributions. A wheel always tells them, and each wheel may have other ones.
+ * A source archive may compute them when it is built, and its PKG-INFO rules that out only from version 2.2 of the metadata on (PEP 643).
  */
-import type { DependencyReader, DependencySource } from '../../protocol/format/dependencies.js'
+import type { DependencyGap, DependencyReader, DependencySource } from '../../protocol/format/dependencies.js'
+import type { VersionDependency } from '../../protocol/format/facts.js'
 import type { RecordedFile } from '../../protocol/records/files.js'
 import { readCoreMetadata } from './core-metadata.reader.js'
 import { facts, factsOfMetadata } from './facts.js'
@@ -12,18 +13,34 @@ import { isDistribution } from './name.js'
 import { SourceInspection } from './sdist.js'
 import { readZipMetadata } from './wheel.js'
 
+const MOST_WHEELS = 200
+
 export const readDependencies: DependencyReader = async (source) => {
   const { record, files, reading } = source
-  if (record && facts(record).dependencies) return undefined
   const stored = await files()
-  const ending = (text: string) => stored.find(({ path }) => path.endsWith(text))
-  const file =
-    ending('.whl.metadata') ?? ending('.whl') ?? ending('.metadata') ?? stored.find(({ path }) => isDistribution(path))
-  if (!file) return { dependencies: [] }
-  const metadata = await readCoreMetadata(await metadataIn(source, file), undefined, reading)
-  const { dependencies = [] } = factsOfMetadata(metadata)
-  const isTold = /\.whl(?:\.metadata)?$/.test(file.path) || isStatic(metadata)
-  return { dependencies, gaps: isTold ? [] : [{ reason: 'its source archive tells them only when it is built' }] }
+  const wheels = wheelsAmong(stored)
+  const isInEntry = record && facts(record).dependencies !== undefined
+  const distributions = stored.filter(({ path }) => isDistribution(path) && !path.endsWith('.metadata'))
+  if (isInEntry && distributions.length <= 1) return undefined
+  const archive = stored.find(({ path }) => path.endsWith('.metadata')) ?? distributions[0]
+  const dependencies = new Map<string, VersionDependency>()
+  const gaps: DependencyGap[] =
+    wheels.length > MOST_WHEELS ? [{ reason: `it has more than ${MOST_WHEELS} wheels` }] : []
+  for (const file of wheels.length === 0 && archive ? [archive] : wheels.slice(0, MOST_WHEELS)) {
+    const metadata = await readCoreMetadata(await metadataIn(source, file), undefined, reading)
+    for (const one of factsOfMetadata(metadata).dependencies ?? []) dependencies.set(JSON.stringify(one), one)
+    if (wheels.length === 0 && !isStatic(metadata))
+      gaps.push({ reason: 'its source archive tells them only when it is built' })
+  }
+  return { dependencies: [...dependencies.values()], gaps }
+}
+
+/** One file for each wheel: its metadata file if that is stored, since it is much smaller. */
+function wheelsAmong(stored: readonly RecordedFile[]): RecordedFile[] {
+  const paths = new Set(stored.map(({ path }) => path))
+  return stored.filter(
+    ({ path }) => path.endsWith('.whl.metadata') || (path.endsWith('.whl') && !paths.has(`${path}.metadata`)),
+  )
 }
 
 async function metadataIn(

@@ -126,6 +126,7 @@ describe('chains of dependencies', () => {
 
   it('a dependency that is not stored ends a chain, and the exit code tells found, unknown and clean', async () => {
     await send('cargo-own', ...(PUBLISH.cargo?.('top', 'absent') ?? []))
+    await until(async () => !/still being read/.test(await reasons('other', 'cargo')))
     const unknown = await admin.refused('who-uses other --exit-code')
     assert.match(unknown, /^9 No use was found.*top@1.0.0 in cargo-own needs absent \^1, which is not stored here/s)
     assert.match(await admin.refused('who-uses absent --exit-code'), /^8 /)
@@ -158,6 +159,28 @@ describe('chains of dependencies', () => {
     assert.deepEqual([dependents.length, is_complete], [2, false])
   })
 
+  it('every wheel of a version counts, and a requirement by URL is a gap in its assessment', async () => {
+    const project = { name: 'native', version: '1.0.0' }
+    const requires = ['windows-only==1.0', 'helper @ https://files.example/helper.whl']
+    const wheels = [
+      wheel({ ...project, requires: ['plain'] }),
+      wheel({ ...project, requires }, { file: 'native-1.0.0-py3-none-win_amd64.whl' }),
+    ]
+    for (const one of wheels) await send('pypi-own', ['POST', 'legacy/', uploadForm(one), FORM_TYPE])
+    assert.equal((await ask('windows-only@1.0', 'pypi')).dependents[0]?.package, 'native')
+    assert.match(await admin.refused('assess pypi-own native'), /^9 .*helper comes from a URL/s)
+  })
+
+  it('the dependencies of a Maven snapshot are those of its newest build', async () => {
+    for (const [build, needs] of ['before', 'after'].entries())
+      await send('maven-own', [
+        'PUT',
+        `g/nightly/1-SNAPSHOT/nightly-1-20260101.12000${build}-${build + 1}.pom`,
+        `<project>${coordinates('nightly', '1-SNAPSHOT')}${needing(coordinates(needs, '1.0'))}</project>`,
+      ])
+    assert.equal((await ask('g:after', 'maven')).dependents[0]?.package, 'g:nightly')
+  })
+
   it('a POM inherits dependencies, properties and managed versions, also from parents that arrive later', async () => {
     const parent = `<parent>${coordinates('parent', '1.0.0')}</parent>`
     const imported = `${coordinates('bom', '1.0.0')}<type>pom</type><scope>import</scope>`
@@ -182,7 +205,11 @@ describe('chains of dependencies', () => {
 
   it('the versions in a shrinkwrap are dependencies, and an alias is the real package in the SBOM', async () => {
     const manifest = { name: 'wrapped', version: '1.0.0', dependencies: { middle: '^1' } }
-    const packages = { 'node_modules/middle': { version: '1.0.0' }, 'node_modules/deep': { version: '3.1.0' } }
+    const packages = {
+      'node_modules/middle': { version: '1.0.0' },
+      'node_modules/deep': { version: '3.1.0' },
+      'node_modules/forked': { version: '1.0.0', resolved: 'git+ssh://git@git.example/forked.git#0a1b2c3' },
+    }
     const content = JSON.stringify({ lockfileVersion: 3, packages })
     const tarball = packed(manifest, [{ name: 'package/npm-shrinkwrap.json', content }])
     await send('npm-own', [
@@ -195,6 +222,7 @@ describe('chains of dependencies', () => {
       (await ask('deep@3.1.0', 'npm')).dependents.map((one) => one.package),
       ['wrapped'],
     )
+    assert.match(await admin.refused('assess npm-own wrapped'), /^9 .*name no version in a registry \(1\)/s)
     const sbom = await admin.run('sbom get npm-own shop 1.0.0')
     assert.deepEqual([/pkg:npm\/middle/.test(sbom), /pkg:npm\/alias/.test(sbom)], [true, false])
   })

@@ -50,7 +50,7 @@ export async function glance(
   )}</div>${advisoryTable(known)}${findingsInside(assessment)}${assessment && gapsOf(assessment)}`
 }
 
-/** For the pages that say why a version is refused. */
+/** The findings for the pages that say why a version is refused. */
 export async function advisoriesOf(context: PageContext, name: string, version: string | undefined): Promise<Content> {
   const assessment = await readAssessment(context, name, version)
   const own = version !== undefined && advisoryTable(await readAdvisories(context, name, version))

@@ -11,6 +11,7 @@ import type { StageRecord } from '../../../protocol/resources/release-records.js
 import { NO_CONDITIONS, type stageResource } from '../../../protocol/resources/stage.js'
 import { storedChanges } from '../../../protocol/resources/stored.js'
 import { hasHadScope } from '../../../protocol/restored-repository.js'
+import { NO_RULES } from '../../../protocol/rules/review.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { SerialQueue } from '../../../protocol/runtime/turn.js'
 import type { Repositories } from '../../packages/repositories/repositories.js'
@@ -195,14 +196,6 @@ export class Stages {
   async #commit(steps: Step[], by: string): Promise<void> {
     if (steps.length > 0) await this.#parts.ledger.commit({ scope: FLEET, steps, by })
   }
-}
-
-const NO_RULES: NonNullable<RepositoryRecord['rules']> = {
-  cooldownDays: 0,
-  cooldownExceptions: [],
-  blocked: [],
-  reservedNames: [],
-  mergedNames: [],
 }
 
 export function noStage(name: string): RegistryError {

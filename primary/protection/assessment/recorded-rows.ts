@@ -13,7 +13,7 @@ import type { AssessedVersion } from './assessment.js'
 export interface RecordedRowsParts {
   pool: Pick<pg.Pool, 'query'>
   metadata: Pick<Metadata, 'version'>
-  /** With the ecosystems that have no repositories. */
+  /** Includes the ecosystems that have no repositories. */
   formats: readonly Format[]
   /** Brings the table of dependencies and the queue of the inventory up to date. It reads no contents. */
   catchUp: () => Promise<unknown>
@@ -39,7 +39,7 @@ export interface RecordedVersion {
 
 const BEHIND: Gap = { kind: 'unread', reason: 'The newest changes are still being read' }
 const TOO_MANY: Gap = { kind: 'unread', reason: 'There are too many packages to examine them all for this page' }
-/** For all versions together. The rows arrive in the order of the versions. */
+/** The limit is for all versions together. The rows arrive in the order of the versions. */
 const MOST_ROWS = 150_000
 
 /** `patienceMs`: how long to wait for the newest changes. `withContents`: whether the rows of inventories are read, too. */

@@ -45,7 +45,9 @@ export class ArchiveWalk {
   async addFile(path: string, span: ByteSpan): Promise<void> {
     const { kinds, signal } = this.#reading
     const entry = { name: path, size: span.end - span.start, read: () => readSpan(span, signal) }
-    const container = kinds.containerOf(path, await sampleOf(span, signal))
+    const sample = await sampleOf(span, signal)
+    // The sample has been read anyway, so an archive is recognised even under the name of a text.
+    const container = isData(path) ? containerIn(sample) : kinds.containerOf(path, sample)
     await this.#addEntry(entry, () => container && this.entries.addArchive(path, container, span))
   }
 

@@ -128,12 +128,6 @@ export class Inventory {
     return Promise.race([caughtUp, delay(BRIEF_WAIT_MS, false, { ref: false })])
   }
 
-  /** Also reads all that waits, which can take hours. `of` reads single versions. */
-  async readAll(): Promise<void> {
-    await this.catchUp()
-    if (this.isOn) await this.queue.read({ isUrgent: true })
-  }
-
   /** The listener gets the keys (`packageKey`) of packages that were just found inside something. */
   onAdded(listener: (keys: string[]) => void): void {
     this.#listeners.push(listener)

@@ -20,7 +20,7 @@ export interface SbomSource {
   signal: AbortSignal
 }
 
-/** One component for each package, sorted. `root` stands before each place. */
+/** One component for each package, sorted. `root` is the prefix of each path. */
 export async function componentsOf(
   { inventory, view, ecosystems }: SbomSource,
   packages: readonly PackageInImage[],

@@ -12,7 +12,7 @@ import type { SbomComponent } from './sbom.js'
 /** More packages than this make a large SBOM. */
 const LARGE = 5000
 
-/** `files`: those that the reader may see. Of an upstream's files, only those count that somebody has downloaded. */
+/** `files`: the files that the reader may see. An upstream's file counts only if somebody has downloaded it. */
 export async function packedContents(
   source: SbomSource,
   { record, label }: ShownVersion,

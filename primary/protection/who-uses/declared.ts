@@ -37,7 +37,7 @@ export interface DeclaringVersion {
   record: VersionRecord | undefined
 }
 
-/** The rows of the kind `ends` with this in `wanted` are read again after a while, because a file could not be reached. */
+/** Marks a row of the kind `ends`, in `wanted`, whose version is read again after a while, because a file could not be reached. */
 export const AWAITS_RETRY = '?'
 /** In `wanted`, this is followed by the scopes in `unlessSeen`, so that a search can skip such rows without reading them. */
 export const UNLESS_SEEN = '~'

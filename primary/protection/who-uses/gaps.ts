@@ -12,7 +12,7 @@ import type { UseVisibility } from './visibility.js'
 
 export interface UseGapParts {
   pool: Pick<pg.Pool, 'query'>
-  /** With the ecosystems that have no repositories. */
+  /** Includes the ecosystems that have no repositories. */
   formats: readonly Format[]
   inventory: Pick<Inventory, 'backlog' | 'incomplete'>
   knownAdvisories: Pick<KnownAdvisories, 'coverage'>

@@ -18,14 +18,14 @@ export interface ImageName {
 }
 
 const MOST_TAGS = 20
-/** Indexes within indexes. */
+/** How deeply indexes may be nested. */
 const MOST_LEVELS = 4
 
 export function isImage({ formats }: Pick<ImageNameParts, 'formats'>, { repository }: FoundUse): boolean {
   return formats.some(({ name, images }) => name === repository.format && images !== undefined)
 }
 
-/** One name for each use. It is empty for those that are no images. */
+/** Returns one name for each use, which is empty if the use is no image. */
 export async function imageNamesOf(parts: ImageNameParts, uses: readonly FoundUse[]): Promise<ImageName[]> {
   const images = uses.filter((use) => isImage(parts, use))
   const tags = await tagsOf(parts.pool, images)
