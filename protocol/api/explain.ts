@@ -29,7 +29,7 @@ export const explainQuery = z.strictObject({
 })
 
 export interface ExplainContext {
-  metadata: Pick<Metadata, 'file'>
+  metadata: Pick<Metadata, 'files' | 'file'>
   gate: Gate
   formats: readonly Format[]
   /** Opens a repository as for a read, with the same errors. */
@@ -209,12 +209,13 @@ async function withLicenceOfFiles(
   { repository, record }: RepositoryMember,
   version: VersionRecord,
 ): Promise<JudgedVersion | undefined> {
-  if (record.type !== 'remote' || !formats.find(({ name }) => name === record.format)?.upstream?.factsIn) return version
-  for (const { path } of version.files) {
-    const file = await metadata.file(record.scope, path)
-    if (file) return repository.withLicence?.(version, file)
-  }
-  return undefined
+  const { upstream, grammar } = formats.find(({ name }) => name === record.format) ?? {}
+  if (record.type !== 'remote' || !upstream?.factsIn) return version
+  const listed = await Promise.all(version.files.map(({ path }) => metadata.file(record.scope, path)))
+  // Some listings name no files, and each version has a folder.
+  const prefix = `${grammar?.path?.(version.package)}/${version.version}/`
+  const file = listed.find(Boolean) ?? (await metadata.files(record.scope, { prefix, limit: 1 }))[0]
+  return file && repository.withLicence?.(version, file)
 }
 
 /** undefined: the question names no tag, or the tag gives the version that it is recorded with. */

@@ -80,7 +80,8 @@ const VIEWS = 64
 export class RepositoryViews {
   readonly #options: ViewOptions
   readonly #opened = new Map<string, Opened>()
-  readonly #ruleSets = new WeakMap<RepositoryRules, RuleSet>()
+  /** The key is the record, because several repositories can share one object of inherited rules. */
+  readonly #ruleSets = new WeakMap<RepositoryRecord, RuleSet>()
   readonly #frozen = new WeakMap<RepositoryRecord, ReasonSource[]>()
   readonly #safeguarded = new WeakMap<RepositoryRecord, { safeguards: SafeguardsRecord; sources: ReasonSource[] }>()
   /** The results of `members` without further reasons. They hold until the configuration changes. */
@@ -290,9 +291,9 @@ export class RepositoryViews {
     if (!rules) return []
     const { lacksFormat, grammar } = this.#options
     const made =
-      this.#ruleSets.get(rules) ??
+      this.#ruleSets.get(record) ??
       new RuleSet(record.key, lacksFormat?.(record) ? withoutComparisons(rules) : rules, grammar(record))
-    this.#ruleSets.set(rules, made)
+    this.#ruleSets.set(record, made)
     return [made]
   }
 }

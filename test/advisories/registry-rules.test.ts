@@ -66,6 +66,8 @@ describe('rules of the registry, of projects and of repositories', () => {
     )
     for (const key of ['later', 'earlier', 'all'])
       await until(async () => /^403.*Steals/.test(await downloadNpm(node, key, 'worm', '1.0.0')))
+    for (const key of ['later', 'own', 'outside'])
+      assert.match(await downloadNpm(node, key, 'worm', '1.0.0'), new RegExp(`is blocked in ${key}:`))
     assert.equal(await get('later', 'worm', '1.1.0'), '200')
     await api('PATCH', 'repositories/later', { blocked: [{ name: 'other', reason: 'Ours' }] })
     await api('PATCH', 'repositories/later', { blocked: [] })
@@ -269,7 +271,7 @@ describe('rules of the registry, of projects and of repositories', () => {
     )
   })
 
-  it('a Maven module inherits the licence of its parent, and a block refuses it', async () => {
+  it('a Maven module inherits the licence of its parent, and a block refuses it, also in a remote repository', async () => {
     await create('jars', { format: 'maven', blocked: [{ name: '*:module', licence: 'Apache-2.0', reason: 'No' }] })
     const url = (id: string) => `${fleet.primaryUrl}/repository/jars/org/acme/${id}/1/${id}-1.pom`
     const deploy = async (id: string, more: string) => {
@@ -285,5 +287,14 @@ describe('rules of the registry, of projects and of repositories', () => {
       '<parent><groupId>org.acme</groupId><artifactId>base</artifactId><version>1</version></parent>',
     )
     assert.deepEqual([(await fetch(url('base'))).status, (await fetch(url('module'))).status], [200, 403])
+
+    await api('PATCH', 'repositories/jars', { blocked: [] })
+    await create('far', { format: 'maven', repo_type: 'remote', upstream_url: `${fleet.primaryUrl}/repository/jars/` })
+    await add('blocks', { licence: 'Apache-2.0', reason: 'No', repository: 'far' })
+    const explained = async () =>
+      JSON.stringify(await api('GET', 'repositories/far/explain?package=org.acme:module&version=1'))
+    assert.match(await explained(), /"allowed":true.*licence is judged when one of its files is downloaded/)
+    assert.equal((await fetch(url('module').replace('/jars/', '/far/'))).status, 403)
+    assert.match(await explained(), /"allowed":false.*is blocked in far: No/)
   })
 })
