@@ -51,7 +51,7 @@ export class LogStore {
   /** Entries (after, end] in order, up to the first one that is damaged or lost. */
   async *items(after: number, end: number): AsyncGenerator<{ item: LogItem }, void, undefined> {
     let number = after
-    for await (const item of this.#sound(after, end)) {
+    for await (const item of this.intact(after, end)) {
       if (item.number !== ++number) return
       yield { item }
     }
@@ -61,7 +61,7 @@ export class LogStore {
   async held(after: number, end: number): Promise<(LogItem | undefined)[]> {
     const found = Array.from({ length: end - after }, (): LogItem | undefined => undefined)
     let bytes = 0
-    for await (const item of this.#sound(after, end)) {
+    for await (const item of this.intact(after, end)) {
       found[item.number - after - 1] = item
       bytes += bytesOf(item)
       if (bytes >= READ_BYTES) return found.slice(0, item.number - after)
@@ -70,7 +70,7 @@ export class LogStore {
   }
 
   /** The intact entries, as far as LevelDB can be read. */
-  async *#sound(after: number, end: number): AsyncGenerator<LogItem, void, undefined> {
+  async *intact(after: number, end: number): AsyncGenerator<LogItem, void, undefined> {
     try {
       for await (const [key, bytes] of this.#iterate(after, end)) {
         const item = decode(key, bytes)

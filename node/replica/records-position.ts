@@ -15,6 +15,8 @@ export interface RecordsPosition extends UnknownChanges {
   frontier: unknown
   /** Number of rows in the generation, so that a lost one is noticed. */
   rows: number
+  /** The rows have the former tags of all changes up to this one. Earlier versions of Cairn do not advance it (missed-moves.ts). */
+  movesNoted?: number
 }
 
 const KEY = 'stand'
@@ -39,5 +41,5 @@ export async function readRecordsPosition(db: Database): Promise<RecordsPosition
 }
 
 export function positionOperation(stand: RecordsPosition): DatabaseOperation {
-  return { type: 'put', key: KEY, value: seal(KEY, JSON.stringify(stand)) }
+  return { type: 'put', key: KEY, value: seal(KEY, JSON.stringify({ ...stand, movesNoted: stand.number })) }
 }

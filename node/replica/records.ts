@@ -21,6 +21,7 @@ import { isRefusal } from '../disk/disk-refusal.js'
 import { isDamage, openDatabase, startOver } from './database.js'
 import { LevelRows } from './level-rows.js'
 import { LogStore, type StoredNote, type Tail } from './log-store.js'
+import { missedMoves } from './missed-moves.js'
 import { EMPTY, positionOf, positionOperation, type RecordsPosition, readRecordsPosition } from './records-position.js'
 import { type Reduced, reduced } from './reduced.js'
 import { needsReplay, type StoppedRepositories, understood } from './stopped.js'
@@ -134,6 +135,7 @@ export class Records {
     holder.records = records
     if (!state) await records.#rebuild()
     else if (needsReplay(records.#stand)) await records.replay()
+    else await records.#noteMissedMoves()
     await records.#learnRecovery()
     return records
   }
@@ -302,6 +304,18 @@ export class Records {
     // If changes were applied meanwhile, the number of rows is unknown, and only damaged rows count as damage.
     const lost = sound !== undefined && stand === this.#stand && sound !== stand.rows
     if (sound === undefined || lost) this.rebuild()
+  }
+
+  async #noteMissedMoves(): Promise<void> {
+    const { movesNoted = 0, number } = this.#stand
+    if (movesNoted >= number) return
+    try {
+      const writes = await missedMoves(this.#log.intact(0, number), this.#rows, movesNoted)
+      await this.write([...this.#rows.operations(writes), positionOperation(this.#stand)], true)
+    } catch (error) {
+      // The node can serve without these notes, and a damaged row has started a rebuild.
+      this.#options.onAlarm(`The earlier images of tags were not read from the log: ${String(error)}`)
+    }
   }
 
   #reportStopped(before: StoppedRepositories): void {

@@ -29,9 +29,13 @@ export class CompletedVerdicts {
 
   /** A client may ask for a signature without having asked for what is signed, and for a platform without its blocked index. */
   async onVersion({ package: name, version }: VersionKey): Promise<WholeVerdict | undefined> {
-    const judged = await this.#verdicts.of(name)
+    let judged = await this.#verdicts.of(name)
+    if (!this.#isRemote) return judged.versions.get(version)
+    if (isTooYoung(judged.versions.get(version))) {
+      await this.#askDate(name, version)
+      judged = await this.#verdicts.of(name)
+    }
     const verdict = judged.versions.get(version)
-    if (!this.#isRemote) return verdict
     const mayBePart = verdict === 'allowed' && judged.loose.has(version)
     const wholes = mayBePart ? this.#unrecordedBlocked(name, judged) : (judged.missingSubjects.get(version) ?? [])
     if (wholes.length === 0) return verdict
@@ -58,6 +62,12 @@ export class CompletedVerdicts {
     }
   }
 
+  /** Earlier versions of Cairn recorded manifests without the upstream's date. */
+  async #askDate(name: string, version: string): Promise<void> {
+    const [file] = (await this.#inner.recorded(name, version))?.files ?? []
+    if (file && 'digest' in file && file.upstreamAt === undefined) await this.#inner.askDates?.(name, file.path)
+  }
+
   /** The newest block comes first. */
   #unrecordedBlocked(name: string, { versions }: JudgedPackage): string[] {
     return (this.#reasons.blockedDigests?.(name) ?? []).filter((digest) => !versions.has(digest)).reverse()
@@ -73,4 +83,8 @@ export class CompletedVerdicts {
   #unlessAway<T>(answer: Promise<T>): Promise<T | typeof AWAY> {
     return this.#inner.unlessAway?.(answer) ?? answer
   }
+}
+
+function isTooYoung(verdict: WholeVerdict | undefined): boolean {
+  return isRefused(verdict) && verdict.refusal.rule === 'cooldown'
 }

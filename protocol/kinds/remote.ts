@@ -74,9 +74,8 @@ export class RemoteRepository extends RecordedRepository {
     this.#files =
       this.#parts && new RemoteFiles(record, metadata, this.#parts, this.#index, plain ? plain.#files : undefined)
     this.identify = plain ? plain.identify : parts?.upstream.identify && ((file) => this.#identify(file))
-    this.askDates =
-      this.#parts?.origin.askDates && !this.#index.looksUp ? (name, path) => this.#askDates(name, path) : undefined
     this.licenceOf = parts?.upstream.factsIn && ((file, isReserved) => this.#licenceOf(file, isReserved))
+    this.askDates = this.#parts?.origin.askDates && ((name, path) => this.#askDates(name, path))
     this.#dateQuestions = plain ? plain.#dateQuestions : new DateQuestions(parts?.nowMs ?? (() => 0))
   }
 

@@ -9,6 +9,7 @@ import { type Change, FLEET } from '../records/changes.js'
 import type { PackageFile, RecordedFile } from '../records/files.js'
 import type { Manifest, Package } from '../records/packages.js'
 import { matchesAny } from '../runtime/glob.js'
+import { isDigestVersion, withFormerTag } from './former-tags.js'
 import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from './rows.js'
 
 /** Reads rows in their state before the change, including writes of earlier changes in the same batch. */
@@ -94,10 +95,6 @@ export function changedPackage(change: Change): string | undefined {
   if (change.kind === 'hold') return undefined
   return change.package
 }
-
-const DIGEST = /^sha\d+:/
-/** The most former tags that one version remembers. */
-const FORMER_TAGS = 100
 
 class Reduction {
   readonly writes = new Map<string, RowWrite>()
@@ -254,19 +251,16 @@ class Reduction {
       if (before && before.version !== version && (await this.#isLive(name, before.version)))
         throw immutableTag(name, tag)
     }
-    const former = version !== null && DIGEST.test(version) ? (await this.#read(key))?.version : undefined
+    const former = isDigestVersion(version) ? (await this.#read(key))?.version : undefined
     if (former !== undefined && former !== version) await this.#noteFormerTag(name, former, tag)
     this.#put(key, version === null ? undefined : { version })
   }
 
-  /** A tag whose version is withheld falls back to the versions that it has named before (rules/whole-versions.ts). */
   async #noteFormerTag(name: string, version: string, tag: string): Promise<void> {
     const key = rowKey('version', this.#change.scope, name, version)
     // A change with several tags may have written the row already.
     const row = (this.writes.get(key.text)?.value as Tables['version'] | undefined) ?? (await this.#read(key))
-    if (!row || row.removedAt) return
-    const others = row.formerTags?.filter((one) => one.tag !== tag) ?? []
-    this.#put(key, { ...row, formerTags: [...others.slice(1 - FORMER_TAGS), { tag, until: this.#number }] })
+    if (row && !row.removedAt) this.#put(key, withFormerTag(row, tag, this.#number))
   }
 
   async #putFiles(files: PackageFile[], owner: Manifest): Promise<void> {

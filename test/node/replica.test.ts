@@ -312,6 +312,34 @@ describe('a replica', () => {
       assert.equal((await replica.state.file(record.scope, 'p2'))?.size, 100)
     })
 
+  it('notes after an update which tags have left which images, as the primary has', async () => {
+    const { scope } = record
+    const tag = (version: string | null) => ({ kind: 'tag', package: 'app', tag: 'stable', version }) as const
+    const digests = ['sha256:a', 'sha256:b', 'sha256:c']
+    for (const digest of digests)
+      await ledger.commit({ scope, steps: [publish('app', digest, [digest]), tag(digest)], by: 'x' })
+    await ledger.commit({ scope, steps: [tag(null), tag('sha256:a')], by: 'x' })
+    const { items, note } = log.batch()
+    await replica.receive(items, note)
+    await replica.close()
+    // The database as the previous version would have left it.
+    const db = new Level<string, string>(join(dir, 'records'))
+    for await (const [key, text] of db.iterator()) {
+      if (key !== 'stand' && !key.includes('\0version\0')) continue
+      const { formerTags: _, movesNoted: __, ...rest } = JSON.parse(unseal(key, text) ?? '') as Record<string, unknown>
+      await db.put(key, seal(key, JSON.stringify(rest)))
+    }
+    await db.close()
+    await reopen()
+    assert.equal((await replica.state.version(scope, 'app', 'sha256:b'))?.formerTags?.[0]?.tag, 'stable')
+    for (const digest of digests)
+      assert.deepEqual(
+        await replica.state.version(scope, 'app', digest),
+        await ledger.state.version(scope, 'app', digest),
+      )
+    assert.deepEqual(alarms, [])
+  })
+
   it("stops entirely at an unknown change in the fleet's own history", async () => {
     await publishMany(1)
     writeUnknown(FLEET)

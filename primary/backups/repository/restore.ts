@@ -218,7 +218,9 @@ class PackageRestore {
         `${label(version)} is quarantined, and neither the backup nor a node has the earlier ${path}`,
       )
     if (isSame) return [{ kind: 'restore', package: name, version: version.version }, ...amended]
-    return [{ kind: 'publish', manifest: marked(version) }]
+    // A tag stays with its last allowed image in a copy, too.
+    const { formerTags } = version
+    return [{ kind: 'publish', manifest: { ...marked(version), ...(formerTags && { formerTags }) } }]
   }
 
   async #commit(steps: Step[], isVersion = true): Promise<void> {

@@ -90,18 +90,14 @@ export class DateLookups {
     const told = byHead ?? (await this.#beside(repository, name, path))
     if (!told.upstreamAt && !told.declaredAt) return
     // The upstream may have written the file again since it was fetched.
-    const file = {
-      path,
-      digest,
-      size,
-      root,
-      hashes,
-      ...told,
-      upstreamAt: told.upstreamAt ? earliest(told.upstreamAt, publishedAt) : '',
-    }
-    const step: Step = requests.formatOf(repository).upstream?.listing
-      ? { kind: 'hold', package: name, version, file }
-      : { kind: 'add', package: name, version, files: [file] }
+    const upstreamAt = told.upstreamAt ? earliest(told.upstreamAt, publishedAt) : ''
+    // Without `publishedAt`, the file would count as first seen now.
+    const file = { path, digest, size, root, hashes, publishedAt, ...told, upstreamAt }
+    const { listing, lookup } = requests.formatOf(repository).upstream ?? {}
+    const step: Step =
+      listing && !lookup?.referenceOf(path)
+        ? { kind: 'hold', package: name, version, file }
+        : { kind: 'add', package: name, version, files: [file] }
     await unjudgedLedger.commit({ scope, steps: [step], by })
   }
 
@@ -113,7 +109,10 @@ export class DateLookups {
   ): Promise<ToldDate | undefined> {
     const { requests, now } = this.#parts
     const url = fileUrl(requests.baseOf(repository), path, document)
-    const reply = await requests.get(repository, { subject: name, url, headers: {}, method: 'HEAD' })
+    const { lookup } = requests.formatOf(repository).upstream ?? {}
+    const named = lookup?.referenceOf(path)
+    const headers = (named && lookup?.ask(named.name, named.reference)[0]?.headers) ?? {}
+    const reply = await requests.get(repository, { subject: name, url, headers, method: 'HEAD' })
     reply.cancel()
     const upstreamAt = reply.status === 200 ? lastModifiedOf(reply, now()) : undefined
     return upstreamAt === undefined ? undefined : { upstreamAt }

@@ -123,6 +123,29 @@ describe('an image of an upstream under rules', () => {
     await assertStatus(200, ['manifests/stable', ...partsOf(image)])
   })
 
+  for (const by of ['tag', 'digest'] as const)
+    it(`an image that was cached without its date gets the upstream’s when it is requested by ${by}`, async () => {
+      const { scope } = await rule({})
+      upstream.date = new Date(fleet.nowMs - 30 * DAY_MS)
+      const image = build('old')
+      await assertStatus(200, ['manifests/stable', ...partsOf(image)])
+      // Earlier versions of Cairn recorded manifests like this.
+      for await (const { package: name, version, meta, publishedAt, files } of fleet.ledger.state.versions(
+        scope,
+        'base',
+      )) {
+        const undated = files
+          .flatMap((file) => ('digest' in file ? file : []))
+          .map(({ upstreamAt: _, ...file }) => file)
+        const manifest = { package: name, version, meta, publishedAt, files: undated }
+        await fleet.ledger.commit({ scope, by: 'test', redeploy: true, steps: [{ kind: 'publish', manifest }] })
+      }
+      await rule(WEEK)
+      const path = `manifests/${by === 'tag' ? 'stable' : image.index.digest}`
+      await assertStatus(200, [path, ...partsOf(image)])
+      assert.equal((await get(path)).headers.get('last-modified'), upstream.date.toUTCString())
+    })
+
   it('during a freeze a tag stays with its image, whose parts can still be fetched, and explain says so', async () => {
     await rule({})
     const before = build('before')

@@ -185,6 +185,14 @@ describe('a repository in a backup', () => {
     await assert.rejects(restore('never'), { kind: 'missing' })
   })
 
+  it('a copy of a repository knows which images a tag has named before', async () => {
+    for (const digest of ['sha256:a', 'sha256:b']) await publish('tools', 'image', digest, digest)
+    await backUp()
+    await restore('tools', { as: 'images' })
+    const earlier = await state.version(state.repository('images')?.scope ?? '', 'image', 'sha256:a')
+    assert.equal(earlier?.formerTags?.[0]?.tag, 'latest')
+  })
+
   it('a restore leaves paths alone that the repository does not allow to replace, and reports them', async () => {
     const record = state.repository('tools') ?? assert.fail()
     await repositories.remove('tools', 'alice')

@@ -202,7 +202,7 @@ describe('the versions of a Maven artifact', () => {
       assert.equal(heads(), 2)
     })
 
-  it('dates are looked up only once a rule depends on them, and only once', async () => {
+  it('the dates of Maven versions are looked up once, and only if a rule depends on them', async () => {
     assert.deepEqual(await mavenVersions(), ['1', '2'])
     assert.equal(heads(), 0)
     await guard()
@@ -214,14 +214,14 @@ describe('the versions of a Maven artifact', () => {
     assert.equal(heads(), 3)
   })
 
-  it('a list that has not changed for long needs no lookups', async () => {
+  it('no dates are looked up for a Maven version list that has not changed for long', async () => {
     mavenList(['1'], OLD)
     await guard()
     assert.deepEqual(await mavenVersions(), ['1'])
     assert.equal(heads(), 0)
   })
 
-  it('of a long list the newest are looked up, and the others are judged when they are requested', async () => {
+  it('only the newest versions of a long list are looked up, and the others are judged when they are requested', async () => {
     const all = Array.from({ length: 300 }, (_, at) => String(at + 1))
     for (const version of all) serve(pomOf(version), version, ['5', '300'].includes(version) ? YOUNG : OLD)
     mavenList(all, YOUNG)
@@ -232,7 +232,7 @@ describe('the versions of a Maven artifact', () => {
     await assertRefused(pomOf('5'))
   })
 
-  it('a lookup that fails leaves the versions withheld, and is tried again', async () => {
+  it('a failed lookup of dates leaves the versions withheld, and is tried again', async () => {
     upstream.answer(`/${pomOf('1')}`, status(500))
     await guard()
     assert.equal((await get('org/rope/maven-metadata.xml')).status, 403)
@@ -299,7 +299,19 @@ describe('the versions of a Go module', () => {
     await assertRefused(`${AT}/list`, FIRST_SEEN)
   })
 
-  it('the checksum database has no age', async () => {
+  it('a Go module keeps its first sighting when the time of its commit is looked up later', async () => {
+    release('v1.0.0', OLD)
+    await assertServed(`${AT}/v1.0.0.zip`)
+    fleet.nowMs += 6 * DAY_MS
+    fleet.now = () => new Date(fleet.nowMs).toISOString()
+    const { scope } = fleet.ledger.state.repository('remote') ?? assert.fail()
+    await guard()
+    await assertRefused(`${AT}/v1.0.0.zip`, FIRST_SEEN)
+    const file = await fleet.ledger.state.file(scope, `${AT}/v1.0.0.zip`)
+    assert.deepEqual([file?.declaredAt, file?.publishedAt.slice(0, 10)], [OLD, '2026-01-01'])
+  })
+
+  it('Go’s checksum database has no age', async () => {
     await guard({ frozenAt: OLD })
     for (const path of ['sumdb/sum.example/latest', 'sumdb/sum.example/tile/8/0/001']) {
       serve(path, 'tile')
@@ -308,7 +320,7 @@ describe('the versions of a Go module', () => {
   })
 })
 
-describe('a wheel that joins an old release', () => {
+describe('the files of a Python release', () => {
   const [FIRST, LATE] = ['rope-1.0-py3-none-any.whl', 'rope-1.0-1-py3-none-any.whl']
   const JSON_FORM = { accept: 'application/vnd.pypi.simple.v1+json' }
   async function listed(key = 'remote'): Promise<Record<string, string>> {
@@ -329,7 +341,7 @@ describe('a wheel that joins an old release', () => {
     'Last-Modified': `<a href="/${FIRST}">${FIRST}</a><a href="/${LATE}">${LATE}</a>`,
   }
   for (const [source, page] of Object.entries(PAGES))
-    it(`is withheld by its own ${source} until it comes of age`, async () => {
+    it(`a wheel that joins an old release is withheld by its own ${source} until it comes of age`, async () => {
       await remote('pypi')
       await fleet.repository('all', 'pypi', { type: 'virtual', members: ['remote'] })
       serve('simple/rope/', page)
@@ -414,7 +426,7 @@ describe('the versions of an npm package', () => {
     serve('1.1.0.tgz', 'young', YOUNG)
   }
 
-  it('are dated by their tarballs if the registry has no times', async () => {
+  it('npm versions are dated by their tarballs if the registry has no times', async () => {
     await remote('npm')
     offer(undefined)
     await guard()
@@ -422,7 +434,7 @@ describe('the versions of an npm package', () => {
     assert.deepEqual([Object.keys(versions), time['1.0.0']], [['1.0.0'], OLD])
   })
 
-  it('when all are withheld, each rule is named, and a request for one version gets its own reason', async () => {
+  it('when all npm versions are withheld, each rule is named, and a request for one version gets its own reason', async () => {
     const record = await remote('npm')
     offer({ '1.0.0': OLD, '1.1.0': YOUNG })
     const blocked = [{ name: 'rope', versions: '1.0.0', reason: 'it frays' }]
