@@ -12,6 +12,7 @@ import type {
   ProgramScanner,
   ReportGap,
 } from '../../protocol/format/installed.js'
+import { ChunkSearch } from '../text/chunk-search.js'
 import { objectInFile } from '../text/installed.js'
 import { isObject } from '../text/json.js'
 
@@ -32,13 +33,15 @@ const DEFLATE_RATIO = 1032
 const RUST_PATHS = ['/rustc/', 'cargo/registry/src/', 'cargo\\registry\\src\\'].map((text) => Buffer.from(text))
 const RUST_PATH = /^(?:\/rustc\/[0-9a-f]{40}|cargo.registry.src.[\w.]{1,30}-[0-9a-f]{16})/
 const PATH_BYTES = 80
+/** Ruby's compiler YJIT is written in Rust, and uses no crates. */
+const RUBY = /(?:^|\/)(?:ruby|libruby[\d.-]{0,8}\.so[\d.]{0,12})$/
 
 export const installed: readonly (InstalledProgram | InstalledFile)[] = [
   {
-    scan: (beginning, size) =>
-      new RustScanner(
-        beginning.toString('latin1') === '\x7fELF' && size > ELF_HEADER ? new SectionScanner(size) : undefined,
-      ),
+    scan: (beginning, size, path = '') => {
+      const isElf = beginning.toString('latin1') === '\x7fELF' && size > ELF_HEADER
+      return RUBY.test(path) ? undefined : new RustScanner(isElf ? new SectionScanner(size) : undefined)
+    },
   },
   {
     path: /^[^/]+\/Cargo\.toml$/,
@@ -54,9 +57,7 @@ export const installed: readonly (InstalledProgram | InstalledFile)[] = [
 
 class RustScanner implements ProgramScanner {
   readonly #sections: SectionScanner | undefined
-  /** The end of the bytes so far, in which a path may begin. */
-  #cut: Buffer = Buffer.alloc(0)
-  #isRust = false
+  readonly #paths = new ChunkSearch((bytes) => hasRustPath(bytes) || undefined)
 
   constructor(sections: SectionScanner | undefined) {
     this.#sections = sections
@@ -64,15 +65,12 @@ class RustScanner implements ProgramScanner {
 
   write(chunk: Buffer): void {
     this.#sections?.write(chunk)
-    if (this.#isRust) return
-    const seam = Buffer.concat([this.#cut, chunk.subarray(0, PATH_BYTES)])
-    this.#isRust = hasRustPath(seam) || hasRustPath(chunk)
-    this.#cut = Buffer.from((chunk.length > PATH_BYTES ? chunk : seam).subarray(-PATH_BYTES))
+    this.#paths.write(chunk)
   }
 
   async *end(report: ReportGap, beforeUnpacking: BeforeUnpacking): InstalledItems {
     if (this.#sections?.hasList) yield* this.#sections.end(report, beforeUnpacking)
-    else if (this.#isRust)
+    else if (this.#paths.found)
       report('is a Rust program whose crates are not known, since it is no ELF file built with cargo-auditable')
   }
 }

@@ -7,7 +7,7 @@ import type { InstalledArchive, InstalledPackage } from '../../protocol/format/i
 const ARCHIVE = /\.(?:[jweanks]ar|[hj]pi)$/i
 const PROPERTIES = /(?:^|\/)META-INF\/maven\/([^/]+)\/([^/]+)\/pom\.properties$/
 /** The jars of Java's own runtime. */
-const OF_RUNTIME = /(?:^|\/)(?:lib\/jrt-fs|jre\/lib\/(?:ext\/|security\/(?:policy\/\w+\/)?)?[A-Za-z_-]+)\.jar$/
+const RUNTIME_JAR = /(?:^|\/)(?:lib\/jrt-fs|jre\/lib\/(?:ext\/|security\/(?:policy\/\w+\/)?)?[A-Za-z_-]+)\.jar$/
 const MANIFEST = 'META-INF/MANIFEST.MF'
 
 export const installed: readonly InstalledArchive[] = [
@@ -41,6 +41,6 @@ function guess(
   const group = field('Implementation-Vendor-Id')
   const name = group ? { package: `${group}:${artifact}` } : { package: artifact, isUnidentified: true as const }
   const isApplication = inName === undefined && (field('Start-Class') !== undefined || /\.[we]ar$/.test(path))
-  const isUnpublished = isApplication || OF_RUNTIME.test(path)
+  const isUnpublished = isApplication || RUNTIME_JAR.test(path)
   return { ...name, version, ...(aliases.length > 0 && { aliases }), ...(isUnpublished && { isUnpublished }) }
 }

@@ -28,9 +28,25 @@ export const installed: readonly (InstalledFile | InstalledProgram)[] = [
       for (const id of Object.keys(libraries)) {
         const library = libraries[id]
         const [name, version] = id.replace(/^runtimepack\./, '').split('/', 2)
-        const isPackage = isObject(library) && (library.type === 'package' || library.type === 'runtimepack')
-        yield name && version && isPackage ? { package: name, version } : undefined
+        const type = isObject(library) ? library.type : undefined
+        if (!name || !version) yield undefined
+        else if (type === 'project') yield { package: name, version, isUnpublished: true }
+        else yield type === 'package' || type === 'runtimepack' ? { package: name, version } : undefined
       }
+    },
+  },
+  {
+    // `dotnet publish` copies the lock file of a web application, and it may be the only list beside a single-file program.
+    path: /(?:^|\/)packages\.lock\.json$/,
+    bytes: 8 * 1024 * 1024,
+    isWhole: true,
+    *read(content) {
+      const { dependencies: frameworks } = objectInFile(content)
+      for (const packages of Object.values(isObject(frameworks) ? frameworks : {}))
+        for (const [name, locked] of Object.entries(isObject(packages) ? packages : {})) {
+          const version = isObject(locked) ? locked.resolved : undefined
+          yield typeof version === 'string' ? { package: name, version } : undefined
+        }
     },
   },
 ]

@@ -14,6 +14,12 @@ export const installed: readonly InstalledFile[] = [
   database('rpmdb\\.sqlite', headersInSqlite),
   database('Packages\\.db', headersInNdb),
   database('Packages', headersInBerkeley),
+  {
+    path: /^var\/lib\/rpmmanifest\/container-manifest-2$/,
+    bytes: 4 * 1024 * 1024,
+    isWhole: true,
+    read: listedPackages,
+  },
   { path: /(?<!\.src)\.rpm$/, bytes: 16 * 1024 * 1024, read: packedPackage },
   {
     path: pathOf('rpmdb\\.sqlite-wal'),
@@ -30,6 +36,17 @@ function packedPackage(content: Buffer): (InstalledPackage | undefined)[] {
   if (content.toString('hex', 0, 4) !== 'edabeedb') return []
   const signature = headerSize(content.subarray(LEAD_BYTES, LEAD_BYTES + INTRO_BYTES)).all
   return [packageIn(content.subarray(LEAD_BYTES + INTRO_BYTES + Math.ceil(signature / 8) * 8 + 8))]
+}
+
+/** The distroless images of Azure Linux have no database, only a line for each package with fields between tabs. */
+function* listedPackages(content: Buffer): Iterable<InstalledPackage | undefined> {
+  for (const [line] of String(content).matchAll(/[^\n]+/g)) {
+    const [name = '', label = '', , , supplier, , , arch = '', epoch, sourceRpm] = line.split('\t', 10)
+    if (sourceRpm === undefined) throw new RangeError('A line has too few fields')
+    const [version = '', release = ''] = label.split('-', 2)
+    const meta = JSON.stringify({ sourceRpm })
+    yield { package: name, version: versionOf({ epoch: Number(epoch) || 0, version, release, arch }), meta, supplier }
+  }
 }
 
 function pathOf(name: string): RegExp {

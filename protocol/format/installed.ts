@@ -17,6 +17,8 @@ export interface InstalledPackage extends VersionKey {
   aliases?: string[]
   /** It comes from no repository, as test data or a part of a runtime. SBOMs list it, but advisories about its name do not apply. */
   isUnpublished?: true
+  /** Its file is where a distribution would install it. It is left out if the distribution has a package with a name like this. */
+  mayBeOfSystem?: true
 }
 
 /**

@@ -34,11 +34,11 @@ export function isRefused(verdict: WholeVerdict | undefined): verdict is Exclude
 }
 
 export interface WholeVerdicts {
-  /** Has the recorded versions. */
+  /** The verdicts on the recorded versions. */
   versions: ReadonlyMap<string, WholeVerdict>
-  /** Has everything that a recorded version names as its part. */
+  /** The verdicts on everything that a recorded version names as its part. */
   parts: ReadonlyMap<string, WholeVerdict>
-  /** The versions that others contain and that are not recorded, with the verdict that they would inherit. Those of the newest come first. */
+  /** The versions that others contain and that are not recorded, with the verdict that they would inherit. Parts of newer versions come first. */
   missing: ReadonlyMap<string, WholeVerdict>
   /** For each tag, the last allowed version that has lost it. */
   formerlyTagged: ReadonlyMap<string, string>

@@ -44,6 +44,21 @@ function namesIn({ packages }: ImageInventory): string[] {
   return packages.map((one) => `${one.format} ${one.package} ${one.version}`)
 }
 
+/** The text lies across the boundary of two chunks. */
+function program(text: string): Buffer {
+  const bytes = Buffer.alloc(200 * 1024)
+  bytes.write('\x7fELF', 'latin1')
+  bytes.write(text, 65_536 - 4, 'latin1')
+  return bytes
+}
+
+function dotnetHost(placeOfBundle: number): Buffer {
+  const bytes = program('')
+  bytes.writeUInt32LE(placeOfBundle, 1000)
+  bytes.write('8b1202b96a612038727b930214d7a03213f5b9e6efae3318ee3b2dce24b36aae', 1008, 'hex')
+  return bytes
+}
+
 function cpioOf(files: Files): Buffer {
   const padded = (bytes: Buffer) => Buffer.concat([bytes], Math.ceil(bytes.length / 4) * 4)
   const parts = entriesOf({ ...files, 'TRAILER!!!': '' }).flatMap(({ name, content }) => {
@@ -87,6 +102,18 @@ describe('the packages inside a file', () => {
       }),
       ['generic openjdk 21.0.2', 'generic node 20.1.0', 'generic Launcher 1.1'],
     ],
+    ['nginx', program('nginx version: nginx/1.27.10\n'), ['generic nginx 1.27.10']],
+    ['busybox', program(''), ['generic busybox ']],
+    [
+      'lists.tgz',
+      tgzOf({
+        'var/lib/rpmmanifest/container-manifest-2':
+          'vim\t9.0-1.cm2\t1\t1\tAcme\t2\t45\tx86_64\t2\tvim-9.0-1.cm2.src.rpm\n',
+        'app/packages.lock.json': '{"dependencies":{"net8.0":{"Leaf":{"resolved":"2.0.0"},"own":{"type":"Project"}}}}',
+        'php/.registry/archive_tar.reg': 'a:1:{s:7:"version";a:1:{s:7:"release";s:6:"1.4.14";}}',
+      }),
+      ['rpm vim 2:9.0-1.cm2.x86_64', 'nuget Leaf 2.0.0', 'generic archive_tar 1.4.14'],
+    ],
     ['tool.gz', gzipSync(GO), IN_GO],
     ['tool.zip', zipOf({ 'tool.tar.zst': zstd(tar(entriesOf({ 'bin/tool.xz': xz(GO) }))) }), IN_GO],
     [
@@ -115,12 +142,12 @@ describe('the packages inside a file', () => {
     ],
   ]
   for (const [name, blob, expected] of cases)
-    it(`are found in ${name}`, async () => {
+    it(`the packages inside ${name} are found without a gap`, async () => {
       const found = await inFile(name, blob)
       assert.deepEqual([namesIn(found), found.gaps], [expected, []])
     })
 
-  it('are found in a jar of 130 MiB inside a layer', async () => {
+  it('the libraries in a jar of 130 MiB inside a layer are found', async () => {
     const large = zip([
       { name: 'data', content: Buffer.alloc(130 * 1024 * 1024), stored: true },
       ...entriesOf({ 'lib/logs.jar': LOGS }),
@@ -133,7 +160,20 @@ describe('the packages inside a file', () => {
     )
   })
 
-  it('have the digest of their jar and the names in its manifest if the jar has no POM', async () => {
+  it('a known program is listed unless a package of the distribution has installed it', async () => {
+    const found = await inImage(
+      entriesOf({ 'var/lib/dpkg/status': 'Package: bash\nVersion: 5.2\n' }),
+      entriesOf({
+        'usr/bin/bash': program('Bash version 5.2.15('),
+        'usr/local/bin/bash': program('Bash version 4.4.1('),
+        'usr/bin/node': program('node.js/v20.1.0\0'),
+        'usr/local/bin/python3.12': program('').subarray(0, 16_000),
+      }),
+    )
+    assert.deepEqual(namesIn(found), ['debian bash 5.2', 'generic bash 4.4.1', 'generic node 20.1.0'])
+  })
+
+  it('a jar without a POM is listed with its digest and the names in its manifest', async () => {
     const jar = zipOf({
       'META-INF/MANIFEST.MF': 'Bundle-SymbolicName: org.acme.cat-core;a:=b\nBundle-Version: 9.0.1\n',
     })
@@ -144,7 +184,7 @@ describe('the packages inside a file', () => {
     )
   })
 
-  it('are not taken for published ones if they are test data, entry points or parts of a runtime', async () => {
+  it('test data, entry points and parts of a runtime are not taken for published packages', async () => {
     const { packages } = await inImage(
       entriesOf({
         'node_modules/a/test/case/package.json': manifest('case'),
@@ -173,20 +213,49 @@ describe('gaps', () => {
     ['a.bin', Buffer.from('377abcaf271c0004', 'hex'), /packed in a way that is not read/],
     ['a.tar.lzma', text, /packed in a way that is not read/],
     ['a.rpm', Buffer.concat([assembled(Buffer.alloc(0)).subarray(0, 100)]), /is damaged/],
-    ['vendor/composer/installed.json', '{}', /Composer/],
-    ['var/lib/pacman/local/a-1/desc', '%NAME%', /pacman/],
+    ['graal', program('\0.svm_heap\0'), /native image of GraalVM/],
+    ['frozen', program('MEI\x0c\x0b\x0a\x0b\x0e'), /PyInstaller/],
+    ['single', dotnetHost(4096), /single-file application of \.NET/],
   ]
   for (const [name, content, reason] of cases)
-    it(`name ${name} in an image and in a package`, async () => {
+    it(`${name} is named as a gap in an image and in a package`, async () => {
       const [image, file] = [await inImage([{ name, content }]), await inFile('a.zip', zipOf({ [name]: content }))]
       assert.ok(image.gaps[0]?.startsWith(`/${name} `), image.gaps[0])
       assert.ok(file.gaps[0]?.startsWith(`a.zip!/${name} `), file.gaps[0])
       for (const { gaps } of [image, file]) assert.match(gaps.join(), reason)
     })
 
-  it('leave out what every base image has', async () => {
+  for (const [folder, file, manager] of [
+    ['var/lib/pacman/local', 'a-1/desc', 'pacman'],
+    ['app/vendor/composer', 'installed.json', 'Composer'],
+    ['opt/conda/conda-meta', 'a-1.json', 'Conda'],
+    ['opt/bitnami', 'redis/.spdx-redis.spdx', 'Bitnami'],
+    ['opt/homebrew/Cellar', 'a/1/.brew/a.rb', 'Homebrew'],
+    ['root/.conan2', 'p/a1/p/conaninfo.txt', 'Conan'],
+    ['www/wp-content/plugins', 'a/a.php', 'WordPress'],
+    ['usr/lib/R/library', 'a/Meta/package.rds', 'R'],
+    ['usr/lib/erlang/lib', 'a-1.0/ebin/a.app', 'Erlang'],
+  ])
+    it(`the packages of ${manager} are one gap, however many layers have some`, async () => {
+      const files = { [`${folder}/${file}`]: 'x' }
+      const gap = `/${folder} has packages of ${manager}, which are not read`
+      assert.deepEqual((await inImage(entriesOf(files), entriesOf(files))).gaps, [gap])
+      assert.deepEqual((await inFile('a.zip', zipOf(files))).gaps, [`a.zip!${gap}`])
+    })
+
+  it('the gap for a foreign package manager stays until all its folders are deleted', async () => {
+    const files = entriesOf({ 'a/conda-meta/x.json': '', 'b/conda-meta/x.json': '', 'b/conda-meta/y.json': '' })
+    const deleting = [{ name: '.wh.a' }, { name: 'b/conda-meta/.wh.x.json' }]
+    assert.deepEqual((await inImage(files, deleting)).gaps, ['/b/conda-meta has packages of Conda, which are not read'])
+    assert.deepEqual((await inImage(files, deleting, [{ name: '.wh.b' }])).gaps, [])
+  })
+
+  it('the files that ordinary base images have are no gaps', async () => {
     const files = {
       'usr/share/man/man1/a.1.gz': gzipSync(text),
+      'usr/share/dotnet/System.Formats.Tar.dll': assembly('8.0.0'),
+      'usr/share/dotnet/apphost': dotnetHost(0),
+      'usr/local/lib/libruby.so.3.4.2': rustProgram(),
       'usr/lib/libc.a': `!<arch>\n${text}`,
       'usr/lib/go/src/archive/zip/testdata/cut.zip': LOGS.subarray(0, 60),
       'var/lib/apt/lists/Packages.lz4': Buffer.from('04224d18', 'hex'),
@@ -205,7 +274,7 @@ describe('links in layers', () => {
     ...gaps,
   ]
 
-  it('keep their packages when an upper layer deletes the store', async () => {
+  it('hard links keep their packages when an upper layer deletes the store', async () => {
     const links = [
       PAD,
       hard('b/package.json', 'store/1'),
@@ -221,13 +290,13 @@ describe('links in layers', () => {
     ])
   })
 
-  it('lead to files of lower layers, whether they are hard or symbolic', async () => {
+  it('hard and symbolic links lead to files of lower layers', async () => {
     const symbolic = { ...PAD, type: '2', target: '../../../store/1' }
     for (const link of [PAD, symbolic])
       assert.deepEqual(places(await inImage(STORE.slice(0, 1), [{ name: 'other' }], [link])), [`pad ${PAD.name}`])
   })
 
-  it('are gaps if no layer has their files, until they are deleted', async () => {
+  it('a link whose file no layer has is a gap until it is deleted', async () => {
     assert.deepEqual(places(await inImage([PAD])), [`/${PAD.name} is a link to a file that was not found`])
     assert.deepEqual(places(await inImage([PAD], [{ name: '.wh.app' }])), [])
   })

@@ -46,7 +46,7 @@ describe('the inventory of packages', () => {
     await database?.close().catch(() => undefined)
   })
 
-  it('has what was stored while reading was off, and keeps the gaps', async () => {
+  it('versions that were stored while reading was off are read later, and their gaps are kept', async () => {
     await until(async () => (await holders('go go.example/text')).length === 1)
     await until(async () => (await rows('select from unread_image where problem is null')).length === 0)
     assert.deepEqual(await holders('maven org.acme:logs'), ['org.acme:shop'])
@@ -55,7 +55,7 @@ describe('the inventory of packages', () => {
     assert.deepEqual(others, [])
   })
 
-  it('is in the SBOM of a package, with its gaps and without the package itself', async () => {
+  it('the SBOM of a package has its inventory and its gaps, but not the package itself', async () => {
     const { components } = JSON.parse(await get(SHOP)) as { components: { name: string }[] }
     assert.deepEqual(
       components.map(({ name }) => name),
@@ -64,7 +64,7 @@ describe('the inventory of packages', () => {
     assert.match(await get('repositories/tools/version/sbom?package=cut.jar'), /cairn:incomplete.*cut\.jar is damaged/)
   })
 
-  it('names a jar without a POM when its bytes arrive, but only for those who may see them', async () => {
+  it('a jar without a POM is named when its bytes arrive, but only to those who may see them', async () => {
     await put('secret/org/hidden/beans/5.3/beans-5.3.jar', BEANS)
     assert.match(await get(SHOP), /pkg:maven\/org\.hidden\/beans@5\.3/)
     assert.doesNotMatch(await get(SHOP, DORA), /hidden/)
@@ -77,7 +77,7 @@ describe('the inventory of packages', () => {
     for (const name of ['org.hidden:beans', 'org.other:beans']) assert.deepEqual(await certainties(name, DORA), [false])
   })
 
-  it('takes an SBOM in UTF-16, and says where one stops being JSON', async () => {
+  it('an SBOM in UTF-16 can be attached, and the error for a malformed one names the place', async () => {
     const attach = (body: Buffer) => send('POST', `/api/v1/${SHOP.replace('sbom?', 'sboms?')}`, body)
     const text = '{"bomFormat": "CycloneDX",\n"specVersion": "1.6"}'
     assert.ok((await attach(Buffer.from(`\uFEFF${text}`, 'utf16le'))).ok)

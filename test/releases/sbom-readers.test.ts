@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { TOO_SLOW } from '../../primary/protection/inventory/layer-store.js'
-import { retrySlowImages } from '../../primary/protection/inventory/queue.js'
+import { retryUnread } from '../../primary/protection/inventory/queue.js'
 import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { digestOf, IMAGE } from '../support/oci-registry.js'
@@ -83,6 +83,6 @@ it('notes an image with too many packages as unreadable, and puts only slow imag
   assert.match(JSON.stringify(bill), /"cairn:incomplete","value":"The layer [^"]* more than 50,000 packages/)
 
   await database.pool.query('update unread_image set problem = $1 where problem = $2', [TOO_SLOW, expected[0]])
-  assert.equal(await retrySlowImages(database.pool), true)
+  assert.equal(await retryUnread(database.pool), true)
   assert.deepEqual(await problems(), expected.slice(1))
 })

@@ -2,7 +2,7 @@
  * Asks an upstream for the dates that its listings and the records of its files lack: by HEAD, or else in the document that the format
  * names. It is called only when a minimum age or a freeze depends on the answer. What the upstream tells is recorded, and never asked again.
  *
- * Of a long listing only the newest versions are looked up. The others stay listed, and each of their files is judged when it is requested.
+ * Only the newest versions of a long listing are looked up. The others stay listed, and each of their files is judged when it is requested.
  */
 import type { Format } from '../../../protocol/format.js'
 import { earliest } from '../../../protocol/kinds/dates.js'
@@ -27,13 +27,13 @@ export interface DateLookupsParts extends ListingParts {
   unjudgedLedger?: Ledger
 }
 
-/** Empty if the upstream tells nothing. */
+/** The date of one file. It is empty if the upstream tells nothing. */
 type ToldDate = Pick<RecordedFile, 'upstreamAt' | 'declaredAt'>
-/** By path. */
+/** The dates of files, by path. */
 type ToldDates = Map<string, ToldDate>
 type AskDate = (path: string) => Promise<ToldDate>
 
-/** Requests that are sent together, and in all for one listing. */
+/** The number of requests that are sent together, and the most for one listing. */
 const AT_ONCE = 16
 const MOST_REQUESTS = 128
 const MOST_FILES_OF_VERSION = 12
@@ -153,7 +153,7 @@ function newestFirst({ grammar }: Format, listed: readonly UndatedVersion[]): Un
   return [...new Set([...reversed.slice(0, LAST_LISTED), ...highest])]
 }
 
-/** Ends early at an upstream that tells no dates. */
+/** Asks for the dates of the newest versions, and ends early if the upstream tells none. */
 async function askNewest(versions: readonly UndatedVersion[], ask: AskDate, nowMs: number): Promise<ToldDates> {
   const told: ToldDates = new Map()
   let paths: string[] = []

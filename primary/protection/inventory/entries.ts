@@ -8,14 +8,8 @@ import { amount } from '../../../protocol/amount.js'
 import type { ArchiveEntry } from '../../../protocol/format/archives.js'
 import type { InstalledProgram, ProgramScanner } from '../../../protocol/format/installed.js'
 import { detached } from '../../../protocol/runtime/detached.js'
-import {
-  type ContainerKind,
-  type FileKinds,
-  foreignManagerOf,
-  isProgram,
-  type KindOfFormat,
-  sampleBytes,
-} from './file-kinds.js'
+import { type ContainerKind, type FileKinds, isProgram, type KindOfFormat, sampleBytes } from './file-kinds.js'
+import { foreignFolderOf } from './foreign-managers.js'
 import { type ImageBudget, TEXT, textCostOf } from './image-budget.js'
 import type { LayerFile, LayerFileReader, ReadItems } from './layer-files.js'
 import { type LayerLink, linkOf } from './links.js'
@@ -41,7 +35,7 @@ export interface InnerArchive {
 /** The file that is currently being streamed. */
 interface PassingFile {
   left: number
-  /** Its first bytes, until there are enough to tell what it is. */
+  /** The file's first bytes, until there are enough to tell what it is. */
   sample: Buffer | undefined
   scanners: (KindOfFormat<InstalledProgram> & { scanner: ProgramScanner })[]
   /** Set for an archive: where it begins in the spool. */
@@ -68,7 +62,7 @@ export class EntryReader implements EntryVisitor {
   readonly inner: InnerArchive[] = []
   /** The names of the archives around the entries, the outermost first. Empty for a layer. */
   readonly trail: readonly string[]
-  /** The same as one place. */
+  /** `trail` as one place, such as `shop.war!/WEB-INF/lib/logs.jar`. */
   readonly around: string
   system: ImageSystem | undefined
   readonly #reading: BlobReading
@@ -76,7 +70,7 @@ export class EntryReader implements EntryVisitor {
   readonly #spool = new Spool()
   /** Files that have been streamed, and wait to be parsed. */
   readonly #waiting: WaitingFile[] = []
-  readonly #foreignManagers = new Set<string>()
+  readonly #foreignFolders = new Set<string>()
   /** For each `unlessListedBy`, the folders that have such a file. */
   readonly #listing = new Map<RegExp, Set<string>>()
   #catchingUp: Promise<void> = Promise.resolve()
@@ -228,10 +222,10 @@ export class EntryReader implements EntryVisitor {
   }
 
   #noteForeignManager(path: string): void {
-    const manager = foreignManagerOf(path)
-    if (manager === undefined || this.#foreignManagers.has(manager)) return
-    this.#foreignManagers.add(manager)
-    this.addGap(path, `belongs to packages of ${manager}, which are not read`)
+    const found = foreignFolderOf(path)
+    if (!found || this.#foreignFolders.has(found.folder)) return
+    this.#foreignFolders.add(detached(found.folder))
+    this.addGap(found.folder, `has packages of ${found.manager}, which are not read`)
   }
 
   #isListed(path: string, listedBy: RegExp | undefined): boolean {

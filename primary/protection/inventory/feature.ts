@@ -9,7 +9,7 @@ import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { Inventory } from './inventory.js'
 import { LayerStore } from './layer-store.js'
-import { retrySlowImages } from './queue.js'
+import { retryUnread } from './queue.js'
 
 interface InventoryFeatureParts extends ProcessParts, Pick<OpenRepositories, 'registry'> {
   storage: PrimaryStorage
@@ -47,9 +47,10 @@ function openInventory(parts: InventoryFeatureParts): Inventory {
       if (!ending.aborted) throw error
     })
   if (inventory.isOn) life.regularly(read, FOLLOW_MS, 'the contents of images and packages were not read')
-  const retry = async (): Promise<unknown> => (await retrySlowImages(pool)) && queue.wake()
-  life.regularly(retry, RETRY_MS, 'slow images were not put back in line')
-  life.regularly(() => layers.forgetRemoved(), FORGET_MS, 'the contents of removed layers were not forgotten')
+  const retry = async (): Promise<unknown> => (await retryUnread(pool)) && queue.wake()
+  life.regularly(retry, RETRY_MS, 'slow and evicted versions were not queued again')
+  const forget = (): Promise<void> => layers.forgetRemoved(metadata.repositories().map(({ scope }) => scope))
+  life.regularly(forget, FORGET_MS, 'the contents of removed layers were not forgotten')
   return inventory
 }
 

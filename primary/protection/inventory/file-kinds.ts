@@ -30,17 +30,6 @@ const LEFT_ALONE =
 /** Fewer bytes cannot hold a package, however they are packed. */
 const SMALLEST_ARCHIVE = 64
 const TEST_DATA = /(?:^|\/)(?:testdata|tests?|_{0,2}fixtures_{0,2})\//
-const DATABASES: readonly [RegExp, string][] = [
-  [/^var\/lib\/pacman\/local\/[^/]+\/desc$/, 'pacman'],
-  [/^var\/db\/pkg\/[^/]+\/[^/]+\/CONTENTS$/, 'Portage'],
-  [/^(?:usr|var)\/lib\/opkg\/status$/, 'opkg'],
-  [/^nix\/store\/[a-z0-9]{32}-/, 'Nix'],
-  [/(?:^|\/)conda-meta\/[^/]+\.json$/, 'Conda'],
-  [/(?:^|\/)composer\/installed\.json$/, 'Composer'],
-  [/\/Meta\/package\.rds$/, 'R'],
-  [/(?:^|\/)lib\/[^/]+-\d[^/]{0,40}\/ebin\/[^/]+\.app$/, 'Erlang'],
-  [/\/luarocks\/rocks[^/]{0,10}\/manifest$/, 'LuaRocks'],
-]
 
 /** The readers of all formats, by the way in which they read. */
 export class FileKinds {
@@ -72,7 +61,8 @@ export class FileKinds {
     if (this.isPackageArchive(path)) return containerIn(sample) ?? 'zip'
     if (isData(path) || LEFT_ALONE.test(path)) return undefined
     if (FOREIGN_NAME.test(path)) return 'foreign'
-    const mayHoldFiles = sample.length >= SMALLEST_ARCHIVE && sample.some(Boolean)
+    // .NET has a library with the name System.Formats.Tar.dll.
+    const mayHoldFiles = sample.length >= SMALLEST_ARCHIVE && sample.some(Boolean) && !isProgram(sample)
     return containerIn(sample) ?? (mayHoldFiles && ARCHIVE_NAME.test(path) ? 'foreign' : undefined)
   }
 }
@@ -94,11 +84,6 @@ export function isData(path: string): boolean {
 /** Libraries that read archives have damaged ones among their tests. */
 export function isTestData(path: string): boolean {
   return TEST_DATA.test(path)
-}
-
-/** The package manager whose packages are not read, if the file belongs to one. */
-export function foreignManagerOf(path: string): string | undefined {
-  return DATABASES.find(([pattern]) => pattern.test(path))?.[1]
 }
 
 export function containerIn(sample: Buffer): ContainerKind | undefined {

@@ -31,8 +31,8 @@ export interface ImageInventory {
 }
 
 /**
- * `digests`: the lowest layer first. `contentsOf`: undefined for a layer that is left out; see `BlobRole` for `links`. `name`: the only digest is that of a package's
- * file with this name. An image over its budget has a `problem`.
+ * `digests`: the lowest layer first. `contentsOf` returns undefined for a layer that is left out; see `BlobRole` for `links`. `name` is set
+ * if the only digest is that of a package's file. An image over its budget has a `problem`.
  */
 export async function inventoryOf(
   digests: readonly string[],
@@ -124,7 +124,7 @@ class LayerStack {
         packages.push(Object.assign({ format, place }, one, { licences }))
         if (pace.isDue) await pace.rest()
       }
-    return { ...this.#found, gaps: this.#found.gaps.toReversed(), packages }
+    return { ...this.#found, gaps: [...new Set(this.#found.gaps.toReversed())], packages: withoutSystemFiles(packages) }
   }
 
   async #show(file: LayerFile): Promise<void> {
@@ -154,4 +154,13 @@ class LayerStack {
     }
     return gone.has(path) || gone.has('')
   }
+}
+
+/** Leaves out the programs that a package of the distribution has installed. Only such packages have a `meta`. */
+function withoutSystemFiles(packages: PackageInImage[]): PackageInImage[] {
+  const names = new Set(packages.flatMap((one) => (one.mayBeOfSystem ? one.package : [])))
+  if (names.size === 0) return packages
+  const ofSystem = packages.flatMap((one) => (one.meta === undefined ? [] : one.package)).join(' ')
+  const installed = new Set([...names].filter((name) => ofSystem.includes(name)))
+  return packages.filter((one) => !(one.mayBeOfSystem && installed.has(one.package)))
 }

@@ -1,10 +1,10 @@
-/** An archive describes its own package, too. That is no content of the package. */
+/** An archive describes its own package, too, which must not be listed as the package's content. */
 import { canonicalName } from '../../../protocol/advisories/affects.js'
 import type { Format } from '../../../protocol/format.js'
 import type { VersionKey } from '../../../protocol/records/packages.js'
 import type { PackageInImage } from './image-inventory.js'
 
-/** The packages in a file with this digest, without the one that the file belongs to. `names`: how that is recorded, and shown. */
+/** The packages in a file with this digest, without the one that the file belongs to. `names`: its recorded and its shown name. */
 export function withoutItself(
   format: Format,
   packages: readonly PackageInImage[],

@@ -28,7 +28,7 @@ export interface LayerFile {
   isOverLimit?: true
 }
 
-/** Such as `shop.war!/WEB-INF/lib/logs.jar`. */
+/** The place of a file, such as `shop.war!/WEB-INF/lib/logs.jar`. */
 export function placeOf({ path, inner }: LayerFile): string {
   return inner === undefined ? path : `${path}!/${inner}`
 }

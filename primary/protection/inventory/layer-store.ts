@@ -49,12 +49,13 @@ export class LayerStore {
     return found
   }
 
-  /** Forgets the layers that no repository has any more. */
-  async forgetRemoved(): Promise<void> {
+  /** Forgets the layers that no repository has any more. `scopes`: the repositories that exist, since deleted ones keep their records. */
+  async forgetRemoved(scopes: readonly string[]): Promise<void> {
     await this.#parts.pool.query(
       `delete from layer_contents as layer
        where not exists (select from record where kind = 'file' and until is null and record.digest = left(layer.digest, 64)
-                         and value not like '%"removedAt":%')`,
+                         and scope = any($1) and value not like '%"removedAt":%')`,
+      [scopes],
     )
   }
 

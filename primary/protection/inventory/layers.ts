@@ -39,8 +39,8 @@ export interface BlobRole {
   links?: readonly LayerLink[] | undefined
 }
 
-/** Raise it whenever a reader finds something else than before. Layers, images and packages are then read again. */
-const REVISION = 4
+/** Raise it whenever a reader finds something different. Layers, images and packages are then read again. */
+const REVISION = 5
 
 /** Identifies the current set of layer readers. Results that another set has produced are outdated. */
 export function readersOf(formats: readonly Format[]): string {

@@ -35,7 +35,7 @@ interface SameFile {
   file: FileRecord
 }
 
-/** Copies of one jar that are looked at. */
+/** The most copies of one jar that are looked at. */
 const MOST_COPIES = 50
 /** For each set of names in advisories, the names by their last part. */
 const byLastPart = new WeakMap<ReadonlySet<string>, Map<string, string[]>>()

@@ -19,7 +19,7 @@ import {
 import { TOO_SLOW } from './layer-store.js'
 import { lastPartOf } from './naming.js'
 import { digestKey, followVersions, forgetContents, PRIORITY, type QueueingParts } from './queueing.js'
-import { type InventoryPackage, readVersion, type VersionInventoryParts } from './version-inventory.js'
+import { EVICTED, type InventoryPackage, readVersion, type VersionInventoryParts } from './version-inventory.js'
 
 export interface InventoryQueueParts extends Omit<QueueingParts, 'onQueued'>, Omit<VersionInventoryParts, 'pool'> {
   metadata: VersionInventoryParts['metadata']
@@ -33,6 +33,8 @@ const LAYER_IN_SCOPE = `from record where kind = 'file' and until is null and di
 const PACKAGES_AT_ONCE = 1000
 const VERSIONS_AT_ONCE = 20
 const MOST_GAPS = 100
+const MOST_FAILED = 1000
+const MOST_RETRIED = 1000
 /** After a package, the reader rests this many times as long as it has worked, so that publishes and downloads keep the processor. */
 const REST = 3
 const LONGEST_REST_MS = 1000
@@ -41,6 +43,8 @@ export class InventoryQueue {
   readonly follower: Follower
   readonly #parts: InventoryQueueParts
   readonly #turn = new SerialQueue()
+  /** The tickets of versions whose bytes could not be reached. They are passed over until the others have had their turn. */
+  readonly #failed = new Set<string>()
   #mayHaveWork = true
   /** The number of callers that wait for the whole queue. */
   #urgent = 0
@@ -71,27 +75,34 @@ export class InventoryQueue {
     const { pool, ending } = this.#parts
     if (!this.#mayHaveWork) return
     this.#mayHaveWork = false
-    /** A version whose bytes cannot be reached just now delays no other. */
-    const failures = new Map<string, unknown>()
+    const failures: unknown[] = []
     for (;;) {
       const { rows } = await pool.query<QueuedVersion>(
         `select scope, package, version, details, priority, ticket from unread_image as image
          where problem is null and ticket <> all($2)
            and not exists (select from unnest(layers) as layer where not exists (select ${LAYER_IN_SCOPE}))
          order by priority, ticket limit $1`,
-        [VERSIONS_AT_ONCE, [...failures.keys()]],
+        [VERSIONS_AT_ONCE, [...this.#failed]],
       )
       for (const version of rows) {
         ending.throwIfAborted()
         const began = performance.now()
-        await this.#read(version).catch((error: unknown) => failures.set(version.ticket, error))
+        await this.#read(version).catch((error: unknown) => {
+          failures.push(error)
+          this.#failed.add(version.ticket)
+        })
         const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - began))
         if (version.priority !== PRIORITY.image && this.#urgent === 0)
           await setTimeout(restMs, undefined, { signal: ending })
       }
-      if (rows.length === 0 || failures.size >= VERSIONS_AT_ONCE) break
+      if (rows.length === 0 || this.#failed.size >= MOST_FAILED) {
+        this.#mayHaveWork ||= this.#failed.size > 0
+        this.#failed.clear()
+        break
+      }
+      if (failures.length >= VERSIONS_AT_ONCE) break
     }
-    for (const error of failures.values()) throw error
+    if (failures.length > 0) throw failures[0]
   }
 
   async #read({ details, ticket, priority: _, ...key }: QueuedVersion): Promise<void> {
@@ -153,10 +164,12 @@ export class InventoryQueue {
   }
 }
 
-/** Queues the versions again that only missed a deadline. Returns whether there were any. */
-export async function retrySlowImages(pool: pg.Pool): Promise<boolean> {
-  const { rowCount } = await pool.query('update unread_image set problem = null, gaps = null where problem = $1', [
-    TOO_SLOW,
-  ])
+/** Queues the versions again that missed a deadline or whose bytes were evicted, the longest waiting first. Returns whether there were any. */
+export async function retryUnread(pool: pg.Pool): Promise<boolean> {
+  const { rowCount } = await pool.query(
+    `update unread_image set problem = null, gaps = null, ticket = default
+     where ctid = any(array(select ctid from unread_image where problem = any($1) order by ticket limit $2))`,
+    [[TOO_SLOW, EVICTED], MOST_RETRIED],
+  )
   return rowCount !== 0
 }

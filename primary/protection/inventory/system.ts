@@ -1,7 +1,7 @@
 /** The operating system of an image, as its file `os-release` names it. */
 
 export interface ImageSystem {
-  /** Such as `debian`. */
+  /** The distribution, such as `debian`. */
   id: string
   /** Absent in rolling releases. */
   version?: string | undefined
@@ -30,9 +30,11 @@ const OSV_RELEASES = new Map<string, (major: string, minor: string) => string>([
   ['mageia', (major) => `Mageia:${major}`],
   ['openEuler', (major, minor) => `openEuler:${major}.${minor}*`],
   ['photon', (major, minor) => `Photon OS:${major}.${minor}`],
-  // OSV has no advisories about these systems, and those about their relatives name other versions.
+  // Cairn reads no advisories about these systems, and those about their relatives name other versions.
   ['fedora', (major) => `Fedora:${major}`],
   ['amzn', (major) => `Amazon Linux:${major}`],
+  ['mariner', (major) => `Azure Linux:${major}`],
+  ['azurelinux', (major) => `Azure Linux:${major}`],
   ['wolfi', () => 'Wolfi'],
   ['chainguard', () => 'Chainguard'],
 ])

@@ -5,6 +5,7 @@
 import { KEPT_LAYERS } from '../../../formats/text/facts.js'
 import { isEvidence, isFileSystem } from '../../../formats/text/layer-types.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
+import type { Bytes } from '../../../protocol/blobs/store.js'
 import { ignoreRefusal } from '../../../protocol/catalogue/view.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
@@ -32,11 +33,11 @@ export interface InventoryPackage extends PackageInImage, PackageNaming {
 
 export interface VersionInventory {
   packages: InventoryPackage[]
-  /** All are of the kind `unread`. */
+  /** The gaps are all of the kind `unread`. */
   gaps: Gap[]
   /** Something has not been read yet, so a later answer may have fewer gaps. */
   isWaiting: boolean
-  /** The first reason that only a limit or damage has caused, without the name of its layer. */
+  /** The first gap that a limit, damage or missing bytes have caused, without the name of its layer. */
   problem?: string | undefined
 }
 
@@ -59,7 +60,10 @@ export interface VersionReading {
 
 /** Indexes may list each other many times over. */
 export const MOST_IMAGES = 100
+/** The places that are listed for one package in one image or file. */
+const MOST_PLACES = 20
 export const NO_FILE = 'No file of the version is stored here, so its contents are not known'
+export const EVICTED = 'Its bytes are not in the cache at present'
 /** Kinds of errors that a retry would not cure. */
 const LASTING = ['invalid', 'too_large', 'missing', 'corrupt']
 
@@ -132,7 +136,7 @@ class VersionReader {
     }
   }
 
-  /** The entry of an image names its layers, too. That is enough if its manifest cannot be read, as in quarantine. */
+  /** The entry of an image names its layers, too, which helps if its manifest cannot be read, as in quarantine. */
   #layersIn(image: VersionRecord): ImageParts | undefined {
     const { layers = [] } = this.#format.facts?.(image, undefined) ?? {}
     if (layers.length === 0 || layers.length >= KEPT_LAYERS) return undefined
@@ -148,7 +152,8 @@ class VersionReader {
   /** A client that has a layer from another image does not download it again under this image's name. */
   async #fileWith(digest: string): Promise<RecordedFile | undefined> {
     const { rows } = await this.#parts.pool.query<{ name: string; value: string }>(
-      `select name, value from record where kind = 'file' and until is null and digest = $1 and scope = $2 limit 1`,
+      `select name, value from record where kind = 'file' and until is null and digest = $1 and scope = $2
+       and value not like '%"removedAt":%' limit 1`,
       [digest.replace('sha256:', ''), this.#held.record.scope],
     )
     return rows[0] && { ...(JSON.parse(rows[0].value) as StoredBlob), path: rows[0].name }
@@ -180,7 +185,7 @@ class VersionReader {
       const contents = patience?.aborted
         ? await layers.stored(file.digest, role)
         : await unlessAborted(
-            layers.contentsOf(file.digest, () => this.#held.open(file), role),
+            layers.contentsOf(file.digest, () => this.#open(file), role),
             patience,
           )
       if (contents) return contents
@@ -197,11 +202,20 @@ class VersionReader {
     return undefined
   }
 
+  async #open(file: RecordedFile): Promise<Bytes> {
+    try {
+      return await this.#held.open(file)
+    } catch (cause) {
+      const isAway = cause instanceof RegistryError && cause.kind === 'unavailable'
+      throw isAway && this.#held.record.type === 'remote' ? new RegistryError('missing', EVICTED, { cause }) : cause
+    }
+  }
+
   async #add({ packages, gaps, release, problem }: ImageInventory, image: InventoryPackage['image']): Promise<void> {
     for (const gap of gaps) this.#addGap(image?.platform === undefined ? gap : `${gap} (${image.platform})`)
     this.found.problem ??= problem
     const distributions = this.#parts.formats.filter(({ advisories }) => advisories?.distribution)
-    for (const one of await withNames(this.#parts, packages, this.#reading.reader)) {
+    for (const one of await withNames(this.#parts, inFewPlaces(packages), this.#reading.reader)) {
       if (one.isUnpublished) continue
       const isOfRelease = release !== undefined && distributions.some(({ name }) => name === one.format)
       this.found.packages.push({ ...one, ...(isOfRelease && { releases: [release] }), ...(image && { image }) })
@@ -211,6 +225,17 @@ class VersionReader {
   #addGap(reason: string): void {
     this.found.gaps.push({ kind: 'unread', reason: reason.replaceAll('\0', '') })
   }
+}
+
+/** Links cost an image nothing, but every place of a package is a row that pages have to read. */
+function inFewPlaces(packages: readonly PackageInImage[]): PackageInImage[] {
+  const counts = new Map<string, number>()
+  return packages.filter(({ format, package: name, version, meta, digest, isUnpublished }) => {
+    const key = [format, name, version, meta, digest, isUnpublished].join('\0')
+    const count = (counts.get(key) ?? 0) + 1
+    counts.set(key, count)
+    return count <= MOST_PLACES
+  })
 }
 
 /** undefined: the signal came first. The work goes on. */

@@ -1,0 +1,93 @@
+/** The inventory beside links, eviction and removal: its tables stay small, and keep nothing of what is gone. */
+import assert from 'node:assert/strict'
+import { createHash, randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { after, before, it } from 'node:test'
+import { LayerStore } from '../../primary/protection/inventory/layer-store.js'
+import { retryUnread } from '../../primary/protection/inventory/queue.js'
+import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { type TestDatabase, testDatabase } from '../support/postgres.js'
+import { type Entry, tar } from '../support/tar-writer.js'
+import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
+
+let database: TestDatabase
+let upstream: ScriptedUpstream
+let fleet: TestFleet
+
+before(async () => {
+  database = await testDatabase()
+  upstream = await scriptedUpstream()
+  const primary = { upstreamAllow: ['127.0.0.1'], remoteCacheBytes: 100_000, readImages: false }
+  fleet = await testFleet({ primary: { ...primary, databaseUrl: database.url } })
+})
+after(async () => {
+  await fleet?.close().catch(() => undefined)
+  await upstream?.close()
+  await database?.close().catch(() => undefined)
+})
+
+const count = async (from: string) => (await database.pool.query(`select from ${from}`)).rowCount
+const placesOf = (name: string) => count(`ingredient where kind = 'contains' and key = 'npm ${name}'`)
+const digestOf = (body: Buffer) => createHash('sha256').update(body).digest('hex')
+
+async function send(method: string, path: string, body: Buffer | null = null): Promise<void> {
+  const headers = { authorization: fleet.admin }
+  const reply = await fetch(`${fleet.primaryUrl}/repository/${path}`, { method, headers, body })
+  assert.ok(reply.ok, await reply.text())
+}
+
+function archiveWith(name: string, ...more: Entry[]): Buffer {
+  return tar([{ name: 'package.json', content: JSON.stringify({ name, version: '1.0.0' }) }, ...more])
+}
+
+it('a cached file whose bytes were evicted is a gap, and is read once they are back', async () => {
+  const remote = { key: 'cache', format: 'generic', repo_type: 'remote', upstream_url: upstream.url }
+  await fleet.api('POST', '/api/v1/repositories', remote)
+  const padding = () => ({ name: 'padding.txt', content: randomBytes(60_000) })
+  const [first, second] = [archiveWith('first', padding()), archiveWith('second', padding())]
+  for (const [name, body] of Object.entries({ first, second })) {
+    upstream.answer(`/${name}.tar`, bytes(body))
+    await send('GET', `cache/${name}.tar`)
+  }
+  const digest = digestOf(first)
+  const isStored = () => existsSync(join(fleet.dir, 'primary', 'store', 'blobs', digest.slice(0, 2), digest))
+  await until(async () => !isStored())
+  await fleet.stopPrimary()
+  await fleet.startPrimary({ readImages: true })
+  await until(async () => (await placesOf('second')) === 1)
+  assert.equal(await count(`unread_image where gaps like '%not in the cache%'`), 1)
+
+  await send('GET', 'cache/first.tar')
+  await until(async () => isStored())
+  assert.equal(await retryUnread(database.pool), true)
+  await fleet.api('POST', '/api/v1/repositories', { key: 'own', format: 'generic' })
+  // A publish wakes the reader.
+  const links = Array.from({ length: 500 }, (_, i) => ({
+    name: `${i}/package.json`,
+    type: '1',
+    target: 'package.json',
+  }))
+  await send('PUT', 'own/links.tar', archiveWith('linked', ...links))
+  await send('PUT', 'own/kept.tar', archiveWith('kept'))
+  await until(async () => (await placesOf('first')) === 1)
+})
+
+it('a package with hundreds of hard links is recorded in 20 places', async () => {
+  await until(async () => (await placesOf('linked')) !== 0)
+  assert.equal(await placesOf('linked'), 20)
+})
+
+it('the inventory forgets removed files and deleted repositories, and nothing else', async () => {
+  await send('DELETE', 'own/links.tar')
+  await fleet.api('DELETE', '/api/v1/repositories/cache')
+  await until(async () => (await count(`ingredient where kind = 'contains'`)) === 1)
+  const { rows } = await database.pool.query<{ scope: string }>(
+    `select value::json ->> 'scope' as scope from record where kind = 'repository' and until is null`,
+  )
+  const layers = new LayerStore({ pool: database.pool, formats: [], ending: new AbortController().signal })
+  await layers.forgetRemoved(rows.map(({ scope }) => scope))
+  const kept = await count(`layer_contents where digest like '${digestOf(archiveWith('kept'))}%'`)
+  assert.deepEqual([kept, await count('layer_contents'), await count('unread_image')], [1, 1, 0])
+  assert.equal(await placesOf('kept'), 1)
+})
