@@ -123,9 +123,18 @@ async function recordedContents(
       const known = { package: key.slice(format.length + 1), version: wanted }
       const own = binary ?? known
       const place = `${format} ${labelOf(own)} ${path}`
-      const where = { path, platform: part.platform, isUncertain }
-      const subject = { knownAs: [], releases }
-      const component = here.get(place) ?? { ...own, format, ecosystem, relation: 'contains', subject, ...where }
+      // With spreads, V8 takes many times as long to build this object.
+      const component: AdvisedComponent = here.get(place) ?? {
+        package: own.package,
+        version: own.version,
+        format,
+        ecosystem,
+        relation: 'contains',
+        subject: { knownAs: [], releases },
+        path,
+        platform: part.platform,
+        isUncertain,
+      }
       const others = isUncertain ? await namesEndingLike(parts, { format, package: known.package }) : []
       if (!isUnadvised) component.subject.knownAs.push(known, ...others.map((name) => ({ ...known, package: name })))
       here.set(place, component)
