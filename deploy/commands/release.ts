@@ -38,7 +38,8 @@ export function releaseCommand(terminal: Terminal): Command {
       rest('approve <name>', 'POST /releases/{name}/approvals', {
         summary: 'approve a release for a stage',
         options: { '--to <stage>': TO },
-        says: (release) => lines([`Approved ${release.name}`, ...records(release.next).flatMap(nextLines)]),
+        says: (release) =>
+          lines([`Approved ${release.name}`, ...findingLines(release), ...records(release.next).flatMap(nextLines)]),
       }),
       rest('rollback <stage>', 'POST /stages/{stage}/rollback', {
         summary: 'take the last promotion to a stage back: remove what it added, and return the tags that it moved',
@@ -165,7 +166,7 @@ function contentsOf({ versions }: Fields): string {
   )
 }
 
-/** A stage without a condition on advisories would not name them. */
+/** The findings and the first gap of each version. A stage without a condition on advisories does not name them. */
 function findingLines({ versions }: Fields): string[] {
   return records(versions).flatMap(({ findings, finding_count: count = 0, gaps }) => {
     const listed = records(findings).map(({ affected, advisory, severity }) =>

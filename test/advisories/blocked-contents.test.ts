@@ -56,6 +56,8 @@ describe('blocks and dependencies in the assessment of a version', () => {
     assert.match(await page('/browse/npm-s1/package/web'), /depends on a blocked package.*despite a blocked package/s)
     await admin.run('release create shown oci-s1/shop:bad npm-s1/web@1.0.0')
     assert.match(await admin.run('release show shown'), /1, with a blocked package/)
+    const approver = await staged.user('approver', { '*-s*': ['read', 'write'] })
+    assert.match(await approver.run('release approve shown'), /Found: left-pad@1\.3\.1 in shop/)
     assert.match(await page('/admin/releases/shown'), /Blocked by a rule: left-pad@1\.3\.1 in shop/)
 
     await admin.run('who-uses left-pad@1.3.1 --format npm --unblock')
@@ -100,6 +102,7 @@ describe('blocks and dependencies in the assessment of a version', () => {
     await create('later', 'oci')
     await push('later', 'copy')
     await admin.run('who-uses leaky:1 --format oci --block leaks')
+    assert.match(await admin.run('rule list'), /Nobody gets leaky \S+, or a copy under another name/)
     await assert.rejects(push('later', 'another'), /403 .*leaks/)
     const other = await staged.image('later', 'copy', ['2'], ['harmless'])
     await staged.caughtUp()

@@ -17,8 +17,10 @@ export function row(kind: RuleInForce['kind'], origin: RuleOrigin, sentence: str
 export function rowOfTerms(terms: RuleTerms, origin: RuleOrigin): RuleInForce {
   const described = (sentence: string) => row(terms.kind, origin, sentence)
   switch (terms.kind) {
-    case 'block':
-      return { ...described(`Nobody gets ${blockedInWords(terms.block)}.`), block: terms.block }
+    case 'block': {
+      const copies = terms.block.isUnderAnyName ? ', or a copy under another name' : ''
+      return { ...described(`Nobody gets ${blockedInWords(terms.block)}${copies}.`), block: terms.block }
+    }
     case 'reserved_name':
       return { ...described(`Other registries are never asked for ${terms.name}.`), name: terms.name }
     case 'minimum_age': {
