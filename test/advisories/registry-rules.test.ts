@@ -194,6 +194,8 @@ describe('rules of the registry, of projects and of repositories', () => {
         await imported(fleet, 'files', osv('TEST-1', affected('npm', 'holed', 'introduced:0'), rated('HIGH')))
       const { id } = await add(kind, { ...rule, only_reports: true })
       assert.equal(await get('all', name, '1.1.0'), '200')
+      // A download is counted when its reply has ended, which the client may notice first.
+      await until(async () => (await report(id)).items.some((one) => one.package === name && one.version === '1.1.0'))
       const { outcome, items } = await report(id)
       assert.equal(outcome, 'found')
       assert.ok(

@@ -46,8 +46,6 @@ export class InventoryQueue {
   /** The tickets of versions whose bytes could not be reached. They are passed over until the others have had their turn. */
   readonly #failed = new Set<string>()
   #mayHaveWork = true
-  /** The number of callers that wait for the whole queue. */
-  #urgent = 0
 
   constructor(parts: InventoryQueueParts) {
     this.#parts = parts
@@ -59,15 +57,12 @@ export class InventoryQueue {
   }
 
   /** Reads all versions that can be read. Sends no query unless something was queued. */
-  async read({ isUrgent = false } = {}): Promise<void> {
-    this.#urgent += Number(isUrgent)
+  async read(): Promise<void> {
     try {
       await this.#turn.run(() => this.#readAll())
     } catch (error) {
       this.wake()
       throw error
-    } finally {
-      this.#urgent -= Number(isUrgent)
     }
   }
 
@@ -92,8 +87,7 @@ export class InventoryQueue {
           this.#failed.add(version.ticket)
         })
         const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - began))
-        if (version.priority !== PRIORITY.image && this.#urgent === 0)
-          await setTimeout(restMs, undefined, { signal: ending })
+        if (version.priority !== PRIORITY.image) await setTimeout(restMs, undefined, { signal: ending })
       }
       if (rows.length === 0 || this.#failed.size >= MOST_FAILED) {
         this.#mayHaveWork ||= this.#failed.size > 0
