@@ -2,6 +2,7 @@
  * A node's connection to its primary: HTTPS with the key that the join token pins, and every request signed by the node. It knows from past
  * requests whether the primary can be reached. The primary is not in the mesh: writes are HTTP anyway, and a node has to know one key only.
  */
+
 import type { KeyObject } from 'node:crypto'
 import { Agent, type Dispatcher, errors } from 'undici'
 import { RegistryError } from '../../protocol/errors.js'
@@ -12,6 +13,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { jsonIn } from '../../protocol/runtime/json-in.js'
 import { pinned } from '../../protocol/trust/pinned.js'
 import { NODE_HEADER, NODE_REVOKED, nodeIdentity, nodeRevokedError } from '../../protocol/wire/identity.js'
+import { withheldError } from '../../protocol/wire/withheld.js'
 import { pacedConnector } from './paced-connector.js'
 
 const FIRST_BYTE_MS = 30_000
@@ -278,9 +280,9 @@ export function refusal({ status, headers }: Pick<LinkReply, 'status' | 'headers
   const said = typeof problem === 'object' && problem !== null && 'detail' in problem ? problem.detail : undefined
   const detail = typeof said === 'string' ? said : `The primary answered ${status}`
   const retryAfter = Number(headers['retry-after'])
-  // Other codes are not taken over, since this node acts on some that it gives its own errors.
+  // Other codes, except those of guards, are not taken over, since this node acts on some that it gives its own errors.
   const isRevoked =
     typeof problem === 'object' && problem !== null && 'code' in problem && problem.code === NODE_REVOKED
   if (isRevoked) return nodeRevokedError()
-  return new RegistryError(kind, detail, Number.isFinite(retryAfter) ? { retryAfter } : {})
+  return withheldError(problem) ?? new RegistryError(kind, detail, Number.isFinite(retryAfter) ? { retryAfter } : {})
 }

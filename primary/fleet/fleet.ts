@@ -17,7 +17,7 @@
  *     GET  listing?scope&package&reference&anew            -> {known, stale, age, epoch, number}: recorded at that position of the log
  *     GET  indexes?scope                                   -> {listed, epoch, number}: waits for the index sets that are due
  *     GET  arriving?scope&path&anew                        -> bytes that are arriving from an upstream; 204: recorded already, with Age,
- *                                                             and Warning if it may be old; 404: there is no such file
+ *                                                             and Warning if it may be old; 404: there is no such file; 403: wire/withheld.ts
  *     PUT, POST leases/…                                      lease-returns.ts
  *     PUT  pieces/{digest}?scope, a piece with its proof   -> 204; 404: not requested, or wrong
  *     PUT  holdings/{id}?site, digests                     -> 204; 404: no survey waits for it
@@ -48,6 +48,7 @@ import { type LockQuestion, lockReportShape, MAX_REPORT_BYTES } from '../../prot
 import { decodeRangeAsk } from '../../protocol/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/wire/swarm.js'
 import { MOST_WANTED_LEAVES } from '../../protocol/wire/wanted.js'
+import { withheldReply } from '../../protocol/wire/withheld.js'
 import type { BaselinePublisher } from '../database/log/baselines.js'
 import { readLog, readLogPage } from '../database/log/entries.js'
 import { rangeLog } from '../database/log/postgres-log.js'
@@ -191,7 +192,7 @@ export class Fleet {
       case 'GET indexes':
         return this.#indexes(query.get('scope') ?? '', sees)
       case 'GET arriving':
-        return this.#upstreams.arriving(query, sees)
+        return this.#upstreams.arriving(query, sees).catch(withheldReply)
       case 'PUT leases':
       case 'POST leases':
         return this.#options.leaseReturns.handle(node, request.path.split('/').slice(4), request)

@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, it } from 'node:test'
 import { refusalList, ruleList, ruleReportShape, ruleShape } from '../../protocol/api/shapes/rules.js'
+import { whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
 import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
@@ -56,6 +57,9 @@ describe('rules of the registry, of projects and of repositories', () => {
 
   it('a block everywhere is one rule, which later repositories and snapshots inherit, at nodes too', async () => {
     await api('POST', 'repositories/own/snapshots', { name: 'earlier' })
+    await create('wheels', { format: 'pypi' })
+    const { block_reach: reach } = whoUsesShape.parse(await api('GET', 'who-uses?q=worm@1.0.0'))
+    assert.deepEqual(reach?.repositories, ['cache', 'earlier', 'outside', 'own'])
     assert.match(await command('who-uses', 'worm@1.0.0', '--format', 'npm', '--block', 'Steals'), /made later/)
     await create('later')
     await publishNpm(fleet, 'later', 'worm', '1.0.0', '1.1.0')
@@ -296,6 +300,17 @@ describe('rules of the registry, of projects and of repositories', () => {
     const explained = async () =>
       JSON.stringify(await api('GET', 'repositories/far/explain?package=org.acme:module&version=1'))
     assert.match(await explained(), /"allowed":true.*licence is judged when one of its files is downloaded/)
+    await until(async () =>
+      (
+        await (await fetch(`${node}/api/v1/repositories/far/explain?package=org.acme:module&version=1`)).text()
+      ).includes('licence is judged'),
+    )
+    const first = await fetch(`${node}/repository/far/org/acme/module/1/module-1.pom`)
+    assert.match(
+      await first.text(),
+      /is blocked in far: No\. See \S+\/browse\/far\/why\//,
+      'a node explains what the primary refused',
+    )
     assert.equal((await fetch(url('module').replace('/jars/', '/far/'))).status, 403)
     assert.match(await explained(), /"allowed":false.*is blocked in far: No/)
   })

@@ -42,8 +42,12 @@ export function concernedBy({ metadata }: Pick<BlockParts, 'metadata'>, { packag
   return metadata.repositories().filter(({ type, format }) => type !== 'virtual' && formats.has(format))
 }
 
-/** An image counts as blocked only where its index and all its platforms are. */
-export function blockStateIn(records: readonly RepositoryRecord[], question: UseQuestion): BlockState {
+/** An image counts as blocked only where its index and all its platforms are. `meant`: the formats that a new block would be for. */
+export function blockStateIn(
+  records: readonly RepositoryRecord[],
+  question: UseQuestion,
+  meant: readonly { name: string }[],
+): BlockState {
   const states = records.map((record) => {
     const [image, rules] = [imageIn(question, record.format), enforcedBlocks(record.rules)]
     if (!image)
@@ -64,7 +68,7 @@ export function blockStateIn(records: readonly RepositoryRecord[], question: Use
     name_blocked_in: records.filter((record) => blocksWholeName(question, record)).map(({ key }) => key),
     blocked_earlier: [...new Set(states.flatMap(({ earlier }) => earlier))],
     block_reach: {
-      repositories: records.map(({ key }) => key),
+      repositories: records.filter(({ format }) => meant.some(({ name }) => name === format)).map(({ key }) => key),
       every_version_of: [
         ...new Set(question.packages.filter((one) => isWholeName(question, one)).map(({ name }) => name)),
       ],

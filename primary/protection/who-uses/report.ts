@@ -83,6 +83,7 @@ export async function reportUses(
   const scopesOf = countedScopes(parts, (record) => gate.maySeeMetadataBelow(principal, record, '') === true)
   const stats = await downloadStatsOf(pool, found.stored, scopesOf)
   const isRecorded = gate.mayAudit(principal) && Boolean(metadata.access('safeguards', 'registry')?.downloaderDays)
+  const meant = meantFormats(question, found)
   const [copies, nodes, downloaders, names, containers, indirect, builds, lacking] = await Promise.all([
     nodesWith(parts.holdings, stats),
     parts.nodes.list(),
@@ -91,7 +92,7 @@ export async function reportUses(
     containersJson(parts, found.containing),
     findIndirect(pool, found.dependents, visibility, limit),
     parts.findUsingBuilds(principal, question.packages, found.stored, limit + 1),
-    useGapsOf(parts, question, meantFormats(question, found), visibility),
+    useGapsOf(parts, question, meant, visibility),
   ])
   const consumers = [...found.containing, ...found.dependents, ...indirect.found]
   const projects = [
@@ -155,7 +156,7 @@ export async function reportUses(
         const shown = found.stored[version]?.details.shown
         return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
       }) ?? null,
-    ...blockStateIn(inspected, question),
+    ...blockStateIn(inspected, question, meant),
     has_more: hasMore || (downloaders?.length ?? 0) > limit,
     is_complete: isCurrent && areDependenciesKnown,
   }
