@@ -70,8 +70,8 @@ export class FleetBlobs {
   }
 
   /**
-   * The blobs among `digests` that a file, a listing or the newest baseline of the scope names. Indexes over the whole repository count
-   * after they were replaced, too: a node may be about to read one when the next one comes.
+   * The blobs among `digests` that a file, a listing or the newest baseline of the scope names. Listings and indexes over the whole
+   * repository count after they were replaced, too: a node may be about to read one when the next one comes.
    */
   async #recorded(digests: readonly string[], scope: string): Promise<Map<string, StoredBlob>> {
     const { rows } = await this.#parts.pool.query<{ value: string }>({
@@ -79,6 +79,8 @@ export class FleetBlobs {
       text: `select found.value from unnest($1::text[]) as wanted (digest) cross join lateral (
                select value from record where kind = 'file' and digest = wanted.digest and scope = $2 and until is null and value::json ->> 'removedAt' is null
                union all select value::json ->> 'blob' from record where kind = 'listing' and listing_digest = wanted.digest and scope = $2 and until is null
+               union all select value::json ->> 'blob' from record where kind = 'listing' and coalesce(digest, listing_digest) = wanted.digest and scope = $2
+                 and until is not null
                union all select value from record where kind = 'file' and coalesce(digest, listing_digest) = wanted.digest and scope = $2
                  and until is not null and value::json ->> 'package' like '%/' limit 1) found`,
       values: [digests, scope],

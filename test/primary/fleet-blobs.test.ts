@@ -102,6 +102,15 @@ describe('blobs that nodes request from the primary', () => {
     }
   })
 
+  it('a replaced listing is still sent, but only to nodes that ask for it in its own scope', async () => {
+    const [undated, dated] = [await write(80), await write(90)]
+    for (const blob of [undated, dated])
+      await ledger.commit({ scope, steps: [{ kind: 'listing', package: 'rope', blob }], by: 'x' })
+    assert.deepEqual(await bundle([undated, dated]), { 0: 80, 1: 90 })
+    assert.equal((await blobs.open(undated.digest, scope, () => true)).size, 80)
+    assert.deepEqual(await bundle([undated], true, 'another'), {})
+  })
+
   it('a bundle never exceeds the size limit of a reply', async () => {
     const sizes = [MAX_BUNDLED_BYTES + 1, ...Array<number>(5).fill(MAX_BUNDLED_BYTES)]
     const large = await Promise.all(sizes.map(async (size, at) => publish(`b-${at}`, await write(size))))
