@@ -23,7 +23,12 @@ export interface Grammar {
   /** Clients install optional and peer dependencies without being asked to. */
   readonly installsOptionalAndPeers?: true
   /** The tag that clients take for the newest version, and how to pick the newest of several versions. */
-  readonly newest?: { readonly tag: string; of(versions: Iterable<string>): string | undefined }
+  readonly newest?: {
+    readonly tag: string
+    of(versions: Iterable<string>): string | undefined
+    /** Whether an earlier version is a good substitute while the tagged one is withheld. The highest such version gets the tag. */
+    canReplace?(earlier: { version: string; meta: string }, withheld: string): boolean
+  }
   /**
    * For ecosystems whose versions have revisions, so that each version is recorded as a package: what such a package is a version of. Rules
    * name that, and a local member that has the name keeps remote members from answering for any of its versions. Default: a package is no

@@ -401,15 +401,23 @@ export class ScreenedRepository implements SingleRepository {
   }
 
   /**
-   * If the ecosystem's tag for the newest version points to a hidden version, returns the newest allowed version before it, or else the
-   * newest allowed version.
+   * If the ecosystem's tag for the newest version points to a hidden version, returns the best substitute before it, or else the newest
+   * allowed version before it, or else the newest allowed version.
    */
   async #newest(name: string, tag: string, hidden: string): Promise<string | undefined> {
     const { newest, compare } = this.#grammar
     if (tag !== newest?.tag) return undefined
     const allowed: string[] = []
-    for await (const version of this.#inner.versions(name)) if (!this.judge(version)) allowed.push(version.version)
-    return newest.of(allowed.filter((version) => (compare?.(version, hidden) ?? 0) < 0)) ?? newest.of(allowed)
+    const isBefore = (a: string, b: string): boolean => (compare?.(a, b) ?? 0) < 0
+    let substitute: string | undefined
+    for await (const record of this.#inner.versions(name)) {
+      if (this.judge(record)) continue
+      const { version } = record
+      allowed.push(version)
+      const isCloser = isBefore(version, hidden) && (substitute === undefined || isBefore(substitute, version))
+      if (isCloser && newest.canReplace?.(record, hidden)) substitute = version
+    }
+    return substitute ?? newest.of(allowed.filter((version) => isBefore(version, hidden))) ?? newest.of(allowed)
   }
 
   #marked(name: string, stamp: string): string | Promise<string> {

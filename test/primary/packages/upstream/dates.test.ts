@@ -434,6 +434,30 @@ describe('the versions of an npm package', () => {
     assert.deepEqual([Object.keys(versions), time['1.0.0']], [['1.0.0'], OLD])
   })
 
+  // The last version is young and tagged. A version that ends in `!` is deprecated.
+  for (const [title, listed, expected] of [
+    ['skips a deprecated version', '1.0.0 1.1.0 1.2.0! 1.3.0', '1.1.0'],
+    ['takes a deprecated release if there is no other one', '1.0.0! 1.1.0! 1.2.0-rc.1 1.2.0', '1.1.0'],
+    ['skips prereleases and higher versions', '1.0.0 1.1.0-rc.1 9.0.0 1.1.0', '1.0.0'],
+    ['stays with the prereleases of its major version', '0.0.1 7.0.0-rc.1 7.0.0-rc.2', '7.0.0-rc.1'],
+    ['skips the prereleases of another major version', '5.0.0 6.0.0-rc.1 7.0.0-rc.1', '5.0.0'],
+  ] as const)
+    it(`while the latest npm version is too young, the tag ${title}`, async () => {
+      const entries = listed.split(' ').map((word) => {
+        const version = word.replace('!', '')
+        const dist = { tarball: `${upstream.url}${version}.tgz` }
+        return { name: 'rope', version, dist, ...(word === version ? {} : { deprecated: 'It frays' }) }
+      })
+      const latest = entries.at(-1)?.version
+      const versions = Object.fromEntries(entries.map((entry) => [entry.version, entry]))
+      const time = Object.fromEntries(entries.map(({ version }) => [version, version === latest ? YOUNG : OLD]))
+      serve('rope', { name: 'rope', 'dist-tags': { latest }, versions, time })
+      await remote('npm')
+      await guard()
+      assert.deepEqual(JSON.parse((await get('rope')).text)['dist-tags'], { latest: expected })
+      assert.equal(JSON.parse((await get('rope/latest')).text).version, expected)
+    })
+
   it('when all npm versions are withheld, each rule is named, and a request for one version gets its own reason', async () => {
     const record = await remote('npm')
     offer({ '1.0.0': OLD, '1.1.0': YOUNG })
