@@ -208,7 +208,8 @@ export class Advisor implements ReasonSource {
     const exceptions = metadata
       .accessAll('advisoryException')
       .filter((exception) => this.#isHere(exception) && Date.parse(exception.until) > nowMs())
-    const basis = [lists.digests(this.format.name), policy, exceptions.map(({ id }) => id).sort()]
+    // A list that names no package of this format can still withdraw or correct an advisory about one.
+    const basis = [lists.digests(), policy, exceptions.map(({ id }) => id).sort()]
     this.#known = {
       configured: metadata.configured,
       revision: lists.revision,

@@ -89,10 +89,9 @@ export class AdvisoryLists {
     return held?.list.blob.digest === digest ? held.table : undefined
   }
 
-  /** The digests of the lists that name packages of a format, or of all lists. Sorted. */
-  digests(format?: string): Digest[] {
-    const lists = [...this.#held.values()].map(({ list }) => list)
-    return lists.flatMap(({ blob, counts }) => (format === undefined || counts.named[format] ? blob.digest : [])).sort()
+  /** The digests of the lists in memory, sorted. */
+  digests(): Digest[] {
+    return [...this.#held.values()].map(({ list }) => list.blob.digest).sort()
   }
 
   /** The list of a source that is in memory, which may be older than the one in the log. */

@@ -146,12 +146,24 @@ describe('advisories in a fleet', () => {
 
   it('follows the copy that was modified last, also when another source withdraws an advisory', async () => {
     const withdrawal = { id: 'MAL-0000-1', modified: '2026-02-01T00:00:00Z', withdrawn: '2026-02-01T00:00:00Z' }
+    /** Each question is asked often enough for its reply to be repeated from memory. */
+    const assertOffered = async (isOffered: boolean): Promise<void> => {
+      for (const url of [fleet.primaryUrl, node])
+        for (const key of ['own', 'cache', 'all'].flatMap((one) => Array<string>(4).fill(one))) {
+          const index = await (await fetch(`${url}/repository/${key}/worm-food`)).text()
+          const isServed = (await downloadNpm(url, key, 'worm-food', '1.1.0')) === '200'
+          assert.deepEqual([index.includes('worm-food-1.1.0.tgz'), isServed], [isOffered, isOffered], `${url} ${key}`)
+        }
+    }
+    await assertOffered(false)
     await imported(fleet, 'corrections', withdrawal)
     await becomes(/^200/, 'all', 'worm-food', '1.1.0')
+    await assertOffered(true)
     assert.equal((await imported(fleet, 'corrections', WORM)).changed, 0)
     assert.deepEqual((await api('GET', 'advisories/MAL-0000-1/versions')).items, [])
     await api('DELETE', 'advisory-sources/corrections')
     await becomes(/^403/, 'all', 'worm-food', '1.1.0')
+    await assertOffered(false)
   })
 
   it('a node without copies of the lists refuses malware as soon as it is ready', async () => {
