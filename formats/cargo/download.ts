@@ -2,13 +2,15 @@
 import { RegistryError } from '../../protocol/errors.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { knownVersion } from './known.js'
+import { findVersion, knownVersion } from './known.js'
+import { cratePath } from './name.js'
 
 export async function download(call: RouteCall<{ crate: string; version: string }>): Promise<Reply> {
   const { crate, version } = call.params
-  const { entry } = await knownVersion(call.repository, crate, version)
-  const [file] = entry.files
-  const reply = file && (await call.send(file.path))
-  if (!reply) throw new RegistryError('missing', `The bytes of ${crate} ${version} are not here`)
-  return reply
+  const listed = await findVersion(call.repository, crate, version)
+  // A stored crate is still served after the upstream's index has dropped it.
+  const reply = await call.send(listed?.entry.files[0]?.path ?? cratePath(crate, version))
+  if (reply) return reply
+  await knownVersion(call.repository, crate, version)
+  throw new RegistryError('missing', `The bytes of ${crate} ${version} are not here`)
 }

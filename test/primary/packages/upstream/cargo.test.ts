@@ -88,6 +88,18 @@ describe('crates from an upstream', () => {
     )
   })
 
+  it('a stored crate can still be downloaded after the upstream has dropped it from its index', async () => {
+    const three = { ...one, vers: '1.2.0' }
+    publish([one, two, three])
+    const download = ({ name, vers }: Draft) => get(`/api/v1/crates/${name}/${vers}/download`)
+    assert.deepEqual(Buffer.from(await (await download(one)).arrayBuffer()), crateOf(one))
+    publish([three])
+    fleet.nowMs += 61_000
+    await until(async () => (await index()) === line(three))
+    assert.deepEqual(Buffer.from(await (await download(one)).arrayBuffer()), crateOf(one))
+    assert.equal((await download(two)).status, 404)
+  })
+
   it('a crate is requested in the spelling of the client, and found in no other', async () => {
     publish([one])
     assert.equal((await get('/mo/ss/moss-leaf')).status, 404)
