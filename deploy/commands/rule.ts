@@ -1,6 +1,7 @@
 /** `cairn rule …`: the rules in force, and single rules of the registry, a project or a repository. */
 import type { Command } from 'commander'
 import { BLOCKING_SEVERITIES } from '../../protocol/advisories/records.js'
+import { STOPPED_WORDS } from '../../protocol/api/shapes/refusal-words.js'
 import { originInWords } from '../../protocol/api/shapes/rule-words.js'
 import type { RuleInForce } from '../../protocol/api/shapes/rules.js'
 import { printable, record, records } from '../client.js'
@@ -86,7 +87,7 @@ export function ruleCommand(terminal: Terminal): Command {
     rest('stopped', 'GET /refusals', {
       summary: 'list the versions that guards refused to clients lately',
       columns: {
-        RULE: 'rule',
+        WHY: ({ rule }) => Object.entries(STOPPED_WORDS).find(([code]) => code === rule)?.[1] ?? rule,
         REPOSITORY: 'repository',
         PACKAGE: 'package',
         VERSION: 'version',

@@ -236,6 +236,7 @@ describe('rules of the registry, of projects and of repositories', () => {
       (await counted()).map(({ rule, repository, version, count }) => [rule, repository, version, count]),
       [['freeze', 'cache', '1.0.0', 1]],
     )
+    assert.match(await command('rule', 'stopped'), /^emergency stop +cache +stopped +1\.0\.0 +1 /m)
   })
 
   it('a new rule that can match nothing in its format is refused, for a repository and for the registry', async () => {

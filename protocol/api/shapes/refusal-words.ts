@@ -9,3 +9,12 @@ export const REFUSAL_WORDS = {
   malware: 'malware',
   vulnerable: 'vulnerable',
 } as const
+
+/** The same for everything that guards count as stopped, which includes publishes and promotions. */
+export const STOPPED_WORDS = {
+  ...REFUSAL_WORDS,
+  freeze: 'emergency stop',
+  unsigned: 'not signed',
+  plugin: 'refused by a plugin',
+  stage: 'refused by a stage',
+} as const
