@@ -72,6 +72,48 @@ describe('advisories about a release', () => {
     }
   })
 
+  it('a finding that follows from a private parent POM or jar stops a promoter, who is not told its name', async () => {
+    await staged.stages('h', ['maven'], '--advisories-from critical --tolerated-gaps chain_ends,uncertain')
+    await staged.fleet.api('POST', '/api/v1/repositories', { key: 'private', format: 'maven' })
+    const coordinates = (name: string, version: string) =>
+      `<groupId>org.example</groupId><artifactId>${name}</artifactId><version>${version}</version>`
+    const sendPom = (key: string, name: string, more: string) =>
+      staged.send(
+        'PUT',
+        `${key}/org/example/${name}/1/${name}-1.pom`,
+        `<project>${coordinates(name, '1')}${more}</project>`,
+      )
+    const jar = zip([{ name: 'Private.class', content: 'code' }])
+    await staged.send('PUT', 'private/org/example/logger/2.0/logger-2.0.jar', jar)
+    await sendPom(
+      'private',
+      'base',
+      `<dependencies><dependency>${coordinates('logger', '2.0')}</dependency></dependencies>`,
+    )
+    await sendPom('maven-h1', 'child', `<parent>${coordinates('base', '1')}</parent>`)
+    await staged.send(
+      'PUT',
+      'maven-h1/org/example/site/1/site-1.war',
+      zip([{ name: 'WEB-INF/lib/a.jar', content: jar }]),
+    )
+    const promoter = await staged.user('promoter', { 'maven-h*': ['read', 'write'] })
+    for (const name of ['child', 'site']) {
+      await promoter.run(`release create h-${name} maven-h1/org.example:${name}@1`)
+      assert.match(await admin.refused(`release promote h-${name}`), /^5 .*org.example:logger@2.0.*TEST-LOGGER/s)
+      for (const answer of [
+        await promoter.refused(`release promote h-${name}`),
+        await promoter.refused(`release promote h-${name} --dry-run --json`),
+        await promoter.run(`release show h-${name} --json`),
+      ]) {
+        assert.match(answer, /files that you may not see/)
+        assert.doesNotMatch(answer, /logger/i)
+      }
+    }
+    assert.match(await promoter.refused('release promote h-child'), /^5 /)
+    await staged.send('PUT', 'maven-h1/org/example/open/1/open-1.war', zip([{ name: 'a.jar', content: LOGGER }]))
+    assert.match(await promoter.refused('release promote maven-h1/org.example:open@1'), /^5 .*TEST-LOGGER/s)
+  })
+
   /** Pushes one file as oras does, with tags or as an attachment of the manifest `subject`. */
   async function pushFile(key: string, tags: string[], file: PushedFile, subject?: string): Promise<void> {
     const { title, mediaType, bytes } = file

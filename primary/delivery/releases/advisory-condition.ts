@@ -1,14 +1,23 @@
 /**
  * The condition that no advisory of some severity, and no block, affects a release: its versions, their inventories and their pinned
  * dependencies. Exceptions count as they do in the target. A gap makes it unknown, unless the stage tolerates its kind or no source could
- * close it. Every gap is listed, also when the condition is met.
+ * close it. Every gap is listed, also when the condition is met. All stored files count for the verdict, but the reader is not told what
+ * follows from files that it may not see, such as a private parent POM.
  */
 
+import type { Gate } from '../../../protocol/access/gate.js'
 import type { AdvisoryLists } from '../../../protocol/advisories/lists.js'
 import { distinctGaps, type Gap, gapsIn, outcomeOf } from '../../../protocol/advisories/outcome.js'
+import type { Principal } from '../../../protocol/ports.js'
 import { recordsOf } from '../../../protocol/resources/release-records.js'
 import type { StageConditions } from '../../../protocol/resources/stage.js'
-import type { Assess, AssessedVersion, BlockFinding, VersionFinding } from '../../protection/assessment/assessment.js'
+import type {
+  Assess,
+  AssessedVersion,
+  Assessment,
+  BlockFinding,
+  VersionFinding,
+} from '../../protection/assessment/assessment.js'
 import { blocksIn, findingsIn } from '../../protection/assessment/json.js'
 import { attachmentsOf, mayHavePackages } from './attachments.js'
 import type { CheckedCondition, CheckedVersion } from './checked.js'
@@ -16,6 +25,7 @@ import type { CheckedCondition, CheckedVersion } from './checked.js'
 export interface AdvisoryConditionParts {
   assess: Assess
   lists: AdvisoryLists
+  gate: Pick<Gate, 'mayAudit'>
 }
 
 export interface AdvisoryDemand extends Pick<StageConditions, 'refuseUnrated' | 'toleratedGaps'> {
@@ -24,12 +34,17 @@ export interface AdvisoryDemand extends Pick<StageConditions, 'refuseUnrated' | 
 
 /** How long a check waits for inventories. Other promotions and rollbacks may be waiting behind it. */
 const PATIENCE_MS = 10_000
+/** How long the assessment for the reader waits. The check has asked for the inventories already. */
+const READER_PATIENCE_MS = 2000
 const MOST_EXAMINED = 10
+const HIDDEN =
+  'Some findings or gaps follow from files that you may not see. An administrator or an auditor can read them'
 
 export async function advisoryCondition(
   parts: AdvisoryConditionParts,
   demand: AdvisoryDemand,
   versions: readonly CheckedVersion[],
+  reader: Principal,
 ): Promise<CheckedCondition> {
   const asked = [...versions.map(assessedVersion), ...versions.flatMap(attachedArtifacts)]
   const answers = await parts.assess(asked, demand.least, { readWithinMs: PATIENCE_MS })
@@ -40,13 +55,14 @@ export async function advisoryCondition(
     .filter(({ component }) => component.relation !== 'itself')
     .map(lineOf)
   const affected = assessments.flatMap(findingsIn).map(lineOf)
-  const gaps = distinctGaps([...assessments.flatMap(gapsIn), ...listGaps(parts.lists)])
+  const ofLists = listGaps(parts.lists)
+  const gaps = distinctGaps([...assessments.flatMap(gapsIn), ...ofLists])
   const unsupported = new Set(assessments.flatMap((one) => one.unsupported.map(({ reason }) => reason)))
   const unrated = gaps.filter(({ kind }) => kind === 'unrated')
   const doubts = gaps.filter(
     ({ kind, reason }) => kind !== 'unrated' && !demand.toleratedGaps.includes(kind) && !unsupported.has(reason),
   )
-  const excepted = assessments.flatMap((one) => one.excepted.map((finding) => `${lineOf(finding)} has an exception`))
+  const excepted = assessments.flatMap((one) => one.excepted.map(exceptionLineOf))
   const reasons = [...(demand.refuseUnrated ? unrated : []), ...doubts, ...gaps].map(({ reason }) => reason)
   const counts = {
     blocked: blocked.length,
@@ -56,12 +72,19 @@ export async function advisoryCondition(
     gaps: gaps.length,
   }
   const verdict = verdictOf(demand, counts)
+  const details = [...blocked, ...affected, ...reasons, ...excepted]
+  const seen =
+    details.length === 0 || parts.gate.mayAudit(reader)
+      ? details
+      : linesIn(await parts.assess(asked, demand.least, { reader, readWithinMs: READER_PATIENCE_MS }))
+  const visible = new Set([...seen, ...ofLists.map(({ reason }) => reason)])
+  const shown = (line: string) => (visible.has(line) ? line : HIDDEN)
   return {
     kind: 'advisories',
     ...verdict,
-    details: [...new Set([...blocked, ...affected, ...reasons, ...excepted])],
+    details: [...new Set(details.map(shown))],
     outcome: outcomeOf([...blocked, ...affected], gaps, '').outcome,
-    gaps,
+    gaps: distinctGaps(gaps.map(({ kind, reason }) => ({ kind, reason: shown(reason) }))),
     examined: verdict.state === 'met' ? summaryOf(assessments.map(({ compared }) => compared)) : null,
     unrated: unrated.length,
   }
@@ -110,6 +133,18 @@ function assessedVersion({ released, records, source, target = source }: Checked
 function attachedArtifacts(version: CheckedVersion): AssessedVersion[] {
   const { released, records, source } = version
   return attachmentsOf(assessedVersion(version), source.format, records.slice(recordsOf(released).length))
+}
+
+function linesIn(assessments: readonly Assessment[]): string[] {
+  return assessments.flatMap((one) => [
+    ...[...blocksIn(one), ...findingsIn(one)].map(lineOf),
+    ...gapsIn(one).map(({ reason }) => reason),
+    ...one.excepted.map(exceptionLineOf),
+  ])
+}
+
+function exceptionLineOf(finding: VersionFinding): string {
+  return `${lineOf(finding)} has an exception`
 }
 
 export function lineOf(finding: BlockFinding | VersionFinding): string {

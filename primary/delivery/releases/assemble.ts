@@ -41,6 +41,7 @@ export function assemble(parts: OpenReleasesParts): Releases {
     rights: context.rights,
     assess: parts.assess,
     lists,
+    gate: context.gate,
     admission,
     validations,
     signatures,

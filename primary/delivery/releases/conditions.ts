@@ -1,7 +1,7 @@
 /** Checks the conditions of a stage for a release. A check that cannot be made is `unknown`, and stops a promotion like one that fails. */
 
 import { LRUCache } from 'lru-cache'
-import type { Metadata } from '../../../protocol/ports.js'
+import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { StageRecord } from '../../../protocol/resources/release-records.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
 import { recordedFiles } from '../../../protocol/retention.js'
@@ -40,7 +40,7 @@ export class Conditions {
     stage: StageRecord,
     release: Release,
     versions: readonly CheckedVersion[],
-    { isFresh }: { isFresh: boolean },
+    { isFresh, reader }: { isFresh: boolean; reader: Principal },
   ): Promise<CheckedCondition[]> {
     const { signed, provenance, advisoriesFrom: least, validators, approvals, ...demand } = storedConditions(stage)
     const validator = async (name: string) => {
@@ -53,7 +53,7 @@ export class Conditions {
     return Promise.all([
       ...(signed ? [this.#signatures('signed', versions)] : []),
       ...(provenance ? [this.#signatures('provenance', versions)] : []),
-      ...(least ? [advisoryCondition(this.#parts, { ...demand, least }, versions)] : []),
+      ...(least ? [advisoryCondition(this.#parts, { ...demand, least }, versions, reader)] : []),
       ...validators.map(validator),
       ...(approvals > 0 ? [this.#approvals(stage, release)] : []),
     ])

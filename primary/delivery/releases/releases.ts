@@ -117,7 +117,10 @@ export class Releases {
         return {
           stage,
           problems,
-          conditions: await this.#parts.conditions.check(stage, release, versions, { isFresh: false }),
+          conditions: await this.#parts.conditions.check(stage, release, versions, {
+            isFresh: false,
+            reader: principal,
+          }),
         }
       }),
     )
@@ -239,7 +242,10 @@ export class Releases {
     requirePromoter(context, sources.versions, principal)
     if (acceptGaps && !context.rights.mayAcceptGaps(principal, stage, release))
       throw new RegistryError('forbidden', `Only an administrator of the repositories of ${stage.id} can accept gaps`)
-    const checked = await this.#parts.conditions.check(stage, release, sources.versions, { isFresh: true })
+    const checked = await this.#parts.conditions.check(stage, release, sources.versions, {
+      isFresh: true,
+      reader: principal,
+    })
     const conditions = checked.map(
       (one): CheckedCondition => (acceptGaps && hasAcceptableGaps(one) ? { ...one, accepted: true } : one),
     )
