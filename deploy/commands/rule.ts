@@ -153,8 +153,8 @@ async function block(what: string | undefined, flags: BlockFlags, terminal: Term
 
 /** The lines of a file, without empty ones and comments. */
 async function linesOf(file: string, terminal: Terminal): Promise<string[]> {
-  const lines = (await readTextFile(file, terminal)).split('\n').map((line) => line.trim())
-  const named = lines.filter((line) => line !== '' && !line.startsWith('#'))
+  const lines = (await readTextFile(file, terminal)).split('\n').map((line) => line.replace(/(?:^|\s)#.*/s, '').trim())
+  const named = lines.filter((line) => line !== '')
   if (named.length === 0) throw usageError(`${file} names no package`)
   return named
 }

@@ -15,6 +15,8 @@ export const grammar: Grammar = {
   admits: admitsSemver,
   // A range or a tag has no colon and no slash, and `owner/name` is a repository at GitHub.
   isElsewhere: (requirement) => /[:/\\]|^\s*\.|\.(?:tgz|tar|tar\.gz)\s*$/i.test(requirement),
+  whyNoName: (glob) =>
+    glob.includes(':') ? `No npm package can have the name ${glob}. Write NAME@VERSIONS` : undefined,
   installsOptionalAndPeers: true,
   newest: { tag: 'latest', of: highest, canReplace },
   licence: (meta) => licenceIn(meta === '' ? {} : readEntry(meta)),

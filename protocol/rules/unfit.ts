@@ -20,10 +20,22 @@ export function whyUnfit(block: BlockTerms, format: Format, type?: RepositoryTyp
 
 /** `name`: a glob. */
 export function whyUnfitName(name: string, format: Format): string | undefined {
-  if (format.isPlain || format.grammar?.release) return undefined
+  if (format.isPlain) return undefined
+  const foreign = whyForeignName(name)
+  if (foreign !== undefined || format.grammar?.release) return foreign
   if (/[\s<>=]|.@/.test(name) || (hasTagsForVersions(format) && name.includes(':')))
     return `No ${format.name} package can have the name ${name}. Give its name and its versions separately`
   return format.grammar?.whyNoName?.(name)
+}
+
+/** Recognises names that were copied from a report or a spreadsheet in another notation. No format has such names. */
+export function whyForeignName(name: string): string | undefined {
+  if (/^pkg:[a-z]+\//.test(name))
+    return `${name} is a package URL. Write the package as NAME@VERSIONS, and name its format`
+  if (/\p{Cf}/u.test(name)) return `The name ${name.replace(/\p{Cf}/gu, '?')} has an invisible character`
+  if (/[,;"]|^[^:/]+:[^:/]+:/.test(name))
+    return `No package can have the name ${name}. Write one package as NAME@VERSIONS`
+  return undefined
 }
 
 function whyUnfitVersions(versions: string, name = 'NAME', format: Format): string | undefined {

@@ -79,7 +79,10 @@ describe('rules of the registry, of projects and of repositories', () => {
   })
 
   it('a file of blocks is added whole or not at all, and adding it again changes nothing', async () => {
-    await writeFile(join(fleet.dir, 'worm.txt'), '# The worm\r\nworm@1.1.0\r\n\r\n@acme/young@>=1.0.0 <2.0.0\r\n')
+    await writeFile(
+      join(fleet.dir, 'worm.txt'),
+      '# The worm\r\nworm@1.1.0 # From the report\r\n\r\n@acme/young@>=1.0.0 <2.0.0\r\n',
+    )
     const blocks = async () =>
       (await rulesIn()).flatMap(({ block }) => (block ? [`${block.name} ${block.versions}`] : []))
     const wrong = [{ name: 'worm' }, { name: 'young', versions: '^1.0' }].map((one) => ({ ...one, reason: 'Bad' }))
@@ -247,6 +250,12 @@ describe('rules of the registry, of projects and of repositories', () => {
       ['generic', { name: 'a', versions: '1.0' }, /have no versions/],
       ['maven', { name: 'log4j-core' }, /GROUP:ARTIFACT/],
       ['maven', { name: 'a:b', versions: '[2.0,2.15)' }, /not a range of rules/],
+      ['maven', { name: 'org.example:logger:2.14.1' }, /NAME@VERSIONS/],
+      ['npm', { name: 'worm:1.0.0' }, /NAME@VERSIONS/],
+      ['npm', { name: 'worm,1.0.0' }, /NAME@VERSIONS/],
+      ['pypi', { name: '"worm"' }, /NAME@VERSIONS/],
+      ['npm', { name: 'worm\u200b' }, /worm\? has an invisible character/],
+      ['debian', { name: 'pkg:deb/debian/worm' }, /is a package URL/],
       ['pypi', { name: 'django==3.2' }, /name and its versions separately/],
     ] as const) {
       const rule = { ...block, reason: 'Bad' }
