@@ -125,7 +125,7 @@ function usesText(uses: Uses): string {
       ...[one.repository, label({ ...one.contains, is_certain: one.is_certain }), one.path],
     ]),
     list(['PACKAGE', 'REPOSITORY', 'CONTAINS', 'FOUND IN'], uses.containing_packages, (one) => [
-      ...[`${one.package}@${one.version}`, one.repository],
+      ...[one.version === '' ? one.package : `${one.package}@${one.version}`, one.repository],
       ...[label({ ...one.contains, is_certain: one.is_certain }), one.path],
     ]),
     list(['DEPENDENT', 'REPOSITORY', 'NEEDS'], uses.dependents, (one) => [

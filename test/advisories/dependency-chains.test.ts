@@ -203,6 +203,24 @@ describe('chains of dependencies', () => {
     assert.match(await reasons('g:json', 'maven', dora), /parent POM g:parent:1.0.0 is not stored here/)
   })
 
+  it('a question in another notation is refused or has a gap, and is never clean', async () => {
+    await create('maven-hidden', 'maven', { is_public: false })
+    await send('maven-hidden', pom('groupless', ''))
+    await staged.npm('npm-own', 'misspelt', '1.0.0')
+    for (const [question, answer] of [
+      ['groupless@1.0.0', /^9 .*g:groupless was not searched for/s],
+      ['groupless --format maven', /^9 .*g:groupless was not searched for/s],
+      ['misspelt@1.x', /^9 .*npm package misspelt was not searched for: 1.x is no version/s],
+      ['misspelt:1.0.0', /^9 .*ask for misspelt@1.0.0/s],
+      ['misspelt@^1.0.0', /Write a range with comparisons/],
+      ['g:groupless:1.0.0', /NAME@VERSIONS/],
+      ['pkg:npm/misspelt@1.0.0', /is a package URL/],
+    ] as const)
+      assert.match(await admin.refused(`who-uses ${question} --exit-code`), answer)
+    const outsider = await staged.user('outsider', {})
+    assert.doesNotMatch(await outsider.run('who-uses groupless@1.0.0'), /g:groupless/)
+  })
+
   it('the versions in a shrinkwrap are dependencies, and an alias is the real package in the SBOM', async () => {
     const manifest = { name: 'wrapped', version: '1.0.0', dependencies: { middle: '^1' } }
     const packages = {

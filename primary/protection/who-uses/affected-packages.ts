@@ -6,6 +6,7 @@ import { RegistryError } from '../../../protocol/errors.js'
 import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
 import { parseRange } from '../../../protocol/rules/range.js'
+import { whyForeignName } from '../../../protocol/rules/unfit.js'
 
 /** A package, and which of its versions the question is about. */
 export interface AffectedPackage {
@@ -34,6 +35,8 @@ export interface UseQuestion {
   advisories: Advisory[]
   /** For a question about an advisory: the id as it was asked, and the formats that are searched. */
   asked?: { id: string; formats: readonly Format[] }
+  /** Packages that the asker may have meant, but that are not searched for as the question is written. `key`: `packageKey`. */
+  unsearched?: readonly { key: string; reason: string }[]
 }
 
 const BARE_DIGEST = /^@?(?:sha(?:256|384|512):[0-9a-f]{6,}|[0-9a-f]{64})$/i
@@ -63,21 +66,42 @@ export function parseQuestion(
   const [, name, versions] = /^(@?[^@\s=<>*\0]+)(?:(?:@|==|\s+(?!\s)|(?=[<>]))([^\0]+))?$/.exec(text) ?? []
   if (name === undefined)
     throw new RegistryError('invalid', 'Name an advisory, or one package as NAME or NAME@VERSIONS', { code: 'usage' })
-  const failures: unknown[] = []
+  const foreign = whyForeignName(name)
+  if (foreign !== undefined) throw new RegistryError('invalid', foreign, { code: 'usage' })
+  const failures: RegistryError[] = []
+  const unsearched = formats.flatMap((format) => withVersionAfterColon(format, name))
   const packages = formats.flatMap((format) => {
     try {
       const [, image = name, tag] = (hasTagsForVersions(format) && /^([^:]+):([^:/]+)$/.exec(name)) || []
       return namedPackage(format, canonicalName(format, image), versions ?? tag)
     } catch (error) {
+      if (!(error instanceof RegistryError)) throw error
       failures.push(error)
+      const reason = `The ${format.name} package ${name} was not searched for: ${error.message}`
+      unsearched.push({ key: packageKey(format.name, canonicalName(format, name)), reason })
       return []
     }
   })
   if (packages.length === 0 && failures.length > 0) throw failures[0]
-  return { packages, advisories }
+  return { packages, advisories, unsearched }
+}
+
+/** Only the tag of an image follows a colon, but people write other versions like that too. */
+function withVersionAfterColon(format: Format, text: string): { key: string; reason: string }[] {
+  const [, name, version] = /^([^:]+):(v?\d[^:]*)$/.exec(text) ?? []
+  if (name === undefined || hasTagsForVersions(format)) return []
+  const reason = `The ${format.name} package ${name} was not searched for: ask for ${name}@${version}`
+  return [{ key: packageKey(format.name, canonicalName(format, name)), reason }]
 }
 
 function namedPackage(format: Format, name: string, versions: string | undefined): AffectedPackage {
+  // Formats such as Maven would take a package manager's range for one version that nothing has.
+  if (/^[\^~[(]/.test(versions ?? ''))
+    throw new RegistryError(
+      'invalid',
+      `${versions} is no version. Write a range with comparisons, as in ">=1.0 <2.0"`,
+      { code: 'rule_invalid' },
+    )
   const includes = versions === undefined ? () => true : parseRange(versions, format.grammar ?? {})
   const isRange = /[<>*]/.test(versions ?? '')
   return {

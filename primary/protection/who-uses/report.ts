@@ -30,6 +30,7 @@ import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
+import { nearMisses } from './near-misses.js'
 import { type FoundUse, type FoundUses, findUses } from './uses.js'
 import type { UseVisibility } from './visibility.js'
 
@@ -113,8 +114,9 @@ export async function reportUses(
     ...builds.flatMap(({ inputs }) => inputs.map((one) => ({ isCertain: one.is_certain }))),
   ]
   const hasMore = found.hasMore || indirect.hasMore || builds.length > limit
+  const misses = uses.some(({ isCertain }) => isCertain) ? [] : await nearMisses(pool, question, visibility)
   return {
-    ...outcomeJson(uses, [...(isCurrent ? [] : [BEHIND]), ...gaps], hasMore),
+    ...outcomeJson(uses, [...(isCurrent ? [] : [BEHIND]), ...misses, ...gaps], hasMore),
     advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),
     formats: [...new Set(isNamed ? question.packages.map(({ format }) => format.name) : formats)],
     held: await inTurn(found.stored, async (use, i) => ({
