@@ -211,6 +211,11 @@ describe('gaps', () => {
     ['old', goProgram([], 0), /Go before 1\.18/],
     ['rusty', rustProgram(), /cargo-auditable/],
     ['a.bin', Buffer.from('377abcaf271c0004', 'hex'), /packed in a way that is not read/],
+    [
+      'setup.run',
+      Buffer.concat([Buffer.from('#!/bin/sh\nexit\n'), tgzOf({ a: text })]),
+      /packed in a way that is not read/,
+    ],
     ['a.tar.lzma', text, /packed in a way that is not read/],
     ['a.rpm', Buffer.concat([assembled(Buffer.alloc(0)).subarray(0, 100)]), /is damaged/],
     ['graal', program('\0.svm_heap\0'), /native image of GraalVM/],

@@ -18,6 +18,8 @@ export type ContainerKind = 'zip' | 'members' | 'foreign' | SpanPacking
 const PROGRAM = /^(?:7f454c46|c[ef]faedfe|4d5a)/
 /** The first bytes of 7z, RAR, LZ4, lzip, compress, SquashFS, CAB and xar. */
 const FOREIGN = /^(?:377abcaf271c|526172211a07|04224d18|4c5a495001|1f9d90|68737173|4d53434600000000|78617221001c)/
+/** What follows the script of a self-extracting installer: gzip, xz, zstd or bzip2 on a new line, or a tar header. */
+const PAYLOADS = ['\n\x1f\x8b\x08', '\n\xfd7zXZ\0', '\n\x28\xb5\x2f\xfd', '\nBZh91AY&SY', '\0ustar']
 const FOREIGN_NAME = /\.(?:asar|msi|iso|dmg|phar|appimage|pack\.gz|tar\.(?:lzma|br|lzo))$/i
 const ARCHIVE_NAME = /\.(?:zip|whl|nupkg|tgz|tar|tar\.[a-z0-9]{1,4}|gem|crate|deb|rpm)$/i
 /** Source code, text, pictures and data, compressed or not. Some formats of documents and models are zip archives. */
@@ -67,7 +69,7 @@ export class FileKinds {
   }
 }
 
-/** A tar header is enough, except that a script may stand before a zip archive. */
+/** A tar header is enough, except that a script may stand before an archive. */
 export function sampleBytes(beginning: Buffer): number {
   return isScript(beginning) ? 32 * 1024 : 512
 }
@@ -89,6 +91,7 @@ export function isTestData(path: string): boolean {
 export function containerIn(sample: Buffer): ContainerKind | undefined {
   const hex = sample.toString('hex', 0, 10)
   if (/^504b0(?:304|506)/.test(hex) || (isScript(sample) && sample.includes('PK\x03\x04', 0, 'latin1'))) return 'zip'
+  if (isScript(sample) && PAYLOADS.some((bytes) => sample.includes(bytes, 0, 'latin1'))) return 'foreign'
   // Static libraries are ar archives, too.
   if (hex.startsWith('edabeedb') || sample.toString('latin1', 0, 21) === '!<arch>\ndebian-binary') return 'members'
   if (/^425a683\d314159265359/.test(hex)) return 'bz2'
