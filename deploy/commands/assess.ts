@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander'
 import type { z } from 'zod'
 import { SEVERITIES } from '../../protocol/advisories/advisory.js'
 import type { assessmentShape } from '../../protocol/api/shapes/assessment.js'
+import { labelOf } from '../../protocol/rules/reason.js'
 import { OUTCOME_EXIT } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
 import { clientCommand } from './options.js'
@@ -45,7 +46,7 @@ function assessmentText(assessment: ShownAssessment): string {
   const rows = findings.map((one) => [
     one.id,
     `${one.severity === 'unknown' ? 'not rated' : one.severity}${one.excepted_until === null ? '' : ' (exception)'}`,
-    `${one.package}@${one.version}`,
+    labelOf(one),
     placeOf(one),
     one.fixed_in.join(', '),
   ])
@@ -55,7 +56,7 @@ function assessmentText(assessment: ShownAssessment): string {
     ...(gap_count > gaps.length ? [`And ${counted(gap_count - gaps.length, 'more gap')}.`] : []),
   ]
   const listed = rows.length > 0 ? table(['ADVISORY', 'SEVERITY', 'PACKAGE', 'FOUND IN', 'FIXED IN'], rows) : ''
-  const blockRows = blocks.map((one) => [`${one.package}@${one.version}`, placeOf(one), one.reason ?? ''])
+  const blockRows = blocks.map((one) => [labelOf(one), placeOf(one), one.reason ?? ''])
   const blocked = blocks.length > 0 ? table(['BLOCKED', 'FOUND IN', 'REASON'], blockRows) : ''
   return [blocked, listed, notes.join('\n')].filter(Boolean).join('\n\n')
 }
@@ -65,10 +66,11 @@ function placeOf({ relation, path }: Pick<ShownAssessment['blocks'][number], 're
   return relation === 'contains' ? (path ?? '') : places[relation]
 }
 
-function sentenceOf({ outcome, examined, package: name, version, block_count, severities }: ShownAssessment): string {
+function sentenceOf(assessment: ShownAssessment): string {
+  const { outcome, examined, block_count, severities } = assessment
   if (outcome === 'clean') return `Clean. ${examined}.`
   const causes = [block_count > 0 && 'blocks', severities.length > 0 && 'advisories'].filter(Boolean).join(' and ')
   return outcome === 'found'
-    ? `Found: ${causes} affect ${name}@${version}.`
-    : `Unknown: no advisory was found for ${name}@${version}, but there are gaps.`
+    ? `Found: ${causes} affect ${labelOf(assessment)}.`
+    : `Unknown: no advisory was found for ${labelOf(assessment)}, but there are gaps.`
 }

@@ -1,9 +1,11 @@
 /** `cairn who-uses`, and `cairn lock-file …` for the lock files that its answer includes. */
+
 import { basename } from 'node:path'
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
 import { REFUSAL_WORDS } from '../../protocol/api/shapes/refusal-words.js'
 import type { blockedShape, whoUsesShape } from '../../protocol/api/shapes/who-uses.js'
+import { labelOf } from '../../protocol/rules/reason.js'
 import { readText, record, records } from '../client.js'
 import { OUTCOME_EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, type Terminal, table } from '../terminal.js'
@@ -125,7 +127,7 @@ function usesText(uses: Uses): string {
       ...[one.repository, label({ ...one.contains, is_certain: one.is_certain }), one.path],
     ]),
     list(['PACKAGE', 'REPOSITORY', 'CONTAINS', 'FOUND IN'], uses.containing_packages, (one) => [
-      ...[one.version === '' ? one.package : `${one.package}@${one.version}`, one.repository],
+      ...[labelOf(one), one.repository],
       ...[label({ ...one.contains, is_certain: one.is_certain }), one.path],
     ]),
     list(['DEPENDENT', 'REPOSITORY', 'NEEDS'], uses.dependents, (one) => [

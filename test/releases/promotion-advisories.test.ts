@@ -168,6 +168,7 @@ describe('advisories about a release', () => {
     await staged.stages('n', ['generic'], '--advisories-from critical')
     await staged.send('PUT', 'generic-n1/notes.txt', LOGGER)
     assert.match(await admin.refused('release promote generic-n1/notes.txt'), /^5 .*TEST-LOGGER \(critical\)/s)
+    assert.match(await admin.refused('assess generic-n1 notes.txt'), /advisories affect notes\.txt\./)
   })
 
   it('unrated advisories are counted and listed, and stop a release only where the stage refuses them', async () => {
