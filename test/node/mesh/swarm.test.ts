@@ -446,7 +446,9 @@ test('the cache limit holds while more arrives at once than fits', () =>
       const read = await Promise.all(blobs.map((blob) => node.read(blob)))
       for (const [at, { body }] of read.entries()) assert.ok(body.equals(blobs[at]?.bytes ?? Buffer.alloc(0)))
     }
-    for (const blob of blobs) assert.ok((await node.read(blob)).body.equals(blob.bytes))
+    // A blob that is still being written to the cache cannot be evicted, so one round may not be enough.
+    for (let round = 0; round === 0 || (node.cache.evicted === 0 && round < 200); round++)
+      for (const blob of blobs) assert.ok((await node.read(blob)).body.equals(blob.bytes))
     assert.ok(most <= limit && node.cache.used <= limit, `${most} of ${limit}`)
     assert.ok(node.cache.evicted > 0)
   }))
