@@ -7,7 +7,7 @@ import { clientCommand } from './options.js'
 export function explainCommand(terminal: Terminal): Command {
   return clientCommand('explain', 'explain why a repository does or does not serve a package')
     .argument('<key>', 'key of the repository')
-    .argument('<package>', 'name, or name@version')
+    .argument('<package>', 'name, name@version or image:tag')
     .action(async (key: string, asked: string, flags: ClientFlags) => {
       const query = queryOf(asked)
       const path = `/api/v1/repositories/${encodeURIComponent(key)}/explain?${query}`

@@ -10,6 +10,7 @@ import type { ShownVersion } from '../catalogue/reader.js'
 import { judgedVersions, judgeOf, type RefusedParts, reservedName } from '../catalogue/refused.js'
 import { RegistryError } from '../errors.js'
 import type { Grammar } from '../format/grammar.js'
+import { splitTag } from '../format/tagged.js'
 import type { Format } from '../format.js'
 import { guardingNames, isKnownUpstream } from '../kinds/enclosing.js'
 import { usableVersions } from '../kinds/usable.js'
@@ -60,9 +61,11 @@ export async function explain(
   query: z.output<typeof explainQuery>,
 ): Promise<Explanation> {
   const { gate, formats } = over
-  const grammar = formats.find(({ name }) => name === record.format)?.grammar
-  const name = grammar?.name?.(query.package) ?? query.package
-  const asked = { name, version: query.version, released: grammar?.release?.(name)?.package, through: record }
+  const format = formats.find(({ name }) => name === record.format)
+  const grammar = format?.grammar
+  const { name: typed = query.package, tag } = format ? splitTag(format, query.package) : {}
+  const name = grammar?.name?.(typed) ?? typed
+  const asked = { name, version: query.version ?? tag, released: grammar?.release?.(name)?.package, through: record }
   const path = grammar?.path ? grammar.path(asked.name) : asked.name
   const { allowed, reason } = gate.decide(principal, 'read', record, path)
   if (allowed) over.open(record, principal)

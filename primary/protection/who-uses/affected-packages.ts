@@ -3,7 +3,7 @@ import { type Advisory, packageKey } from '../../../protocol/advisories/advisory
 import { looksLikeAdvisoryId } from '../../../protocol/advisories/advisory-id.js'
 import { type AdvisoryVerdict, canonicalName, verdictOn } from '../../../protocol/advisories/affects.js'
 import { RegistryError } from '../../../protocol/errors.js'
-import { hasTagsForVersions } from '../../../protocol/format/tagged.js'
+import { hasTagsForVersions, splitTag } from '../../../protocol/format/tagged.js'
 import type { Format } from '../../../protocol/format.js'
 import { parseRange } from '../../../protocol/rules/range.js'
 import { whyForeignName } from '../../../protocol/rules/unfit.js'
@@ -72,7 +72,7 @@ export function parseQuestion(
   const unsearched = formats.flatMap((format) => withVersionAfterColon(format, name))
   const packages = formats.flatMap((format) => {
     try {
-      const [, image = name, tag] = (hasTagsForVersions(format) && /^([^:]+):([^:/]+)$/.exec(name)) || []
+      const { name: image, tag } = splitTag(format, name)
       return namedPackage(format, canonicalName(format, image), versions ?? tag)
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
