@@ -57,12 +57,15 @@ const ABOUT_CONTENTS = [
 ] as const
 type Place = (typeof ABOUT_SOURCES)[number] | (typeof ABOUT_CONTENTS)[number]
 
+/** The list of advisories always names images as a gap. */
+const ABOUT_A_WAR = [...ABOUT_CONTENTS, 'the list of advisories'] as const
+
 /** An SBOM reads its version even then. */
 const WHILE_NOT_READING = ABOUT_CONTENTS.filter((place) => place !== 'the SBOM')
 
 const WAYS: Record<string, Blindness> = {
   nothing: { source: complete(), subject: PLAIN, places: [...ABOUT_SOURCES, 'the SBOM'], answer: 'clean' },
-  'nothing, in a war': { source: complete(), subject: war('whole'), places: ABOUT_CONTENTS, answer: 'clean' },
+  'nothing, in a war': { source: complete(), subject: war('whole'), places: ABOUT_A_WAR, answer: 'clean' },
   'nothing, in an image': { source: complete(), subject: image('whole'), places: ABOUT_CONTENTS, answer: 'clean' },
   'no source': { source: undefined, subject: PLAIN, places: ABOUT_SOURCES },
   'a single notice about another package': { source: notice(1), subject: PLAIN, places: ABOUT_SOURCES },
@@ -102,7 +105,7 @@ const WAYS: Record<string, Blindness> = {
   'a jar that does not tell its group': {
     source: complete(osv('TEST-1', affected('Maven', 'org.acme:beans', 'introduced:0'), rated('CRITICAL'))),
     subject: war('nameless'),
-    places: ABOUT_A_VERSION,
+    places: [...ABOUT_A_VERSION, 'the list of advisories'],
   },
   'an image of a distribution that no source covers': {
     source: complete(),
@@ -113,7 +116,7 @@ const WAYS: Record<string, Blindness> = {
     source: complete(),
     fault: 'reading off',
     subject: war('unread'),
-    places: WHILE_NOT_READING,
+    places: [...WHILE_NOT_READING, 'the list of advisories'],
   },
   'reading that is switched off, in an image': {
     source: complete(),
@@ -121,7 +124,7 @@ const WAYS: Record<string, Blindness> = {
     subject: image('unread'),
     places: WHILE_NOT_READING,
   },
-  'a damaged jar in a war': { source: complete(), subject: war('damaged'), places: ABOUT_CONTENTS },
+  'a damaged jar in a war': { source: complete(), subject: war('damaged'), places: ABOUT_A_WAR },
   'a layer that is no archive': { source: complete(), subject: image('damaged'), places: ABOUT_CONTENTS },
 }
 

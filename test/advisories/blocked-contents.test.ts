@@ -83,6 +83,23 @@ describe('blocks and dependencies in the assessment of a version', () => {
     assert.deepEqual(await outcomes(), ['found', 'found'], 'every npm repository has the block now')
   })
 
+  it('the list of advisories is not clean while a package has malware inside', async () => {
+    await create('wars', 'maven')
+    const upload = (version: string, inside: string) => {
+      const content = JSON.stringify({ name: 'hijacked', version: inside })
+      const war = zip([{ name: 'static/node_modules/hijacked/package.json', content }])
+      return staged.send('PUT', `wars/g/site/${version}/site-${version}.war`, war)
+    }
+    const list = 'advisory list --repository wars --severity malware --exit-code'
+    await upload('1.0', '1.0.1')
+    assert.equal(await outcomeOf('wars', 'g:site', '1.0'), 'clean')
+    await until(() => admin.run(list).then(Boolean, () => false))
+    await upload('2.0', '1.0.0')
+    assert.match(await admin.refused(list), /^9 /)
+    // Until the new war has been read, that is the gap.
+    await until(async () => /^9 .*hijacked@1\.0\.0 inside g:site@2\.0 in wars/s.test(await admin.refused(list)))
+  })
+
   it('a jar that may be a blocked package is a gap, and a version that is blocked itself is found', async () => {
     const library = zip([{ name: 'org/acme/Logs.class', content: 'code' }])
     const war = zip([{ name: 'WEB-INF/lib/logs-2.14.0.jar', content: library }])
@@ -102,6 +119,7 @@ describe('blocks and dependencies in the assessment of a version', () => {
     await create('later', 'oci')
     await push('later', 'copy')
     await admin.run('who-uses leaky:1 --format oci --block leaks')
+    assert.match(await admin.run('explain oci-s1 leaky:1'), /^No: .*leaks/)
     assert.match(await admin.run('rule list'), /Nobody gets leaky \S+, or a copy under another name/)
     await assert.rejects(push('later', 'another'), /403 .*leaks/)
     const other = await staged.image('later', 'copy', ['2'], ['harmless'])

@@ -16,7 +16,7 @@ import type { Metadata } from '../../protocol/ports.js'
 import type { Digest } from '../../protocol/records/files.js'
 import { cairn } from '../deploy/scripted.js'
 import { consoleSession } from '../support/console-session.js'
-import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { moduleZip } from '../support/go-module.js'
 import { affected, imported, type OsvDocument, osv, publishNpm, rated, upload, wholeEcosystems } from './osv.js'
 
@@ -153,9 +153,11 @@ it("matches Alpine's advisories by origin and release, in the order of apk", () 
 describe('what a registry says about its advisories', () => {
   let fleet: TestFleet
   before(async () => {
-    fleet = await testFleet()
+    fleet = await testFleet({ primary: { readImages: true } })
     await fleet.api('POST', '/api/v1/repositories', { key: 'own', format: 'npm', is_public: true })
     await publishNpm(fleet, 'own', 'sieve', '1.0.0')
+    const question = '/api/v1/who-uses?q=absent'
+    await until(async () => !/not been read yet|being read/.test(JSON.stringify(await fleet.api('GET', question))))
   })
   after(() => fleet?.close())
 

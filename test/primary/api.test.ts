@@ -765,6 +765,7 @@ async function build({ pool }: TestDatabase) {
     knownAdvisories: over({}) as KnownAdvisories,
     builds: over({}) as OpenBuilds,
     whoUses: over({}) as WhoUses,
+    findAffectedContents: async () => [],
     inventory: over({}) as Inventory,
     retentions: over({}) as Retentions,
     releases: {

@@ -24,7 +24,7 @@ import type { Metadata, Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { RepositoryMember } from '../../../protocol/repository.js'
 import type { Advisories, AffectedVersion } from './advisories.js'
-import { outcomeOfList } from './list-outcome.js'
+import { type FindAffectedContents, outcomeOfList } from './list-outcome.js'
 
 export interface AdvisoryParts {
   advisories: Advisories
@@ -33,6 +33,7 @@ export interface AdvisoryParts {
   formats: readonly Format[]
   members: (record: RepositoryRecord) => RepositoryMember[]
   findUsedPackages?: FindUsedPackages
+  findAffectedContents: FindAffectedContents
 }
 
 const PATH = `${API}/advisories` as const
@@ -62,11 +63,12 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
         const all = query.only ? unrated : held.filter(({ severity }) => isAtLeast(severity, least))
         // Malware is recognised without a rating.
         const hidden = least === 'unknown' || least === 'malware' ? 0 : unrated.length
-        const answer = outcomeOfList(parts.advisories.known, parts.formats, {
+        const answer = await outcomeOfList(parts.advisories.known, parts.formats, {
           repositories,
           least,
           listed: all,
           unrated: hidden,
+          inside: (counts) => parts.findAffectedContents(principal, repositories, counts),
         })
         all.sort((a, b) => (place(a) < place(b) ? -1 : 1))
         const covered = parts.formats.filter(

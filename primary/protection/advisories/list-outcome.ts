@@ -1,9 +1,17 @@
 /** Decides what a list of the advisories in some repositories proves. An empty list is clean only if sources cover all of them. */
-import type { Severity } from '../../../protocol/advisories/advisory.js'
+import { type Advisory, isAtLeast, type Severity } from '../../../protocol/advisories/advisory.js'
 import type { KnownAdvisories } from '../../../protocol/advisories/known.js'
 import { type Gap, type Outcome, outcomeOf } from '../../../protocol/advisories/outcome.js'
 import type { Format } from '../../../protocol/format.js'
+import type { Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+
+/** The gaps name a version with an affected package inside, or else contents that were not read. `counts`: the advisories of interest. */
+export type FindAffectedContents = (
+  principal: Principal,
+  repositories: readonly RepositoryRecord[],
+  counts: (advisory: Advisory) => boolean,
+) => Promise<Gap[]>
 
 export interface ListedAdvisories<Listed> {
   /** Local and remote ones. */
@@ -13,6 +21,8 @@ export interface ListedAdvisories<Listed> {
   listed: readonly (Listed & { versions: number })[]
   /** The number of unrated advisories that `least` hides. */
   unrated: number
+  /** Looks at the packages inside the versions. That takes time, so it is asked only if the list would otherwise be clean. */
+  inside: (counts: (advisory: Advisory) => boolean) => Promise<Gap[]>
 }
 
 const INSIDE_IMAGES: Gap = {
@@ -25,11 +35,11 @@ const IN_SNAPSHOTS: Gap = {
   reason: 'This list leaves out snapshots; audits and the pages of their versions show their advisories',
 }
 
-export function outcomeOfList<Listed>(
+export async function outcomeOfList<Listed>(
   known: KnownAdvisories,
   formats: readonly Format[],
-  { repositories, least, listed, unrated }: ListedAdvisories<Listed>,
-): Outcome<Listed> {
+  { repositories, least, listed, unrated, inside }: ListedAdvisories<Listed>,
+): Promise<Outcome<Listed>> {
   const used = formats.filter(({ name }) => repositories.some(({ format }) => format === name))
   const advised = used.filter(({ advisories }) => advisories)
   // Without packages that databases name, the reason for that is the answer.
@@ -47,8 +57,12 @@ export function outcomeOfList<Listed>(
     ...counted('uncertain', listed.length - found.length, 'cannot be evaluated', 'cannot be evaluated'),
     ...(used.length === 0 ? [{ kind: 'no_source', reason: 'You may see no repository to check' } as const] : []),
   ]
+  // An unrated advisory may have any severity, but is no malware.
+  const counts = ({ severity }: Advisory) =>
+    isAtLeast(severity, least) || (severity === 'unknown' && least !== 'malware')
+  if (found.length + gaps.length === 0) gaps.push(...(await inside(counts)))
   const compared = new Set(coverages.flatMap((coverage) => (coverage.gap ? [] : coverage.examined)))
-  const scope = `The stored versions of ${advised.map(({ name }) => name).join(', ')} were checked, without the packages inside them and without snapshots`
+  const scope = `The stored versions of ${advised.map(({ name }) => name).join(', ')} were checked, with the packages inside them and without snapshots`
   return outcomeOf(found, gaps, [scope, ...compared].join('. '))
 }
 

@@ -194,6 +194,20 @@ export async function requirementsAfter(
   return rows
 }
 
+/** The packages inside the versions of some repositories. `isWhole` is false if the repositories have more than `limit` rows. */
+export async function containedKeys(
+  db: Queries,
+  scopes: readonly string[],
+  limit: number,
+): Promise<{ keys: string[]; isWhole: boolean }> {
+  const { rows } = await db.query<{ keys: string[] | null; count: number }>(
+    `select array_agg(distinct key) filter (where kind = 'contains') as keys, count(*)::int as count
+     from (select key, kind from ingredient where scope = any($1) limit $2) as first`,
+    [scopes, limit + 1],
+  )
+  return { keys: rows[0]?.keys ?? [], isWhole: (rows[0]?.count ?? 0) <= limit }
+}
+
 /** The versions with a row of the kind `ends` that waits for one of these packages. */
 export async function versionsAwaiting(
   db: Queries,

@@ -3,6 +3,7 @@
 import type { ProcessParts } from '../../feature.js'
 import { feature } from '../../feature.js'
 import { usedPackagesIn } from './advisory-rights.js'
+import { affectedContentsIn } from './affected-contents.js'
 import type { WhoUsesParts } from './open.js'
 import { openWhoUses } from './open.js'
 import { whoUsesEndpoints } from './who-uses.endpoints.js'
@@ -12,7 +13,7 @@ const LOCK_FILES = { is: 'lost', as: 'saved lock files' } as const
 export const whoUsesFeature = feature({
   open: (parts: ProcessParts & WhoUsesParts) => {
     const whoUses = openWhoUses(parts.settings, parts)
-    return { whoUses, findUsedPackages: usedPackagesIn(whoUses) }
+    return { whoUses, findUsedPackages: usedPackagesIn(whoUses), findAffectedContents: affectedContentsIn(whoUses) }
   },
   endpoints: [whoUsesEndpoints],
   state: {

@@ -15,7 +15,7 @@ export interface UseGapParts {
   /** Includes the ecosystems that have no repositories. */
   formats: readonly Format[]
   inventory: Pick<Inventory, 'backlog' | 'incomplete'>
-  knownAdvisories: Pick<KnownAdvisories, 'coverage'>
+  knownAdvisories: Pick<KnownAdvisories, 'coverage' | 'lists'>
 }
 
 export interface UseGaps {
@@ -25,6 +25,8 @@ export interface UseGaps {
   /** The dependencies of every stored version are known. */
   areDependenciesKnown: boolean
 }
+
+export const BEHIND: Gap = { kind: 'unread', reason: 'The newest versions are still being read; ask again soon' }
 
 const MOST_NAMED = 5
 /** In repositories of which the caller sees only a part, this many unread versions are checked. */

@@ -25,7 +25,7 @@ import type { UseQuestion } from './affected-packages.js'
 import { blockStateIn, concernedBy } from './blocks.js'
 import type { DependencyIndex } from './dependencies.js'
 import { type CountedScopes, downloadersOf, downloadStatsOf, nodesWith } from './download-stats.js'
-import { type UseGapParts, useGapsOf } from './gaps.js'
+import { BEHIND, type UseGapParts, useGapsOf } from './gaps.js'
 import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
@@ -60,7 +60,6 @@ export type UseReport = z.input<typeof whoUsesShape>
 
 /** How long a question waits for the newest changes to be read. */
 const CATCH_UP_TIMEOUT_MS = 2_000
-const BEHIND: Gap = { kind: 'unread', reason: 'The newest versions are still being read; ask again soon' }
 const EXAMINED =
   'Searched the stored versions that you may see, their contents and dependencies, build records and saved lock files'
 
