@@ -3,7 +3,12 @@
  * policies and the quarantine are off, because they would withhold these unsigned packages.
  *
  * npm is read through a virtual repository, as clients usually do. Most replies are repeated (protocol/serving/hot.ts). A request with a
- * proxy's headers never is, so those rows measure the full way through the rules.
+ * proxy's headers never is, so those rows measure the full way through the rules. The repeated replies miss the aim: the rules of each
+ * member first confirm that nothing has changed, and those few microseconds are a noticeable part of so short a request. The two nodes are
+ * separate processes, whose speed differs by up to a tenth for no visible reason, as the rows above 1 show.
+ *
+ * The record of downloaders is no guard, since it refuses nothing. It has the last row. Its cost is mostly that of asking uWebSockets.js
+ * for the client's address.
  */
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -56,7 +61,10 @@ async function run(context: Context): Promise<Row[]> {
   ]
   const rows: Row[] = []
   for (const download of downloads) rows.push(await compare(context, download, [guarded, plain]))
-  return rows
+  await send(guarded, 'PATCH', '/safeguards', { downloader_days: 30 })
+  await guarded.settled()
+  const { must: _, ...recorded } = await compare(context, { what: 'an npm tarball', path: tarball }, [guarded, plain])
+  return [...rows, { ...recorded, what: `${recorded.what}, if downloaders are recorded too` }]
 }
 
 async function compare(context: Context, download: Download, [guarded, plain]: [Cairn, Cairn]): Promise<Row> {
@@ -99,31 +107,32 @@ async function mirror({ rig }: Context, upstreams: { npm: string; oci: string })
 
 /** The measured package has an advisory about another of its versions, and blocks that name it, so that its versions are really judged. */
 async function switchOn(cairn: Cairn): Promise<void> {
-  const send = (method: string, path: string, body: object): Promise<void> =>
-    cairn.rest.send(method, `/api/v1${path}`, Buffer.from(JSON.stringify(body)), 'application/json')
   const malware = Array.from({ length: 1000 }, (_, i) =>
     osv(`MAL-0000-${i}`, affected('npm', `bad-${i}`, 'introduced:0')),
   )
   const flaw = osv('TEST-1', affected('npm', NAME, 'introduced:0 fixed:1.0.0'), rated('HIGH'))
   await cairn.rest.send('POST', '/api/v1/advisory-sources/npm/files', archiveOf([...malware, flaw]))
-  await send('PATCH', '/advisory-policy', { block_from: 'high' })
-  await send('PATCH', '/safeguards', {
+  await send(cairn, 'PATCH', '/advisory-policy', { block_from: 'high' })
+  await send(cairn, 'PATCH', '/safeguards', {
     minimum_age_days: 7,
     exceptions: ['@acme/*'],
     nothing_newer_than: '2024-01-01',
-    downloader_days: 30,
   })
   const blocked = Array.from({ length: BLOCKS }, (_, i) => ({ name: i === 0 ? NAME : `old-${i}`, reason: 'old' }))
-  await send('PATCH', '/repositories/npm-mirror', {
+  await send(cairn, 'PATCH', '/repositories/npm-mirror', {
     blocked: [...blocked.map((one) => ({ ...one, versions: '0.9.0' })), { licence: 'AGPL*', reason: 'licence' }],
     reserved_names: ['@acme/*'],
   })
-  await send('PATCH', '/repositories/oci-mirror', {
+  await send(cairn, 'PATCH', '/repositories/oci-mirror', {
     blocked: [{ name: 'base', digest: 'f'.repeat(64), reason: 'old' }],
   })
   const plugin = await readFile(join(packageRoot(), 'deploy', 'plugins', 'licence-gate.js'), 'utf8')
-  await send('POST', '/plugins', installing(plugin))
+  await send(cairn, 'POST', '/plugins', installing(plugin))
   await cairn.settled()
+}
+
+function send({ rest }: Cairn, method: string, path: string, body: object): Promise<void> {
+  return rest.send(method, `/api/v1${path}`, Buffer.from(JSON.stringify(body)), 'application/json')
 }
 
 /** Pulls the manifest of the image, as a client would before it asks for layers. */
