@@ -18,7 +18,7 @@ import { join } from 'node:path'
 import { packageRoot } from '../../deploy/root.js'
 import { affected, archiveOf, osv, rated } from '../../test/advisories/osv.js'
 import { installing } from '../../test/support/plugin.js'
-import type { Bench, Context, Row } from '../bench.js'
+import type { Bench, Context, Measured, Row } from '../bench.js'
 import { tgz } from '../load/tar.js'
 import { CpuCost, type MeasureOptions, rate, SHARING } from '../rate.js'
 import { type Cairn, startCairn } from '../rig/cairn.js'
@@ -67,7 +67,7 @@ async function run(context: Context): Promise<Row[]> {
   return [...rows, { ...recorded, what: `${recorded.what}, if downloaders are recorded too` }]
 }
 
-async function compare(context: Context, download: Download, [guarded, plain]: [Cairn, Cairn]): Promise<Row> {
+async function compare(context: Context, download: Download, [guarded, plain]: [Cairn, Cairn]): Promise<Measured> {
   const { what, path } = download
   const [ours, theirs] = [guarded.edges[0] + path, plain.edges[0] + path]
   for (const url of [ours, theirs]) await get(url)
