@@ -39,6 +39,8 @@ describe('Postgres ended in every way under load', () => {
     const writers = Array.from({ length: WRITERS }, (_, writer) => write(`writer-${writer}`, stop.signal))
     for (const signal of ENDS) {
       await acknowledged(book.acknowledged().length + 20)
+      // A publish is acknowledged before the node has heard of it.
+      await until(async () => (await firstPackageAtNode()) === 200)
       process.kill(database.pid, signal)
       await until(async () => !(await ready()) && !isAlive(database.pid))
       await awayIsTold()
@@ -89,9 +91,13 @@ describe('Postgres ended in every way under load', () => {
     assert.equal(reply.status, 503)
     assert.ok(Number(reply.headers.get('retry-after')) > 0)
     assert.match(((await reply.json()) as { detail: string }).detail, /database/)
+    assert.equal(await firstPackageAtNode(), 200)
+  }
+
+  async function firstPackageAtNode(): Promise<number> {
     const known = book.acknowledged().find(({ kind }) => kind === 'npm')
     const at = await fetch(`${fleet.nodes[0]?.url}/repository/${BOOK_REPOSITORIES.npm}/${known?.name}`)
-    assert.equal(at.status, 200)
     await at.arrayBuffer()
+    return at.status
   }
 })
