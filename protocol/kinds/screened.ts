@@ -21,7 +21,7 @@ import {
   type VersionJudge,
   type VersionRefusal,
 } from '../rules/reason.js'
-import { remembering } from '../rules/remembering.js'
+import { RememberedReasons } from '../rules/remembering.js'
 import { lru } from '../runtime/lru.js'
 import { AllowedFiles } from './allowed-files.js'
 import type { Arrival } from './arrival.js'
@@ -67,7 +67,7 @@ export class ScreenedRepository implements SingleRepository {
     this.key = inner.key
     this.record = inner.record
     this.#inner = inner
-    this.#reasons = remembering(reasons)
+    this.#reasons = new RememberedReasons(reasons)
     this.#grammar = grammar
     this.#nowMs = nowMs
     this.#allowed = new AllowedFiles({ repository: this, reasons, nowMs })
@@ -83,9 +83,13 @@ export class ScreenedRepository implements SingleRepository {
 
   /** Equal wherever the same versions are hidden: it includes the digests of the reasons, and the number of versions hidden by them. */
   stamp(name: string, reference?: string): string | Promise<string> {
-    if (this.reserves(name)) return UNKNOWN
+    const counted = this.#tallies.get(name)
+    // A name that was counted under today's reasons is not reserved.
+    const isCounted = counted !== undefined && counted.digest === this.#reasons.digest
+    if (!isCounted && this.reserves(name)) return UNKNOWN
     const stamp = this.#inner.stamp(name, reference)
-    if (!this.concerns(name)) return stamp
+    if (isCounted && counted.stamp === stamp && !counted.lacksDates && this.#lasts(counted)) return counted.mark
+    if (stamp === UNKNOWN || !this.concerns(name)) return stamp
     return typeof stamp === 'string' ? this.#marked(name, stamp) : stamp.then((known) => this.#marked(name, known))
   }
 
@@ -438,8 +442,12 @@ export class ScreenedRepository implements SingleRepository {
 
   #counted(name: string, stamp: string): VersionCounts | Promise<VersionCounts> {
     const known = this.#tallies.get(name)
-    const isCurrent = known?.stamp === stamp && known.digest === this.#reasons.digest && this.#nowMs() < known.untilMs
+    const isCurrent = known?.stamp === stamp && known.digest === this.#reasons.digest && this.#lasts(known)
     return isCurrent ? known : this.#count(name, stamp)
+  }
+
+  #lasts({ untilMs }: VersionCounts): boolean {
+    return untilMs === FOR_EVER || this.#nowMs() < untilMs
   }
 
   async #count(name: string, stamp: string): Promise<VersionCounts> {

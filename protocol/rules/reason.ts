@@ -66,27 +66,6 @@ export interface ReasonSource {
   reserves?(name: string): boolean
 }
 
-/** Asks the sources in turn. The first refusal counts. */
-export function joinReasons(sources: readonly ReasonSource[]): ReasonSource {
-  const [first, ...others] = sources
-  if (first && others.length === 0) return first
-  let parts: string[] = []
-  let joined = ''
-  const isUnchanged = ({ digest }: ReasonSource, at: number) => digest === parts[at]
-  return {
-    // The same string is returned while nothing changes, so that comparing it costs nothing.
-    get digest() {
-      if (sources.every(isUnchanged)) return joined
-      parts = sources.map(({ digest }) => digest)
-      joined = parts.join('~')
-      return joined
-    },
-    about: (name, ageMs) => firstOf(sources.flatMap((source) => source.about(name, ageMs) ?? [])),
-    blockedDigests: (name) => sources.flatMap((source) => source.blockedDigests?.(name) ?? []),
-    reserves: (name) => sources.some((source) => source.reserves?.(name)),
-  }
-}
-
 /** Gives the first refusal; undefined: there are no judges. */
 export function firstOf(judges: readonly VersionJudge[]): VersionJudge | undefined {
   if (judges.length < 2) return judges[0]

@@ -11,29 +11,37 @@ interface NameAnswers {
 
 const REMEMBERED = 20_000
 
-export function remembering(source: ReasonSource): ReasonSource {
-  const known = lru<NameAnswers>(REMEMBERED)
-  const answersFor = (name: string): NameAnswers => {
-    const [found, { digest }] = [known.get(name), source]
+export class RememberedReasons implements ReasonSource {
+  readonly #source: ReasonSource
+  readonly #known = lru<NameAnswers>(REMEMBERED)
+
+  constructor(source: ReasonSource) {
+    this.#source = source
+  }
+
+  get digest(): string {
+    return this.#source.digest
+  }
+
+  about(name: string, ageMs = 0): VersionJudge | undefined {
+    if (ageMs !== 0 && ageMs !== Number.POSITIVE_INFINITY) return this.#source.about(name, ageMs)
+    const { judges } = this.#answersFor(name)
+    if (!judges.has(ageMs)) judges.set(ageMs, this.#source.about(name, ageMs))
+    return judges.get(ageMs)
+  }
+
+  reserves(name: string): boolean {
+    const answers = this.#answersFor(name)
+    answers.isReserved ??= this.#source.reserves?.(name) === true
+    return answers.isReserved
+  }
+
+  #answersFor(name: string): NameAnswers {
+    const { digest } = this
+    const found = this.#known.get(name)
     if (found?.digest === digest) return found
     const answers = { digest, judges: new Map() }
-    known.set(name, answers)
+    this.#known.set(name, answers)
     return answers
-  }
-  return {
-    get digest() {
-      return source.digest
-    },
-    about: (name, ageMs = 0) => {
-      if (ageMs !== 0 && ageMs !== Number.POSITIVE_INFINITY) return source.about(name, ageMs)
-      const { judges } = answersFor(name)
-      if (!judges.has(ageMs)) judges.set(ageMs, source.about(name, ageMs))
-      return judges.get(ageMs)
-    },
-    reserves: (name) => {
-      const answers = answersFor(name)
-      answers.isReserved ??= source.reserves?.(name) === true
-      return answers.isReserved
-    },
   }
 }

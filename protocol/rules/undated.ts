@@ -4,6 +4,7 @@
  */
 import type { Format } from '../format.js'
 import type { UndatedChoice } from '../records/safeguards.js'
+import { joinReasons, RejudgedReasons } from './derived.js'
 import type { ReasonSource } from './reason.js'
 
 /** Whether the usual upstreams of a format tell when they got a version. A single upstream may differ either way. */
@@ -13,15 +14,10 @@ export function tellsDates({ upstream }: Pick<Format, 'upstream'>): boolean {
 
 /** The same reasons, with the choice applied to every minimum age among them. */
 export function withUndated(source: ReasonSource, undated: UndatedChoice): ReasonSource {
-  return {
-    get digest() {
-      return `${source.digest}~${undated}`
-    },
-    about: (name, ageMs) => {
-      const judge = source.about(name, ageMs)
-      return judge && ((judged, nowMs) => judge(judged.seenAt === undefined ? judged : { ...judged, undated }, nowMs))
-    },
-    blockedDigests: (name) => source.blockedDigests?.(name) ?? [],
-    reserves: (name) => source.reserves?.(name) === true,
-  }
+  const chosen = new RejudgedReasons(source, (name, ageMs) => {
+    const judge = source.about(name, ageMs)
+    return judge && ((judged, nowMs) => judge(judged.seenAt === undefined ? judged : { ...judged, undated }, nowMs))
+  })
+  // The second source only makes the choice a part of the digest.
+  return joinReasons([chosen, { digest: undated, about: () => undefined }])
 }

@@ -1,6 +1,7 @@
 /** What was refused when a snapshot was taken stays refused in it. Ages count as they were at that moment. */
 import type { Grammar } from '../format/grammar.js'
-import { firstOf, joinReasons, labelOf, type ReasonSource, type VersionJudge } from '../rules/reason.js'
+import { joinReasons } from '../rules/derived.js'
+import { firstOf, labelOf, type ReasonSource, type VersionJudge } from '../rules/reason.js'
 import { NO_RULES } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons } from '../rules/safeguards.js'
