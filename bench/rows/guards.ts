@@ -1,11 +1,10 @@
 /**
- * What the guards cost a cached download: a node with them on, beside a node with none. Both mirror the same old packages. Signature
- * policies and the quarantine are off, because they would withhold these unsigned packages.
+ * What the guards cost a cached download: nodes with them on, beside nodes with none. Both fleets mirror the same old packages. Each has
+ * several nodes that are measured in turn, because the speed of two equal processes differs by up to a tenth. A signature policy is not
+ * among the guards, since it decides once, when a version arrives; a download then meets its verdict as it meets the quarantine's.
  *
  * npm is read through a virtual repository, as clients usually do. Most replies are repeated (protocol/serving/hot.ts). A request with a
- * proxy's headers never is, so those rows measure the full way through the rules. The repeated replies miss the aim: the rules of each
- * member first confirm that nothing has changed, and those few microseconds are a noticeable part of so short a request. The two nodes are
- * separate processes, whose speed differs by up to a tenth for no visible reason, as the rows above 1 show.
+ * proxy's headers never is, so those rows measure the full way through the rules.
  *
  * The record of downloaders is no guard, since it refuses nothing. It has the last row. Its cost is mostly that of asking uWebSockets.js
  * for the client's address.
@@ -37,6 +36,7 @@ const NAME = 'harmless'
 const TARBALL = `/${NAME}/-/${NAME}-1.0.0.tgz`
 const OLD = '2020-01-01T00:00:00.000Z'
 const BLOCKS = 200
+const NODES = 5
 const PROXIED = { 'x-forwarded-proto': 'http' }
 
 interface Download extends MeasureOptions {
@@ -52,6 +52,8 @@ async function run(context: Context): Promise<Row[]> {
   await switchOn(guarded)
   const [layer] = [await firstLayer(guarded), await firstLayer(plain)]
   const [tarball, document] = [`/repository/npm-both${TARBALL}`, `/repository/npm-both/${NAME}`]
+  await get(guarded.edges[0] + tarball)
+  await quarantineNewVersions(guarded)
   const downloads: Download[] = [
     { what: 'an npm tarball', path: tarball },
     { what: 'an npm document', path: document },
@@ -68,18 +70,10 @@ async function run(context: Context): Promise<Row[]> {
 }
 
 async function compare(context: Context, download: Download, [guarded, plain]: [Cairn, Cairn]): Promise<Measured> {
-  const { what, path } = download
-  const [ours, theirs] = [guarded.edges[0] + path, plain.edges[0] + path]
-  for (const url of [ours, theirs]) await get(url)
-  for (const url of [ours, theirs]) await rate(url, context, download)
-  const [withGuards, without] = [new CpuCost(await guarded.nodePid(0)), new CpuCost(await plain.nodePid(0))]
-  const measured = await pairs(
-    context.quick ? 3 : 10,
-    () => withGuards.of(() => rate(ours, context, download)),
-    () => without.of(() => rate(theirs, context, download)),
-  )
+  const [withGuards, without] = [await inTurn(context, guarded, download), await inTurn(context, plain, download)]
+  const measured = await pairs(context.quick ? 3 : 2 * NODES, withGuards.next, without.next)
   return {
-    what: `${what} from a node's cache, with all guards ÷ with none`,
+    what: `${download.what} from a node's cache, with all guards ÷ with none`,
     value: median(measured.ratios),
     unit: 'x',
     must: { be: 'at least', value: 0.95 },
@@ -93,8 +87,29 @@ async function compare(context: Context, download: Download, [guarded, plain]: [
   }
 }
 
-async function mirror({ rig }: Context, upstreams: { npm: string; oci: string }): Promise<Cairn> {
-  const cairn = await startCairn(rig, { nodes: 1, env: { CAIRN_UPSTREAM_ALLOW: '127.0.0.1' } })
+interface NodesInTurn {
+  /** Measures the next node. */
+  next: () => Promise<number>
+  microseconds: number[]
+}
+
+/** Warms all nodes up first. */
+async function inTurn(context: Context, cairn: Cairn, download: Download): Promise<NodesInTurn> {
+  const urls = cairn.edges.map((edge) => edge + download.path)
+  for (const url of urls) await get(url).then(() => rate(url, context, download))
+  const microseconds: number[] = []
+  const next = async (): Promise<number> => {
+    const at = microseconds.length % urls.length
+    const cost = new CpuCost(await cairn.nodePid(at))
+    const perSecond = await cost.of(() => rate(urls[at] ?? '', context, download))
+    microseconds.push(...cost.microseconds)
+    return perSecond
+  }
+  return { next, microseconds }
+}
+
+async function mirror({ rig, quick }: Context, upstreams: { npm: string; oci: string }): Promise<Cairn> {
+  const cairn = await startCairn(rig, { nodes: quick ? 1 : NODES, env: { CAIRN_UPSTREAM_ALLOW: '127.0.0.1' } })
   for (const [format, url] of Object.entries(upstreams))
     await cairn.rest.createRepository(`${format}-mirror`, format, true, { repo_type: 'remote', upstream_url: url })
   await cairn.rest.createRepository('npm-both', 'npm', true, {
@@ -128,6 +143,13 @@ async function switchOn(cairn: Cairn): Promise<void> {
   })
   const plugin = await readFile(join(packageRoot(), 'deploy', 'plugins', 'licence-gate.js'), 'utf8')
   await send(cairn, 'POST', '/plugins', installing(plugin))
+  await cairn.settled()
+}
+
+/** Versions that are stored already stay usable, but from now on their reviews are looked at. */
+async function quarantineNewVersions(cairn: Cairn): Promise<void> {
+  for (const key of ['npm-local', 'npm-mirror', 'oci-mirror'])
+    await send(cairn, 'PATCH', `/repositories/${key}`, { quarantine_new_versions: true })
   await cairn.settled()
 }
 
