@@ -45,7 +45,7 @@ describe('a lease that demands copies on two peers', () => {
   }
 
   before(async () => {
-    fleet = await processFleet({ nodes: 3 })
+    fleet = await processFleet({ nodes: 3, node: { site: 'ship' } })
     await fleet.api('POST', '/api/v1/repositories', { key: 'npm-ship', format: 'npm', is_public: true })
     const draft = { repository: 'npm-ship', node: 'node-1', names: ['@ship/*'], copies: 2 }
     id = ((await fleet.api('POST', '/api/v1/leases', draft)) as { id: string }).id

@@ -45,7 +45,8 @@ describe('two sides that publish the same version', () => {
     const fleetPort = await freePort()
     cable = await Cable.to(fleetPort)
     const fleetUrl = `https://127.0.0.1:${cable.port}`
-    fleet = await processFleet({ nodes: 2, primary: { fleetPort, fleetUrl } })
+    // Without a name, the site follows from the round trip, which is long on a busy machine.
+    fleet = await processFleet({ nodes: 2, node: { site: 'office' }, primary: { fleetPort, fleetUrl } })
     await fleet.api('POST', '/api/v1/repositories', { key: 'files', format: 'generic', is_public: true })
     await fleet.api('POST', '/api/v1/leases', { repository: 'files', node: 'node-1', names: ['leased/*'], copies: 1 })
     const { number } = await health(fleet.primary)
