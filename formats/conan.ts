@@ -93,6 +93,7 @@ export const conan: Format = {
   grammar: {
     licence: storedLicence,
     upstreamHasNoLicences: true,
+    hasSoftPins: true,
     path: pathOfPackage,
     compare: compareVersions,
     release: (name) => {

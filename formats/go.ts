@@ -41,7 +41,14 @@ export const go: Format = {
   error: ({ message }, status) => text(`${message}\n`, status),
 
   upstream,
-  grammar: { path: escapeCase, compare: compareTexts, enclosing: enclosingPaths, mentioned: moduleLookedUp, roleOf },
+  grammar: {
+    path: escapeCase,
+    compare: compareTexts,
+    enclosing: enclosingPaths,
+    mentioned: moduleLookedUp,
+    roleOf,
+    hasSoftPins: true,
+  },
   facts,
   dependencies: async () => (await import('./go/needs.js')).readDependencies,
   retractions,

@@ -51,6 +51,7 @@ export const maven: Format = {
       /[:*]/.test(glob)
         ? undefined
         : `A Maven package is named GROUP:ARTIFACT, so ${glob} matches none. Write "*:${glob}" or "${glob}:*"`,
+    hasSoftPins: true,
     path: folderOf,
     compare: compareVersions,
     enclosing: artifactsAround,

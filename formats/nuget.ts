@@ -102,6 +102,7 @@ export const nuget: Format = {
     name: idOf,
     compare: compareVersions,
     // NuGet installs the lowest version that a range includes.
+    hasSoftPins: true,
     pinned: (range) => /^\[?(\d[\w.+-]*)(?:$|[,\]])/.exec(range)?.[1],
     licence: licenceOf,
     roleOf: (path) => (path.endsWith('.nuspec') ? 'description' : undefined),

@@ -61,9 +61,10 @@ function assessmentText(assessment: ShownAssessment): string {
   return [blocked, listed, notes.join('\n')].filter(Boolean).join('\n\n')
 }
 
-function placeOf({ relation, path }: Pick<ShownAssessment['blocks'][number], 'relation' | 'path'>): string {
+function placeOf({ relation, path, through }: Omit<ShownAssessment['blocks'][number], 'reason'>): string {
   const places = { itself: 'the version itself', pins: 'a pinned dependency', needs: 'a dependency' }
-  return relation === 'contains' ? (path ?? '') : places[relation]
+  const place = relation === 'contains' ? (path ?? '') : places[relation]
+  return through === null ? place : `${through}: ${place}`
 }
 
 function sentenceOf(assessment: ShownAssessment): string {

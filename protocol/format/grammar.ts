@@ -18,6 +18,8 @@ export interface Grammar {
   admits?(requirement: string, version: string): boolean | undefined
   /** The one version that clients install for a requirement; undefined: they choose among several. Default: as in rules/requirement.ts. */
   pinned?(requirement: string): string | undefined
+  /** A build gets one version of each package, and may override the pins of its dependencies. */
+  readonly hasSoftPins?: true
   /** Whether a requirement is a URL, a Git repository or a file, so that clients ask no registry. Default: none is. */
   isElsewhere?(requirement: string): boolean
   /** Clients install optional and peer dependencies without being asked to. */

@@ -70,8 +70,8 @@ export function blockWarning(assessment: ShownAssessment | undefined): Content {
   return html`<p class="problem" role="alert"><strong>This version ${verbOf(first)} a blocked package:</strong> ${first.package} ${first.version}${reason}${others.length > 0 && ` and ${others.length} more`}.</p>`
 }
 
-function verbOf({ relation }: Pick<ShownFinding, 'relation'>): string {
-  return relation === 'contains' ? 'contains' : 'depends on'
+function verbOf({ relation, through }: Pick<ShownFinding, 'relation' | 'through'>): string {
+  return relation === 'contains' && through === null ? 'contains' : 'depends on'
 }
 
 /** The advisories about the version itself have a table of their own, which also says whether they block it. */
@@ -94,7 +94,8 @@ export function findingsInside(assessment: ShownAssessment | undefined): Content
   return html`<details class="advisories"><summary>${title} advisories about its contents and dependencies</summary>${listed}</details>`
 }
 
-export function placeOf({ relation, path }: Pick<ShownFinding, 'relation' | 'path'>): Content {
+export function placeOf({ relation, path, through }: Pick<ShownFinding, 'relation' | 'path' | 'through'>): Content {
+  if (through !== null) return html`${through}: ${placeOf({ relation, path, through: null })}`
   if (relation === 'needs') return 'dependency'
   return relation === 'pins' ? 'pinned dependency' : html`<code>${clipped(path ?? '', 200)}</code>`
 }

@@ -19,9 +19,10 @@ import type {
   VersionFinding,
 } from './assessment.js'
 import { type BlockJudgeParts, ComponentBlocks } from './blocks.js'
-import { type ComponentParts, componentsOf, type VersionComponents } from './components.js'
+import type { VersionComponents } from './components.js'
+import { type PinnedContentParts, withPinnedContents } from './pinned-contents.js'
 
-export type AssessParts = ComponentParts & AdvisorParts & BlockJudgeParts
+export type AssessParts = PinnedContentParts & AdvisorParts & BlockJudgeParts
 
 /** What advisories say about one package, wherever it occurs. */
 interface PackageJudgement {
@@ -45,7 +46,7 @@ export async function assess(
   least: Severity = 'unknown',
   options: AssessOptions = {},
 ): Promise<Assessment[]> {
-  const found = await componentsOf(parts, versions, options)
+  const found = await withPinnedContents(parts, versions, options)
   const [judge, blocks] = [judgeOf(parts, least), new ComponentBlocks(parts, options.reader)]
   const all: Assessment[] = []
   for (const one of found) all.push(await assessOne(one, judge, await blocksOn(one, blocks), least))
@@ -53,7 +54,7 @@ export async function assess(
 }
 
 async function assessOne(
-  { recorded: { version }, components, ranges, gaps: unread }: VersionComponents,
+  { recorded: { version }, components, ranges, followed, gaps: unread }: VersionComponents,
   judge: PackageJudge,
   blocked: BlockVerdicts,
   least: Severity,
@@ -89,7 +90,7 @@ async function assessOne(
     ...unidentified(components, own),
   ]
   findings.sort((a, b) => bySeverity(a.advisory, b.advisory))
-  const examined = [examinedIn(components, ranges, own), ...compared].join('. ')
+  const examined = [examinedIn({ components, ranges, followed }, own), ...compared].join('. ')
   const outcome = outcomeOf([...blocked.findings, ...findings], distinctGaps(gaps), examined)
   return { ...outcome, excepted, unsupported, compared: examined, components }
 }
@@ -114,17 +115,24 @@ async function blocksOn(
     const block = blocks.ofComponent(version, component)
     if (!block) continue
     const label = labelIn(component, own)
-    const doubt = component.isOptional ? 'This optional dependency is blocked' : 'A package like this one is blocked'
-    if (block.isCertain && !component.isOptional) verdicts.findings.push({ component, label, reason: block.reason })
+    const doubt = doubtAboutBlock(component, block.isCertain)
+    if (doubt === undefined) verdicts.findings.push({ component, label, reason: block.reason })
     else verdicts.gaps.push({ kind: 'uncertain', reason: `${label}: ${doubt}` })
   }
   return verdicts
 }
 
+/** Says why a block that may apply is no finding. */
+function doubtAboutBlock({ isOptional, isReplaceable }: AdvisedComponent, isCertain: boolean): string | undefined {
+  if (isOptional) return 'This optional dependency is blocked'
+  if (!isCertain) return 'A package like this one is blocked'
+  return isReplaceable ? 'This dependency is blocked, unless the build replaces or excludes it' : undefined
+}
+
 /** Says why an advisory that may apply is no finding. */
 function doubtAbout(
   { advisory, label }: VersionFinding,
-  { isUncertain, isOptional }: AdvisedComponent,
+  { isUncertain, isOptional, isReplaceable }: AdvisedComponent,
   isCertain: boolean,
   least: Severity,
 ): Gap | undefined {
@@ -135,7 +143,8 @@ function doubtAbout(
   if (!isCertain) return uncertain('cannot be evaluated for this version')
   if (isUncertain) return uncertain('may apply, since it names a package like this one')
   if (isOptional) return uncertain('applies if this optional dependency is installed')
-  return isUnrated(advisory, least) ? { kind: 'unrated', reason: `${label}: ${advisory.id} is not rated` } : undefined
+  if (isUnrated(advisory, least)) return { kind: 'unrated', reason: `${label}: ${advisory.id} is not rated` }
+  return isReplaceable ? uncertain('applies unless the build replaces or excludes this dependency') : undefined
 }
 
 function isUnrated({ severity }: Advisory, least: Severity): boolean {
@@ -144,7 +153,8 @@ function isUnrated({ severity }: Advisory, least: Severity): boolean {
 
 function labelIn(component: AdvisedComponent, own: string): string {
   if (component.relation === 'itself') return own
-  return `${labelOf(component)}${RELATION_WORDS[component.relation]} ${own}`
+  const holder = component.through === undefined ? own : `${component.through}, a dependency of ${own}`
+  return `${labelOf(component)}${RELATION_WORDS[component.relation]} ${holder}`
 }
 
 function unsupportedIn(components: readonly AdvisedComponent[], own: string, isUnread: boolean): Gap[] {
@@ -162,12 +172,21 @@ function unidentified(components: readonly AdvisedComponent[], own: string): Gap
   return [{ kind: 'uncertain', reason: `${own}: These files do not tell for sure which package they are: ${named}` }]
 }
 
-function examinedIn(components: readonly AdvisedComponent[], ranges: readonly AdvisedComponent[], own: string): string {
-  const count = (wanted: AdvisedComponent['relation']) =>
-    components.filter(({ relation }) => relation === wanted).length
-  const open =
-    ranges.length > 0 ? `, but not the versions that clients choose for its other dependencies (${ranges.length})` : ''
-  return `Examined ${own}, the packages inside it (${count('contains')}) and its pinned dependencies (${count('pins')})${open}`
+function examinedIn(
+  { components, ranges, followed }: Omit<VersionComponents, 'recorded' | 'gaps'>,
+  own: string,
+): string {
+  const pins = components.filter(({ relation }) => relation === 'pins').length
+  const inside = components.filter(({ relation, through }) => relation === 'contains' && through === undefined).length
+  const closed = pins - followed
+  const omitted = [
+    ...(closed > 0
+      ? [`the contents of pinned dependencies that were not found in a local repository (${closed})`]
+      : []),
+    ...(ranges.length > 0 ? [`the versions that clients choose for its other dependencies (${ranges.length})`] : []),
+  ]
+  const rest = omitted.length > 0 ? `, but not ${omitted.join(', or ')}` : ''
+  return `Examined ${own}, the packages inside it (${inside}) and its pinned dependencies (${pins})${rest}`
 }
 
 /** The images on one page share most of their packages, so each package is judged once. */

@@ -130,6 +130,7 @@ function inventoryJson(assessment: Assessment): z.input<typeof inventoryList>['i
       version: component.version,
       relation: component.relation,
       path: component.path ?? null,
+      through: component.through ?? null,
       platform: component.platform ?? null,
       is_certain: !component.isUncertain,
       is_blocked: blocked.has(component),

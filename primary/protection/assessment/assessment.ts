@@ -34,6 +34,8 @@ export interface VersionComponent extends VersionKey {
   platform?: string | undefined
   /** The file does not tell the whole name, or the version. */
   isUncertain?: boolean
+  /** The hosted package among the pinned dependencies that `relation` and `path` refer to, such as `lib@1.0`. Default: the version. */
+  through?: string
 }
 
 export interface AdvisedComponent extends VersionComponent {
@@ -41,6 +43,8 @@ export interface AdvisedComponent extends VersionComponent {
   subject: AdvisorySubject
   /** Clients install the dependency only on request. */
   isOptional?: boolean
+  /** A build may choose another version of this indirect dependency, or exclude it. */
+  isReplaceable?: boolean
 }
 
 export interface ComponentList {
@@ -80,7 +84,7 @@ export type Assessment = Outcome<BlockFinding | VersionFinding> & {
 export interface AssessOptions {
   /** The principal that will see the answer. What only files that it may not see tell becomes a gap. Default: all files count. */
   reader?: Principal | undefined
-  /** Reads contents that have not been read yet, and waits at most this long. Default: no blob is read, and one query is sent. */
+  /** Reads contents that have not been read yet, and waits at most this long. Default: no blob is read. */
   readWithinMs?: number | undefined
 }
 

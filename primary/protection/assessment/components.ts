@@ -29,6 +29,8 @@ export interface VersionComponents extends ComponentList {
   recorded: RecordedVersion
   /** The dependencies that name no single version. */
   ranges: AdvisedComponent[]
+  /** The number of pinned dependencies whose own components were added (pinned-contents.ts). */
+  followed: number
 }
 
 /** How long a page waits for the newest changes to be read. */
@@ -68,13 +70,14 @@ export async function componentsOf(
         ...needed.components.filter(({ relation }) => relation === 'pins'),
       ],
       ranges: needed.components.filter(({ relation }) => relation === 'needs'),
+      followed: 0,
       gaps: [...inside.gaps, ...needed.gaps].map(({ kind, reason }) => ({ kind, reason: `${label}: ${reason}` })),
     })
   }
   return all
 }
 
-function accessOf({ metadata, gate }: ComponentParts, reader: AssessOptions['reader']): RowAccess {
+export function accessOf({ metadata, gate }: ComponentParts, reader: AssessOptions['reader']): RowAccess {
   return (scope, path) => {
     const record = metadata.scope(scope)
     if (!reader || !record) return !reader

@@ -58,7 +58,7 @@ function acrossPlatforms<Finding extends BlockFinding | VersionFinding, Fields>(
 ): (Fields & ComponentJson)[] {
   const distinct = new Map<string, Fields & ComponentJson>()
   for (const finding of findings) {
-    const { format, package: name, version, relation, path = null, platform } = finding.component
+    const { format, package: name, version, relation, path = null, through = null, platform } = finding.component
     const key = JSON.stringify(['advisory' in finding && finding.advisory.id, format, name, version])
     const json = distinct.get(key) ?? {
       ...fieldsOf(finding),
@@ -67,6 +67,7 @@ function acrossPlatforms<Finding extends BlockFinding | VersionFinding, Fields>(
       version,
       relation,
       path,
+      through,
       platforms: [],
     }
     const platforms: string[] = json.platforms

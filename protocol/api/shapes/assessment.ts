@@ -23,7 +23,10 @@ const relation = z.enum(['itself', 'contains', 'pins', 'needs']).meta({
   description:
     'The package is the version itself, is inside it, is a dependency that names one version, or is one with a range',
 })
-const component = { format: z.string(), package: z.string(), version: z.string(), relation }
+const through = z.string().nullable().default(null).meta({
+  description: 'The pinned dependency in a local repository that `relation` and `path` refer to; null: the version',
+})
+const component = { format: z.string(), package: z.string(), version: z.string(), relation, through }
 const path = z.string().nullable().meta({ description: 'The file inside the version that names the package' })
 const platform = z.string().nullable().meta({ description: 'The image of an index that has the package' })
 const platforms = z.array(z.string()).meta({ description: 'The images of an index that have the package' })
