@@ -10,10 +10,10 @@ import type { FileRecord, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
-import { AWAY, type OriginInquiry, RETRY_MS } from './checks.js'
+import { AWAY, ignoreOutage, type OriginInquiry, RETRY_MS } from './checks.js'
 import { indexDateOf } from './dates.js'
 import type { OriginFileRequest, OwningVersion, UpstreamFreshness } from './origin.js'
-import type { RemoteIndex } from './remote-index.js'
+import { LOOK_AGAIN_MS, type RemoteIndex } from './remote-index.js'
 import { ABSENT_MS, REMEMBERED, type RemoteParts } from './remote-parts.js'
 import { ReplacedNotes, replacedError } from './replaced.js'
 
@@ -92,12 +92,9 @@ export class RemoteFiles {
 
   /** Whether the origin last said that it lacks the file, or the package whose listing would have to name it. */
   async #wasFileAbsent(path: string): Promise<boolean> {
-    const { absences, upstream } = this.#parts
+    const { absences } = this.#parts
     if (!absences) return false
-    const { listing } = upstream
-    const needsListing =
-      this.#index.lists && listing?.unlisted?.(path) === undefined && !listing?.withoutListing?.(path)
-    const name = needsListing ? this.#index.packageOf(path) : undefined
+    const name = this.#listedIn(path)
     const wasAbsent = await absences.has(this.#index.question('file', path))
     if (name === undefined) return wasAbsent
     if (!wasAbsent && !(await absences.has(this.#index.question('package', name)))) return false
@@ -106,6 +103,22 @@ export class RemoteFiles {
       (held) => !held?.listing.owner(path),
       () => false,
     )
+  }
+
+  /** The package whose listing has to name the file; undefined: the file needs no listing. */
+  #listedIn(path: string): string | undefined {
+    const { listing } = this.#parts.upstream
+    const needsListing =
+      this.#index.lists && listing?.unlisted?.(path) === undefined && !listing?.withoutListing?.(path)
+    return needsListing ? this.#index.packageOf(path) : undefined
+  }
+
+  /** A file that the listing of its package lacks may be in the next listing, so it is absent only until that may be fetched. */
+  async #absentMs(path: string): Promise<number> {
+    const { absentMs = ABSENT_MS } = this.#parts
+    const name = this.#listedIn(path)
+    const held = name === undefined ? undefined : await this.#index.held(name).catch(ignoreOutage)
+    return held && !held.listing.owner(path) ? Math.min(absentMs, LOOK_AGAIN_MS) : absentMs
   }
 
   /** The current version of a file that may change at the origin: the held file, or the one that replaces it. */
@@ -170,12 +183,12 @@ export class RemoteFiles {
   }
 
   async #fetch(path: string): Promise<Arrival | undefined> {
-    const { origin, absences, absentMs = ABSENT_MS } = this.#parts
+    const { origin, absences } = this.#parts
     const askable = this.#askable(path)
     const found = askable && (await origin.fetch(this.#record, { path, held: undefined, ...askable }))
     if (found && this.#mutable(path) && !this.#index.looksUp) this.#confirm(path, found)
     const isAbsent = !found && !(await this.#recorded(path))
-    if (isAbsent) this.#absent.set(path, this.#parts.nowMs() + absentMs)
+    if (isAbsent) this.#absent.set(path, this.#parts.nowMs() + (await this.#absentMs(path)))
     if (askable) void absences?.note(this.#index.question('file', path), isAbsent)
     return found && 'done' in found ? found : undefined
   }

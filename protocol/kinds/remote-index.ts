@@ -16,7 +16,7 @@ const TTL_MS = 60_000
 /** Maximum size of a listing without versions, in bytes. */
 const LONGEST_EMPTY = 16 * 1024
 /** A file that is missing from the listing may have been published since. After this time the listing is fetched again. */
-const LOOK_AGAIN_MS = 5_000
+export const LOOK_AGAIN_MS = 5_000
 
 export class RemoteIndex {
   /** Keys are a package and reference, or a path. */
@@ -119,12 +119,12 @@ export class RemoteIndex {
     throw new RegistryError('forbidden', `The upstream has withdrawn ${name}`, { code: 'withdrawn' })
   }
 
-  /** Fetches the listing again for a file that it does not name, unless the listing is very fresh. */
+  /** Fetches the listing again for a file that it does not name, unless the listing is very fresh. A primary's copy may be as old as this one. */
   async lookAgain(name: string, path: string): Promise<ReturnType<ReadableListing['owner']>> {
     const asked = this.#askedFor(name)
     const confirmedMs = this.checks.confirmedMs(asked)
     if (confirmedMs === undefined || this.#requireParts().nowMs() - confirmedMs < LOOK_AGAIN_MS) return undefined
-    await this.checks.ask(asked, this.#inquiry(asked, undefined))
+    await this.checks.ask(asked, this.#inquiry(asked, undefined, true))
     return (await this.listing(name))?.owner(path)
   }
 
@@ -138,13 +138,13 @@ export class RemoteIndex {
     return this.#parts?.upstream.listing?.parts ? ALL_PACKAGES : name
   }
 
-  #inquiry(name: string, reference: string | undefined): OriginInquiry {
+  #inquiry(name: string, reference: string | undefined, mustRevalidate = this.mustRevalidate): OriginInquiry {
     const { origin, absences } = this.#requireParts()
     const question = this.question('package', keyOf(name, reference))
     return {
       kept: () => (reference === undefined ? this.#keptListing(name) : this.#keptReference(name, reference)),
       ask: async () => {
-        const said = await origin.check(this.#record, name, reference, this.mustRevalidate)
+        const said = await origin.check(this.#record, name, reference, mustRevalidate)
         void absences?.note(question, !said.known)
         return said
       },

@@ -249,6 +249,22 @@ describe('npm packages from an upstream', () => {
     assert.equal(upstream.count('/left/-/left-8.8.8.tgz'), before)
   })
 
+  for (const side of ['primary', 'node'] as const)
+    for (const key of ['remote', 'ruled'])
+      it(`a tarball that was asked for too early is served some seconds later (${side}, ${key})`, async () => {
+        const blocked = [{ name: 'other', reason: 'Unwanted' }]
+        const rules = { cooldownDays: 0, cooldownExceptions: [], blocked, reservedNames: [], mergedNames: [] }
+        await fleet.repository('ruled', 'npm', { type: 'remote', upstream: upstream.url, rules })
+        publish('left', ['1.0.0'])
+        await packument('left', { side, key })
+        publish('left', ['1.0.0', '1.0.1'])
+        assert.equal((await get('left/-/left-1.0.1.tgz', { side, key })).status, 404)
+        assert.equal(upstream.count('/left'), 1)
+        fleet.nowMs += 6000
+        assert.equal((await get('left/-/left-1.0.1.tgz', { side, key })).status, 200)
+        assert.equal(upstream.count('/left'), 2)
+      })
+
   it('the first request for a tarball fetches it together with its packument, which decides whether it is served', async () => {
     publish('left', ['1.0.0'])
     const { answer, open } = gated(document(upstream.url, 'left', ['1.0.0']), 10)
