@@ -21,6 +21,7 @@ import type { Repository, RepositoryMember, SingleRepository } from '../reposito
 import { unknownLicence } from '../rules/block.js'
 import type { JudgedVersion } from '../rules/reason.js'
 import { enforcedBlocks } from '../rules/review.js'
+import { explainOffers } from './explain-offers.js'
 import { refusalJson } from './refusal.js'
 import { type explanationShape, type memberShape, rule } from './shapes/explanation.js'
 
@@ -157,8 +158,14 @@ async function ofMember(
   if (repository.reserves?.(asked.name)) return notAsked(member, reservedName(asked.name).reason, 'reserved')
   if (answered) return notAsked(member, 'A member before it answers for the name', null)
   try {
-    const known = isHidden && !isLocal(member) ? undefined : await repository.package(asked.name)
-    if (!known) return { ...bare(member), reason: `${record.key} does not know ${asked.name}` }
+    const unknown = { ...bare(member), reason: `${record.key} does not know ${asked.name}` }
+    if (isHidden && !isLocal(member)) return unknown
+    const { grammar, upstream } = over.formats.find(({ name }) => name === record.format) ?? {}
+    const isOffered = !isLocal(member) && upstream?.indexSets?.offers !== undefined
+    const offered = isOffered && (await explainOffers(over, repository, grammar, asked))
+    if (offered) return { ...bare(member), state: 'known', ...offered }
+    const known = await repository.package(asked.name)
+    if (!known) return unknown
     await repository.refuseWithdrawn?.(asked.name)
     const found = {
       ...bare(member),
