@@ -68,7 +68,7 @@ export function advisoryEndpoints(parts: AdvisoryParts): ApiEndpoint[] {
           least,
           listed: all,
           unrated: hidden,
-          inside: (counts) => parts.findAffectedContents(principal, repositories, counts),
+          inside: (some, counts) => parts.findAffectedContents(principal, some, counts),
         })
         all.sort((a, b) => (place(a) < place(b) ? -1 : 1))
         const covered = parts.formats.filter(

@@ -21,8 +21,8 @@ export interface ListedAdvisories<Listed> {
   listed: readonly (Listed & { versions: number })[]
   /** The number of unrated advisories that `least` hides. */
   unrated: number
-  /** Looks at the packages inside the versions. That takes time, so it is asked only if the list would otherwise be clean. */
-  inside: (counts: (advisory: Advisory) => boolean) => Promise<Gap[]>
+  /** Looks at the packages inside the versions. That takes time, so it is asked only if nothing else was found. */
+  inside: (repositories: readonly RepositoryRecord[], counts: (advisory: Advisory) => boolean) => Promise<Gap[]>
 }
 
 const INSIDE_IMAGES: Gap = {
@@ -49,10 +49,12 @@ export async function outcomeOfList<Listed>(
     // A repository of a distribution may hold any release, unless an administrator has named its releases.
     .map((one) => known.advisor(one)?.coverage({ knownAs: [], releases: [] }, least) ?? known.coverage(one.format))
   const found = listed.filter(({ versions }) => versions > 0)
+  const isSnapshotOfOther = ({ snapshot }: RepositoryRecord) =>
+    snapshot !== undefined && !repositories.some(({ scope }) => scope === snapshot.source.scope)
   const gaps: Gap[] = [
     ...new Map(coverages.flatMap(({ gap }) => (gap ? [[gap.reason, gap]] : []))).values(),
     ...(used.some(({ images }) => images) ? [INSIDE_IMAGES] : []),
-    ...(repositories.length > 0 && repositories.every(({ snapshot }) => snapshot) ? [IN_SNAPSHOTS] : []),
+    ...(repositories.some(isSnapshotOfOther) ? [IN_SNAPSHOTS] : []),
     ...counted('unrated', unrated, 'is not rated, and may be this severe', 'are not rated, and may be this severe'),
     ...counted('uncertain', listed.length - found.length, 'cannot be evaluated', 'cannot be evaluated'),
     ...(used.length === 0 ? [{ kind: 'no_source', reason: 'You may see no repository to check' } as const] : []),
@@ -60,9 +62,10 @@ export async function outcomeOfList<Listed>(
   // An unrated advisory may have any severity, but is no malware.
   const counts = ({ severity }: Advisory) =>
     isAtLeast(severity, least) || (severity === 'unknown' && least !== 'malware')
-  if (found.length + gaps.length === 0) gaps.push(...(await inside(counts)))
+  const ofPackages = repositories.filter(({ format }) => used.some(({ name, images }) => name === format && !images))
+  if (found.length === 0 && ofPackages.length > 0) gaps.unshift(...(await inside(ofPackages, counts)))
   const compared = new Set(coverages.flatMap((coverage) => (coverage.gap ? [] : coverage.examined)))
-  const scope = `The stored versions of ${advised.map(({ name }) => name).join(', ')} were checked, with the packages inside them and without snapshots`
+  const scope = `The stored versions of ${advised.map(({ name }) => name).join(', ')} were checked, with the packages inside them, but without their dependencies and without snapshots`
   return outcomeOf(found, gaps, [scope, ...compared].join('. '))
 }
 

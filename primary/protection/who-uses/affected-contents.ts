@@ -1,6 +1,6 @@
 /**
  * Looks for advisories about the packages inside the versions of some repositories, such as the jars in a war. The list of advisories
- * leaves those packages out, and asks here before it calls itself clean.
+ * leaves those packages out, and asks here when it has found nothing else.
  */
 import { type Advisory, packageKey } from '../../../protocol/advisories/advisory.js'
 import type { Gap } from '../../../protocol/advisories/outcome.js'
