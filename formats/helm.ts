@@ -12,7 +12,7 @@ import { bareFiles } from './helm/bare-file.js'
 import { clients } from './helm/clients.js'
 import { chartIn } from './helm/entry.js'
 import { environment } from './helm/environment.js'
-import { facts } from './helm/facts.js'
+import { facts, hasChart } from './helm/facts.js'
 import { indexSets } from './helm/index-set.js'
 import { lock } from './helm/lock.js'
 import { splitName } from './helm/name.js'
@@ -89,6 +89,7 @@ export const helm: Format = {
   parts,
   promotion,
   facts,
+  deploysImages: hasChart,
   isVersion: ({ package: name }) => !isBlobs(name),
   upkeep,
   settings: SETTINGS,

@@ -13,7 +13,7 @@ import { catalogOfAll, catalogOfOne } from './oci/catalog.js'
 import { TOKEN_PATH } from './oci/challenge.js'
 import { clients } from './oci/clients.js'
 import { layout } from './oci/export-layout.js'
-import { facts } from './oci/facts.js'
+import { facts, isChart } from './oci/facts.js'
 import { errorReply } from './oci/failure.js'
 import { getManifest } from './oci/get-manifest.js'
 import { lock } from './oci/lock.js'
@@ -90,6 +90,7 @@ export const oci: Format = {
   parts,
   promotion,
   facts,
+  deploysImages: isChart,
   images: async () => (await import('./oci/sboms.js')).images,
   // The type has no namespaces.
   purl: { name: (image) => image.slice(image.lastIndexOf('/') + 1) },

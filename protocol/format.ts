@@ -113,6 +113,8 @@ export interface Format {
   readonly installed?: readonly (InstalledFile | InstalledArchive | InstalledProgram)[]
   /** Loads what SBOMs need to know about images. Default: its versions are no images. */
   images?(): Promise<ImageSupport>
+  /** Whether a version has a cluster run images that are not part of it, as a chart does. Default: none does. */
+  deploysImages?(version: { meta: string }): boolean
   /** How packages are written in package URLs. Default: like everywhere, with the name of the format. */
   readonly purl?: PackageUrlRules
   /** How OSV's advisories name its packages. Default: it has none. */

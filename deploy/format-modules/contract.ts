@@ -61,6 +61,7 @@ const FIELDS = {
   provenance: having({ subjectOf: callable, read: callable }).optional(),
   signatures: callable.optional(),
   isVersion: callable.optional(),
+  deploysImages: callable.optional(),
   isComplete: callable.optional(),
   withNotice: callable.optional(),
   inventory: callable.optional(),

@@ -4,6 +4,10 @@ import type { Manifest } from '../../protocol/records/packages.js'
 import { factsOf, fieldsIn, linksOf, objectsIn, personOf, textOr, textsIn } from '../text/facts.js'
 import { isObject } from '../text/json.js'
 
+export function hasChart({ meta }: Pick<Manifest, 'meta'>): boolean {
+  return isObject(fieldsIn(meta).chart)
+}
+
 export function facts({ meta }: Manifest): VersionFacts {
   const { chart } = fieldsIn(meta)
   if (!isObject(chart)) return {}

@@ -10,9 +10,14 @@ import { withoutAnnotations } from './annotations.js'
 import { type ParsedManifest, platformOf } from './manifest.js'
 
 const PREFIX = 'org.opencontainers.image.'
+const CHART_CONFIG = 'application/vnd.cncf.helm.config.v1+json'
 
 export function facts({ meta }: Manifest): VersionFacts {
   return decodeFacts(fieldsIn(withoutAnnotations(meta)))
+}
+
+export function isChart({ meta }: Pick<Manifest, 'meta'>): boolean {
+  return fieldsIn(withoutAnnotations(meta)).artifactType === CHART_CONFIG
 }
 
 /** `config`: the image's configuration, if it is one and could be read. */

@@ -98,6 +98,24 @@ describe('blocks and dependencies in the assessment of a version', () => {
     assert.match(await admin.refused(list), /^9 /)
     // Until the new war has been read, that is the gap.
     await until(async () => /^9 .*hijacked@1\.0\.0 inside g:site@2\.0 in wars/s.test(await admin.refused(list)))
+    const ofAll = await admin.refused('advisory list --severity malware --exit-code')
+    assert.match(ofAll, /hijacked@1\.0\.0 inside g:site@2\.0 in wars.*inside images/s, 'other gaps do not hide it')
+  })
+
+  it('the list of advisories is not clean for a virtual repository that serves a snapshot', async () => {
+    for (const key of ['frozen-source', 'empty']) await create(key, 'npm')
+    await staged.npm('frozen-source', 'hijacked', '1.0.1')
+    await admin.run('repo snapshot frozen-source frozen')
+    await create('thawed', 'npm', { repo_type: 'virtual', members: ['empty', 'frozen'] })
+    assert.match(await admin.refused('advisory list --repository thawed --exit-code'), /^9 .*leaves out snapshots/s)
+  })
+
+  it('a chart in a repository of images is not clean because of a harmless package inside', async () => {
+    const layer = layerWith('harmless', '1.0.0')
+    const manifest = imageOf([layer]).replace('vnd.oci.image.config', 'vnd.cncf.helm.config')
+    await staged.image('oci-s1', 'chart', ['1'], [layer], manifest)
+    assert.match(await admin.refused('assess oci-s1 chart 1'), /^9 .*the images that chart@1 deploys/s)
+    assert.match(await admin.run('release promote oci-s1/chart:1'), /do not cover all of the release/)
   })
 
   it('a jar that may be a blocked package is a gap, and a version that is blocked itself is found', async () => {

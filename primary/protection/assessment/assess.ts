@@ -54,7 +54,7 @@ export async function assess(
 }
 
 async function assessOne(
-  { recorded: { version }, components, ranges, followed, gaps: unread }: VersionComponents,
+  { recorded: { version, format }, components, ranges, followed, gaps: unread }: VersionComponents,
   judge: PackageJudge,
   blocked: BlockVerdicts,
   least: Severity,
@@ -81,6 +81,8 @@ async function assessOne(
     }
   }
   const unsupported = unsupportedIn(components, own, unread.length > 0)
+  if (format?.deploysImages?.(version.record))
+    unsupported.push({ kind: 'no_source', reason: `Cairn does not examine the images that ${own} deploys` })
   const gaps = [
     ...blocked.gaps,
     ...unread,

@@ -73,7 +73,7 @@ export interface VersionFinding extends ComponentFinding {
 export type Assessment = Outcome<BlockFinding | VersionFinding> & {
   /** Advisories that would be findings, if an administrator had not made an exception. */
   excepted: readonly VersionFinding[]
-  /** The gaps that no source can close, because Cairn reads no advisories about such packages. */
+  /** The gaps that no source can close, as when Cairn reads no advisories about such packages. */
   unsupported: readonly Gap[]
   /** What was compared with which data. Unlike `examined`, it is also there when there are findings or gaps. */
   compared: string
