@@ -244,7 +244,7 @@ ul.shortcuts { display: none; position: absolute; top: 100%; left: 0; z-index: 3
 @media (max-width: 40rem) {
   .top { gap: .6rem .75rem; }
   .brand { flex: none; }
-  .viewer { flex: 1; justify-content: end; }
+  .viewer { flex: 1 1 55%; justify-content: end; }
   .menu, .find { order: 1; }
   .find { flex-basis: 12rem; }
   .find kbd { display: none; }
