@@ -244,5 +244,7 @@ function downloaderTable({ downloaders }: Uses, { nowMs }: PageContext): Content
       ago(one.downloaded_at, nowMs),
     ),
   )
-  return table(['User', 'Address', 'Version', numbers('Downloads'), 'Last'], rows, 'Nobody, since that is recorded.')
+  const empty =
+    'No downloader is on record. Downloads from before the record began, or that it no longer keeps, are missing.'
+  return table(['User', 'Address', 'Version', numbers('Downloads'), 'Last'], rows, empty)
 }

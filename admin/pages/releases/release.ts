@@ -23,7 +23,7 @@ const ACTIONS = {
   created: 'Created in',
   approved: 'Approved for',
   promoted: 'Promoted to',
-  rolled_back: 'Taken out of',
+  rolled_back: 'Rolled back in',
 }
 const DETAILS_SHOWN = 20
 
@@ -42,9 +42,13 @@ const one: AdminPage = {
         ),
       )
     const rollbacks = release.may_roll_back.map((stage) =>
-      forms.form('rollback', { button: `Take out of ${stage}`, of: stage, danger: `Roll back in ${stage}` }, () => {
-        return html`<p>This removes what the promotion added to ${stage}, and returns the tags that it moved.</p>`
-      }),
+      forms.form(
+        'rollback',
+        { button: `Roll back ${release.name}`, of: stage, danger: `Roll back in ${stage}` },
+        () => {
+          return html`<p>This removes what the promotion added to ${stage}, and returns the tags that it moved.</p>`
+        },
+      ),
     )
     return {
       title: `Release ${release.name}`,
@@ -73,7 +77,7 @@ ${findingsSection(release)}${release.next.map((next) => nextSection(next, contex
     rollback: async ({ rest, params: { name = '' }, of }) => {
       const { remarks } = rollbackShape.parse(await rest.send('POST', api`/stages/${of}/rollback`, { release: name }))
       const more = remarks.length > 2 ? [`There are ${remarks.length - 2} more such cases`] : []
-      const sentences = [`Took ${name} out of ${of}`, ...remarks.slice(0, 2), ...more]
+      const sentences = [`Rolled back ${name} in ${of}`, ...remarks.slice(0, 2), ...more]
       return { redirect: adminPath`/releases/${name}`, notice: `${sentences.join('. ')}.` }
     },
   },
