@@ -156,6 +156,7 @@ describe('the area Protection', () => {
     assert.deepEqual(await inboxOf(reviewer), ['moss@1.0.0 waits for a review in reviewed.'])
     assert.deepEqual(await inboxOf(approver), ['The release spring waits for your approval to enter s2.'])
     assert.deepEqual(await inboxOf(await staged.user('nina', {})), [])
+    assert.match((await inboxOf(admin)).join('\n'), /emergency stop is still on: .* UTC, except for @acme\/\*\.$/m)
     assert.match(
       (await session.get('/')).text,
       /Waiting for you.*MAL-0000-2.*emergency stop is still on.*moss@1\.0\.0/s,

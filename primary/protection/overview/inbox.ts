@@ -4,7 +4,7 @@ import type { InboxItem } from '../../../protocol/api/shapes/protection.js'
 import type { Metadata, Principal } from '../../../protocol/ports.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
 import { type ReviewQueueParts, reviewQueue } from '../../packages/admission/review-queue.js'
-import { someOf } from '../rules/rule-rows.js'
+import { exceptFor, someOf } from '../rules/rule-rows.js'
 import type { MalwareUse } from '../who-uses/malware-in-use.js'
 import type { WhoUses } from '../who-uses/open.js'
 import { counted, repositoryPage, SAFEGUARDS_PAGE } from './guard-row.js'
@@ -51,9 +51,9 @@ function malwareItem({ advisory, downloaded, containedIn, pinnedBy }: MalwareUse
 }
 
 function emergencyStopItems({ metadata }: InboxParts): InboxItem[] {
-  const frozenAt = metadata.access('safeguards', 'registry')?.frozenAt
+  const { frozenAt, exceptions = [] } = metadata.access('safeguards', 'registry') ?? {}
   if (frozenAt === undefined) return []
-  const text = `The emergency stop is still on: nobody gets what other registries published after ${frozenAt.slice(0, 16).replace('T', ' ')} UTC.`
+  const text = `The emergency stop is still on: nobody gets what other registries published after ${frozenAt.slice(0, 16).replace('T', ' ')} UTC${exceptFor(exceptions)}.`
   // The record has the time that the administrator chose, and not the time of that choice.
   return [{ kind: 'emergency_stop', text, since: null, page: SAFEGUARDS_PAGE }]
 }
