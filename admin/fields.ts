@@ -11,7 +11,7 @@ export interface FieldOptions {
 }
 
 /** A value that is its own label, or a value with a label. Boxes and radio buttons can have a hint, too. */
-export type FieldChoice = string | readonly [value: string, label: string, hint?: string]
+export type FieldChoice = string | readonly [value: string, label: string, hint?: Content]
 
 /** Boxes with labels of more characters stand one below the other. */
 const LONG_LABEL = 20

@@ -1,10 +1,16 @@
 /** `cairn quarantine …`: reviews quarantined versions. It calls the former routes, which a primary of the previous version has, too. */
 import type { Command } from 'commander'
 import { RegistryError } from '../../protocol/errors.js'
-import { record, records } from '../client.js'
+import { type Client, printable, record, records } from '../client.js'
+import { usageError } from '../exit-code.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { clientCommand } from './options.js'
 import { commandGroup, rest } from './rest.js'
+
+interface DecisionFlags extends ClientFlags {
+  reason?: string
+  fingerprint?: string
+}
 
 export function quarantineCommand(terminal: Terminal): Command {
   return commandGroup('quarantine', 'review versions that nobody can download until they are approved', terminal, [
@@ -13,6 +19,7 @@ export function quarantineCommand(terminal: Terminal): Command {
       options: { '--rejected': { about: 'list the rejected ones instead', field: 'state', value: () => 'rejected' } },
       columns: {
         VERSION: 'label',
+        FINGERPRINT: 'fingerprint',
         SINCE: 'since',
         BY: 'by',
         REASON: ({ reasons }) =>
@@ -41,7 +48,12 @@ function decision(terminal: Terminal, verb: string, done: string, summary: strin
     .argument('<key>')
     .argument('<versions...>', 'as `cairn quarantine list` shows them, such as left@1.0.0')
     .option('--reason <text>', 'recorded in the audit trail')
-    .action(async (key: string, versions: string[], flags: ClientFlags & { reason?: string }) => {
+    .option('--fingerprint <value>', 'from the list: decide only if the version still has the files that it had then')
+    .action(async (key: string, labels: string[], flags: DecisionFlags) => {
+      const { fingerprint } = flags
+      if (fingerprint !== undefined && labels.length > 1)
+        throw usageError('A fingerprint belongs to one version, so name only that one')
+      const versions = labels.map((label) => (fingerprint === undefined ? label : { label, fingerprint }))
       const client = await connect(flags, terminal)
       const path = `/api/v1/repositories/${encodeURIComponent(key)}/held/${verb === 'approve' ? 'release' : verb}`
       const reply = record(await client.json('POST', path, { versions, reason: flags.reason }))
@@ -50,7 +62,25 @@ function decision(terminal: Terminal, verb: string, done: string, summary: strin
           .map(({ label }) => `${done} ${label}`)
           .join('\n'),
       )
+      if (verb === 'approve') await warnOfFindings(terminal, client, key, records(reply.decided))
       const failed = records(reply.failed).map(({ reason }) => reason)
       if (failed.length > 0) throw new RegistryError('conflict', failed.join('\n'))
     })
+}
+
+/** Rules do not withhold a version for what is inside it, so an approval may have let malware in. */
+async function warnOfFindings(
+  terminal: Terminal,
+  client: Client,
+  key: string,
+  approved: readonly Record<string, unknown>[],
+): Promise<void> {
+  for (const { package: name, version, label } of approved.filter((one) => one.version !== '')) {
+    const query = new URLSearchParams({ package: String(name), version: String(version) })
+    const path = `/api/v1/repositories/${encodeURIComponent(key)}/version/assessment?${query}`
+    // The approval has succeeded, even if the primary is too old to assess, or the token may not see the version.
+    const assessment = await client.json('GET', path).then(record, () => undefined)
+    const warning = `Warning: advisories or blocks affect ${label}. See: cairn assess ${key} ${name} ${version}`
+    if (assessment?.outcome === 'found') terminal.err.write(`${printable(warning)}\n`)
+  }
 }

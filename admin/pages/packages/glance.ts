@@ -17,6 +17,7 @@ import {
   malwareInside,
   malwareWarning,
   readAssessment,
+  type ShownAssessment,
 } from './assessment.js'
 import type { OpenPackage } from './head.js'
 import { ignoreRefusal } from './refusal.js'
@@ -52,7 +53,16 @@ export async function glance(
 
 /** The findings for the pages that say why a version is refused. */
 export async function advisoriesOf(context: PageContext, name: string, version: string | undefined): Promise<Content> {
-  const assessment = await readAssessment(context, name, version)
+  return findingsOf(context, name, version, await readAssessment(context, name, version))
+}
+
+/** The warnings, and the advisories about the version and about its contents. */
+export async function findingsOf(
+  context: PageContext,
+  name: string,
+  version: string | undefined,
+  assessment: ShownAssessment | undefined,
+): Promise<Content> {
   const own = version !== undefined && advisoryTable(await readAdvisories(context, name, version))
   return [malwareWarning(context, assessment), blockWarning(assessment), own, findingsInside(assessment)]
 }

@@ -7,6 +7,7 @@ import type { FieldChoice } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
+import { assessmentBadge } from '../packages/assessment.js'
 import { adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 
 const [RELEASES, PACKAGES, VERSIONS] = [5, 8, 3]
@@ -70,18 +71,19 @@ async function tickForm(context: PageContext, stage: ShownStage): Promise<Html> 
   ])
 }
 
-/** The newest versions of the packages that were published last. `part`: a part of their names. */
+/** The newest versions of the packages that were published last, with their findings. `part`: a part of their names. */
 async function choicesIn({ rest }: PageContext, key: string, part: string | undefined): Promise<FieldChoice[]> {
   const newest = { sort: 'published', descending: 'true', name: part, limit: String(PACKAGES) }
   const packages = (await rest.find(api`/repositories/${key}/packages`, packageList, newest))?.items ?? []
   const choices: FieldChoice[] = []
   for (const { package: name, title } of packages) {
-    const asked = { package: name, limit: String(part === undefined ? VERSIONS : 3 * VERSIONS) }
+    const asked = { package: name, details: 'true', limit: String(part === undefined ? VERSIONS : 3 * VERSIONS) }
     const versions = (await rest.find(api`/repositories/${key}/package/versions`, versionList, asked))?.items ?? []
-    for (const { version, id, tags, refusal } of versions) {
+    for (const { version, id, tags, refusal, details } of versions) {
       // A tag may move before the form is sent, so an image is named by its digest.
       const exact = /^sha\d+:/.test(id) ? id : version
-      const hint = [key, ...tags.filter((tag) => tag !== version)].join(', ')
+      const place = [key, ...tags.filter((tag) => tag !== version)].join(', ')
+      const hint = html`${place}${details?.assessment && html` ${assessmentBadge(details.assessment)}`}`
       const shown = version.replace(/(sha\d+:\w{12})\w+/, '$1…')
       if (!refusal) choices.push([`${key}/${name}${exact && `@${exact}`}`, `${title} ${shown}`.trim(), hint])
     }

@@ -1,4 +1,4 @@
-/** The quarantined versions, with their reasons and files, and the forms that approve or reject them. */
+/** The quarantined versions, with their reasons, findings and files, and the forms that approve or reject them. */
 import { decidedShape, quarantineList } from '../../../protocol/api/shapes/quarantine.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { filledValue } from '../../form.js'
@@ -7,6 +7,7 @@ import { api, queryOf } from '../../rest.js'
 import { ago, pager, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { address } from '../address.js'
+import { assessmentBadge, readAssessment } from '../packages/assessment.js'
 import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
 import { type QuarantinedVersion, reasonsOf, reviewView } from './review.js'
 import { inWords } from './sections.js'
@@ -30,10 +31,13 @@ const quarantine: AdminPage = {
     })
     const chosen =
       configures(key) && found.items.length > 0 ? forms.selection('decide', 'Approve', { state }) : undefined
-    const rows = found.items.map((one) =>
+    const badges: Content[] = []
+    for (const one of found.items) badges.push(await badgeOf(context, one))
+    const rows = found.items.map((one, i) =>
       row(
         html`${chosen?.box(boxOf(one), one.label)} <a href="${address.review(key, one)}">${shortened(one.label)}</a>`,
         reasonsOf(one),
+        badges[i],
         fileList(path, one),
         one.by,
         ago(one.since, nowMs),
@@ -42,7 +46,7 @@ const quarantine: AdminPage = {
     const other = state
       ? html`<a href="${path}">Quarantined versions</a>`
       : html`<a href="${path}?state=rejected">Rejected versions</a>`
-    const columns = ['Version', 'Reason', 'Files', state ? 'Rejected by' : 'Published by', 'Since']
+    const columns = ['Version', 'Reason', 'Advisories', 'Files', state ? 'Rejected by' : 'Published by', 'Since']
     return {
       title: `Quarantine of ${key}`,
       content: html`<p class="note">${found.total > 0 && `Nobody can download ${count(found.total, state ? 'rejected version' : 'quarantined version')}. `}${other}</p>
@@ -88,6 +92,11 @@ async function decide({ rest, params: { repository: key = '' }, form, chosen }: 
 /** The checkbox carries a fingerprint of the files that the reviewer has seen. */
 function boxOf({ package: name, version, fingerprint }: QuarantinedVersion): string {
   return String(new URLSearchParams({ package: name, version, fingerprint }))
+}
+
+async function badgeOf(context: PageContext, { package: name, version }: QuarantinedVersion): Promise<Content> {
+  const assessment = await readAssessment(context, name, version)
+  return assessment ? assessmentBadge(assessment) : 'not checked'
 }
 
 function download(key: string, { rest, query }: PageContext) {

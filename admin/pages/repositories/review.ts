@@ -1,4 +1,4 @@
-/** One quarantined or rejected version, for its reviewers: what differs from the version before it, and what its files contain. */
+/** One quarantined or rejected version, for its reviewers: its findings, what differs from the version before it, and what its files contain. */
 import type { z } from 'zod'
 import { contentsShape } from '../../../protocol/api/shapes/contents.js'
 import { quarantineChanges } from '../../../protocol/api/shapes/quarantine.js'
@@ -8,10 +8,12 @@ import { api } from '../../rest.js'
 import { ago, numbers, pager, properties, row, table } from '../../table.js'
 import { bytes } from '../../units.js'
 import { address } from '../address.js'
+import { assessmentBadge, gapsOf, readAssessment } from '../packages/assessment.js'
 import { changedDependencies } from '../packages/changed-facts.js'
 import { changesIn } from '../packages/changes.js'
 import { type ChangedFile, changedFileTable } from '../packages/compare.js'
 import { type ContentLinks, contentOf } from '../packages/contents.js'
+import { findingsOf } from '../packages/glance.js'
 import type { PageContext, PageView } from '../page.js'
 
 type QuarantineChanges = z.output<typeof quarantineChanges>
@@ -54,9 +56,19 @@ export async function reviewView(
       [version.state === 'held' ? 'Quarantined' : 'Rejected', ago(version.since, nowMs)],
       ['Reason', reasonsOf(version)],
       ['Licence', licence],
-    )}${changes}${changedDependencies({ facts: from ?? { dependencies: [] } }, { facts: to })}
+    )}${await findingsSection(context, version)}${changes}${changedDependencies({ facts: from ?? { dependencies: [] } }, { facts: to })}
 <section><h2>Files</h2>${table(['File', numbers('Size')], files, 'It has no files.')}</section>${decision(version)}`,
   }
+}
+
+async function findingsSection(context: PageContext, { package: name, version }: VersionKey): Promise<Content> {
+  const assessment = await readAssessment(context, name, version)
+  if (!assessment) return undefined
+  const blocked =
+    assessment.blocks.some(({ relation }) => relation === 'itself') &&
+    html`<p class="problem" role="alert">A rule blocks this version. An approval does not lift the block.</p>`
+  const findings = await findingsOf(context, name, version || undefined, assessment)
+  return html`<section><h2>Advisories</h2><p>${assessmentBadge(assessment)}</p>${blocked}${findings}${gapsOf(assessment)}</section>`
 }
 
 export function reasonsOf({ reasons }: QuarantinedVersion): Content {

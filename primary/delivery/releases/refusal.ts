@@ -21,9 +21,10 @@ export function refusalOf(
   const reasons = [...open.map(reasonOf), ...problems]
   if (reasons.length === 0) return undefined
   const code = problems.length > 0 ? 'release_conflict' : 'conditions_unmet'
-  const advice = open.some(hasAcceptableGaps)
-    ? '. An administrator can accept these gaps with --accept-gaps REASON'
-    : ''
+  const advice =
+    problems.length === 0 && open.some(hasAcceptableGaps)
+      ? '. An administrator can accept these gaps with --accept-gaps REASON'
+      : ''
   return new RegistryError('conflict', `${release} cannot enter ${stage}: ${listed(reasons, REASONS_SHOWN)}${advice}`, {
     code,
   })

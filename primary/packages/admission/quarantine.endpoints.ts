@@ -55,7 +55,7 @@ const fingerprint = z
   .optional()
   .meta({ description: 'From the list: decides only about the listed files and their entry in the index' })
 const versions = z
-  .array(z.union([label, z.strictObject({ ...namedVersion, fingerprint })]))
+  .array(z.union([label, z.strictObject({ ...namedVersion, fingerprint }), z.strictObject({ label, fingerprint })]))
   .min(1)
   .max(MOST_DECIDED)
 const reason = z.string().trim().min(1).max(800)
@@ -165,7 +165,7 @@ function decisionEndpoint({ admission }: QuarantineParts, verb: keyof typeof DEC
         }
       }
       const all: NamedVersion[] = []
-      for (const one of body.versions) all.push(typeof one === 'string' ? await parseLabel(context, one) : one)
+      for (const one of body.versions) all.push(await namedBy(context, one))
       await byPackage(all, decideAbout)
       note.versions = decided.length
       if (decided.length === 0 && failed[0]) throw failed[0].error
@@ -189,6 +189,11 @@ async function requireUnderReview(context: AdmissionContext, asked: VersionKey):
   const found = await findUnderReview(context, asked)
   if (found.length === 0) throw notQuarantined(context, asked)
   return found
+}
+
+async function namedBy(context: AdmissionContext, given: z.output<typeof versions>[number]): Promise<NamedVersion> {
+  if (typeof given === 'string') return parseLabel(context, given)
+  return 'label' in given ? { ...(await parseLabel(context, given.label)), fingerprint: given.fingerprint } : given
 }
 
 /** The reverse of `labelFor`. Names can contain '@' and ':' themselves, so each reading is tried. */
