@@ -71,22 +71,31 @@ async function tickForm(context: PageContext, stage: ShownStage): Promise<Html> 
   ])
 }
 
-/** The newest versions of the packages that were published last, with their findings. `part`: a part of their names. */
-async function choicesIn({ rest }: PageContext, key: string, part: string | undefined): Promise<FieldChoice[]> {
+/** The newest versions of the packages that were published last. `part`: a part of their names. */
+async function choicesIn(context: PageContext, key: string, part: string | undefined): Promise<FieldChoice[]> {
   const newest = { sort: 'published', descending: 'true', name: part, limit: String(PACKAGES) }
-  const packages = (await rest.find(api`/repositories/${key}/packages`, packageList, newest))?.items ?? []
-  const choices: FieldChoice[] = []
-  for (const { package: name, title } of packages) {
-    const asked = { package: name, details: 'true', limit: String(part === undefined ? VERSIONS : 3 * VERSIONS) }
-    const versions = (await rest.find(api`/repositories/${key}/package/versions`, versionList, asked))?.items ?? []
-    for (const { version, id, tags, refusal, details } of versions) {
+  const packages = (await context.rest.find(api`/repositories/${key}/packages`, packageList, newest))?.items ?? []
+  const limit = part === undefined ? VERSIONS : 3 * VERSIONS
+  // The findings of each package may wait for the background readers, so they all wait at the same time.
+  return (await Promise.all(packages.map((one) => choicesOf(context, key, one, limit)))).flat()
+}
+
+async function choicesOf(
+  { rest }: PageContext,
+  key: string,
+  { package: name, title }: { package: string; title: string },
+  limit: number,
+): Promise<FieldChoice[]> {
+  const asked = { package: name, details: 'true', limit: String(limit) }
+  const versions = (await rest.find(api`/repositories/${key}/package/versions`, versionList, asked))?.items ?? []
+  return versions
+    .filter(({ refusal }) => !refusal)
+    .map(({ version, id, tags, details }) => {
       // A tag may move before the form is sent, so an image is named by its digest.
       const exact = /^sha\d+:/.test(id) ? id : version
       const place = [key, ...tags.filter((tag) => tag !== version)].join(', ')
       const hint = html`${place}${details?.assessment && html` ${assessmentBadge(details.assessment)}`}`
       const shown = version.replace(/(sha\d+:\w{12})\w+/, '$1…')
-      if (!refusal) choices.push([`${key}/${name}${exact && `@${exact}`}`, `${title} ${shown}`.trim(), hint])
-    }
-  }
-  return choices
+      return [`${key}/${name}${exact && `@${exact}`}`, `${title} ${shown}`.trim(), hint]
+    })
 }

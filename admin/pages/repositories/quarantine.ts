@@ -31,8 +31,8 @@ const quarantine: AdminPage = {
     })
     const chosen =
       configures(key) && found.items.length > 0 ? forms.selection('decide', 'Approve', { state }) : undefined
-    const badges: Content[] = []
-    for (const one of found.items) badges.push(await badgeOf(context, one))
+    // Each assessment may wait for the background readers, so they all wait at the same time.
+    const badges = await Promise.all(found.items.map((one) => badgeOf(context, one)))
     const rows = found.items.map((one, i) =>
       row(
         html`${chosen?.box(boxOf(one), one.label)} <a href="${address.review(key, one)}">${shortened(one.label)}</a>`,
