@@ -5,6 +5,9 @@ import { affected, archiveOf, imported, osv, wholeEcosystems } from '../advisori
 import { cairn } from '../deploy/scripted.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { installing, pluginSource } from '../support/plugin.js'
+import { wheel } from '../support/python-package.js'
+import { bytes, scriptedUpstream } from '../support/upstream.js'
 import { StagedFleet } from './staged-fleet.js'
 
 const WITH_MALWARE = { dependencies: { leech: '1.0.0' } }
@@ -13,10 +16,10 @@ describe('findings for people who decide about a version', () => {
   let staged: StagedFleet
   let session: ConsoleSession
   before(async () => {
-    staged = await StagedFleet.open()
+    staged = await StagedFleet.open({ primary: { readImages: true, upstreamAllow: ['127.0.0.1'] } })
     session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     const malware = osv('MAL-0000-1', affected('npm', 'leech', 'introduced:0'))
-    await imported(staged.fleet, 'test', archiveOf([...wholeEcosystems('npm'), malware]))
+    await imported(staged.fleet, 'test', archiveOf([...wholeEcosystems('npm', 'PyPI'), malware]))
     await staged.admin.run('repo create reviewed --format npm --quarantine --redeploy')
   })
   after(() => staged?.fleet.close())
@@ -53,6 +56,26 @@ describe('findings for people who decide about a version', () => {
     assert.match(await staged.admin.refused(`${command} --fingerprint ${seen}`), /^5 .*has got other files meanwhile/)
     assert.match(await staged.admin.refused(`${command} late@1.0.0 --fingerprint ${seen}`), /belongs to one version/)
     assert.equal(await staged.admin.run(`${command} --fingerprint ${await listed()}`), 'Approved moss@1.0.0\n')
+  })
+
+  it('a clean version of an upstream is unknown once a further file of it is quarantined', async (t) => {
+    const upstream = await scriptedUpstream()
+    t.after(() => upstream.close())
+    const project = { name: 'fern', version: '1.0' }
+    const [first, added] = [
+      wheel(project),
+      wheel({ ...project, summary: 'New' }, { file: 'fern-1.0-cp312-none-any.whl' }),
+    ]
+    const links = [first, added].map(({ file }) => `<a href="/${file}">${file}</a>`).join('')
+    upstream.answer('/simple/fern/', bytes(Buffer.from(links), { 'content-type': 'text/html' }))
+    for (const one of [first, added]) upstream.answer(`/${one.file}`, bytes(one.bytes))
+    await staged.admin.run(`repo create wheels --format pypi --type remote --upstream ${upstream.url}`)
+    assert.equal((await staged.get(`wheels/fern/1.0/${first.file}`)).status, 200)
+    assert.match(await staged.admin.run('assess wheels fern 1.0'), /^Clean/)
+    const source = pluginSource({ name: 'wary' }, `export function validate() { return { hold: 'look at it' } }`)
+    await staged.fleet.api('POST', '/api/v1/plugins', installing(source, { repositories: ['wheels'] }))
+    assert.equal((await staged.get(`wheels/fern/1.0/${added.file}`)).status, 403)
+    assert.match(await staged.admin.refused('assess wheels fern 1.0'), /^9 .*not examined while they are quarantined/s)
   })
 
   it('the board of stages marks a version that needs malware', async () => {

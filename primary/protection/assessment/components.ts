@@ -9,6 +9,7 @@ import type { Gap } from '../../../protocol/advisories/outcome.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import { withholds } from '../../../protocol/rules/review.js'
 import type { Inventory } from '../inventory/inventory.js'
 import { namesEndingLike } from '../inventory/naming.js'
 import type { InventoryPackage } from '../inventory/version-inventory.js'
@@ -61,6 +62,7 @@ export async function componentsOf(
       ? { components: read.packages.flatMap((found) => componentIn(parts, found)), gaps: read.gaps }
       : await recordedContents(parts, one, access)
     const needed = declaredComponents(one, access)
+    const gaps = [...(await quarantinedFiles(parts, one.version)), ...inside.gaps, ...needed.gaps]
     const label = labelOf(one.version.shown)
     all.push({
       recorded: one,
@@ -71,7 +73,7 @@ export async function componentsOf(
       ],
       ranges: needed.components.filter(({ relation }) => relation === 'needs'),
       followed: 0,
-      gaps: [...inside.gaps, ...needed.gaps].map(({ kind, reason }) => ({ kind, reason: `${label}: ${reason}` })),
+      gaps: gaps.map(({ kind, reason }) => ({ kind, reason: `${label}: ${reason}` })),
     })
   }
   return all
@@ -84,6 +86,14 @@ export function accessOf({ metadata, gate }: ComponentParts, reader: AssessOptio
     if (path === undefined) return gate.maySeeMetadataBelow(reader, record, '') === true
     return gate.maySeeMetadata(reader, record, path)
   }
+}
+
+/** A quarantined file of an upstream has no record, so the inventory knows only the version's other files. */
+async function quarantinedFiles({ metadata }: ComponentParts, { repository, record }: AssessedVersion): Promise<Gap[]> {
+  if (repository.type !== 'remote') return []
+  const stored = await metadata.version(repository.scope, record.package, record.version)
+  const reason = 'Files from an upstream are not examined while they are quarantined'
+  return withholds(stored?.review) ? [{ kind: 'unread', reason }] : []
 }
 
 function itself({ format, version: { shown, record } }: RecordedVersion): AdvisedComponent[] {
