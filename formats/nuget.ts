@@ -101,8 +101,8 @@ export const nuget: Format = {
   grammar: {
     name: idOf,
     compare: compareVersions,
-    // NuGet installs the lowest version that a range includes.
     hasSoftPins: true,
+    // NuGet installs the lowest version that a range includes.
     pinned: (range) => /^\[?(\d[\w.+-]*)(?:$|[,\]])/.exec(range)?.[1],
     licence: licenceOf,
     roleOf: (path) => (path.endsWith('.nuspec') ? 'description' : undefined),
