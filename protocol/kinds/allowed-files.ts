@@ -24,14 +24,31 @@ interface AllowedFile {
   sinceMs: number
 }
 
+interface JoinedStamp {
+  unscreened: string
+  digest: string
+  joined: string
+}
+
 const REMEMBERED = 20_000
 
 export class AllowedFiles {
   readonly #parts: AllowedFilesParts
   readonly #known = lru<AllowedFile>(REMEMBERED)
+  readonly #stamps = new WeakMap<FileRecord, JoinedStamp>()
 
   constructor(parts: AllowedFilesParts) {
     this.#parts = parts
+  }
+
+  /** Joins a file's stamp with the digest of the reasons. The same string is returned while nothing changes, since it is compared for each download. */
+  stampOf(file: FileRecord, unscreened: string): string {
+    const { digest } = this.#parts.reasons
+    const known = this.#stamps.get(file)
+    if (known?.unscreened === unscreened && known.digest === digest) return known.joined
+    const joined = `${unscreened}~${digest}`
+    this.#stamps.set(file, { unscreened, digest, joined })
+    return joined
   }
 
   /** `judged` finds the file and applies the rules. */

@@ -251,7 +251,7 @@ export class ScreenedRepository implements SingleRepository {
   /** A version that has reached the minimum age stays usable. */
   fileStamp(file: FileRecord): string | undefined {
     const stamp = this.#inner.fileStamp?.(file)
-    return stamp && `${stamp}~${this.#reasons.digest}`
+    return stamp && this.#allowed.stampOf(file, stamp)
   }
 
   owner(path: string): Promise<Pick<VersionRecord, 'package' | 'version'> | undefined> {
