@@ -4,7 +4,8 @@
  * among the guards, since it decides once, when a version arrives; a download then meets its verdict as it meets the quarantine's.
  *
  * npm is read through a virtual repository, as clients usually do. Most replies are repeated (protocol/serving/hot.ts). A request with a
- * proxy's headers never is, so those rows measure the full way through the rules.
+ * proxy's headers never is, so those rows measure the full way through the rules. There the guards can even gain, because they remember
+ * the record of an allowed file (protocol/kinds/allowed-files.ts), which is otherwise looked up each time.
  *
  * The record of downloaders is no guard, since it refuses nothing. It has the last row. Its cost is mostly that of asking uWebSockets.js
  * for the client's address.
