@@ -77,7 +77,7 @@ async function runAll(options: UpOptions, signal: AbortSignal, ending: Promise<v
   const nodes = await Promise.allSettled(plan.nodes.map((node) => startNode(node, options, primaryStarted, either)))
   const { primary, client } = await primaryStarted
   const [repositories, shown] = await Promise.all([
-    quickstartRepositories(client, options.upstreams),
+    quickstartRepositories(client, plan.primary, options.upstreams),
     confirmed(plan.primary, password),
   ])
   const started = nodes.map((node) => (node.status === 'fulfilled' ? node.value : reject(node.reason)))

@@ -1,9 +1,10 @@
 /** Sets up a primary that has just started, with the token of its local administrator: join tokens, and a repository for each format. */
-import { access, readFile } from 'node:fs/promises'
+import { access, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { RegistryError } from '../../protocol/errors.js'
 import { snippetText } from '../../protocol/format/guide-text.js'
+import type { Format } from '../../protocol/format.js'
 import { IDENTITY_FILE, LOCAL_TOKEN_FILE } from '../../protocol/settings.js'
 import { Client, record } from '../client.js'
 import type { MachineUpstream } from './machine-upstreams.js'
@@ -16,6 +17,9 @@ export interface Quickstart {
   /** The repository that adds public packages, if there is one. */
   all?: string
 }
+
+/** In the primary's folder: the keys of the repositories that need not be created again, one on each line. */
+const CREATED_FILE = 'quickstart-repositories'
 
 /** undefined: no primary has ever started on this data. */
 export async function localToken(primary: PlannedPart): Promise<string | undefined> {
@@ -51,38 +55,36 @@ export async function joinToken(client: Client, node: PlannedPart, keepsAll: boo
 
 /**
  * Creates a repository `{format}-local` for each format, and for upstreams of this machine `{format}-remote` and `{format}-all`, which has the
- * packages of both, unless there are such repositories.
+ * packages of both. Each is created only once, so that a mirror that an administrator has deleted does not return without its rules.
  */
 export async function quickstartRepositories(
   client: Client,
+  primary: PlannedPart,
   upstreams: readonly MachineUpstream[],
 ): Promise<Quickstart[]> {
   const present = new Set<unknown>()
   for await (const repository of client.list('/api/v1/repositories?limit=1000')) present.add(repository.key)
-  return await Promise.all(
+  const path = join(primary.data, CREATED_FILE)
+  const created = new Set((await readFile(path, 'utf8').catch(() => '')).split('\n').filter(Boolean))
+  await Promise.all(
     formats.map(async (format) => {
-      const { name, title = name } = format
-      const [key, remote, all] = [`${name}-local`, `${name}-remote`, `${name}-all`]
-      const upstream = upstreams.find((one) => one.format === name)
-      const drafts: Draft[] = [
-        { key, repo_type: 'local', description: `Your own packages (${title})` },
-        ...(upstream
-          ? [
-              {
-                key: remote,
-                repo_type: 'remote',
-                upstream_url: upstream.url,
-                description: `Packages of ${upstream.url}`,
-              },
-              { key: all, repo_type: 'virtual', members: [key, remote], description: `${key} and ${remote} together` },
-            ]
-          : []),
-      ]
-      for (const draft of drafts) if (!present.has(draft.key)) await create(client, { ...draft, format: name })
-      const snippet = snippetText(format, { base: `${client.url}/repository/${key}`, key })
-      return { key, format: name, snippet, ...(upstream || present.has(all) ? { all } : {}) }
+      for (const draft of draftsFor(format, upstreams)) {
+        const { key, members = [] } = draft
+        if (!present.has(key) && !created.has(key) && members.every((member) => present.has(member))) {
+          await create(client, { ...draft, format: format.name })
+          present.add(key)
+        }
+        if (present.has(key)) created.add(key)
+      }
     }),
   )
+  await writeFile(`${path}.new`, [...created].sort().join('\n'))
+  await rename(`${path}.new`, path)
+  return formats.flatMap((format) => {
+    const [key, all] = [`${format.name}-local`, `${format.name}-all`]
+    const snippet = snippetText(format, { base: `${client.url}/repository/${key}`, key })
+    return present.has(key) ? { key, format: format.name, snippet, ...(present.has(all) && { all }) } : []
+  })
 }
 
 interface Draft {
@@ -91,6 +93,18 @@ interface Draft {
   description: string
   upstream_url?: string
   members?: string[]
+}
+
+function draftsFor({ name, title = name }: Format, upstreams: readonly MachineUpstream[]): Draft[] {
+  const [key, remote, all] = [`${name}-local`, `${name}-remote`, `${name}-all`]
+  const local = { key, repo_type: 'local', description: `Your own packages (${title})` }
+  const upstream = upstreams.find((one) => one.format === name)
+  if (!upstream) return [local]
+  return [
+    local,
+    { key: remote, repo_type: 'remote', upstream_url: upstream.url, description: `Packages of ${upstream.url}` },
+    { key: all, repo_type: 'virtual', members: [key, remote], description: `${key} and ${remote} together` },
+  ]
 }
 
 async function create(client: Client, { key, ...settings }: Draft & { format: string }): Promise<void> {

@@ -169,6 +169,28 @@ it('`up` keeps running for parts that were restarted by hand after the last proc
   await Promise.all(restarted)
 })
 
+it('a repository that an administrator has deleted is not created again', async () => {
+  const request = async (method: string) => {
+    const token = (await readFile(join(dir, 'data', 'primary', 'local-admin-token'), 'utf8')).trim()
+    const init = { method, headers: { authorization: `Bearer ${token}` } }
+    return fetch(`http://127.0.0.1:${port}/api/v1/repositories/generic-local`, init)
+  }
+  const first = up()
+  await ready(first)
+  assert.ok((await request('DELETE')).ok)
+  first.child.kill('SIGKILL')
+  await first.ended
+  const second = up()
+  const { repositories } = await ready(second)
+  assert.equal((await request('GET')).status, 404)
+  assert.deepEqual(
+    repositories.map(({ key }) => key),
+    formats.map(({ name }) => `${name}-local`).filter((key) => key !== 'generic-local'),
+  )
+  second.child.kill('SIGTERM')
+  assert.equal(await second.ended, 0)
+})
+
 it('a port in use is reported in one sentence, and nothing is started', async () => {
   const { createServer } = await import('node:net')
   const busy = createServer()
