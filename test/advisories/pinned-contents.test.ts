@@ -1,10 +1,12 @@
-/** Advisories never name your own packages, so a version that pins one of them is only as clean as that package is. */
+/** Advisories never name your own packages, so a version that needs one of them is only as clean as that package is. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { assessmentShape } from '../../protocol/api/shapes/assessment.js'
 import { type Commands, StagedFleet } from '../releases/staged-fleet.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
+import { packed, publishDocument } from '../support/npm-package.js'
+import { FORM_TYPE, type Project, uploadForm, wheel } from '../support/python-package.js'
 import { zip } from '../support/zip-writer.js'
 import { affected, archiveOf, imported, osv, rated, wholeEcosystems } from './osv.js'
 
@@ -13,7 +15,7 @@ const LOGS = zip([
 ])
 const TORN = 'PK\x03\x04 torn'
 
-describe('hosted packages among the pinned dependencies of a version', () => {
+describe('hosted packages among the dependencies of a version', () => {
   let staged: StagedFleet
   let admin: Commands
 
@@ -36,14 +38,27 @@ describe('hosted packages among the pinned dependencies of a version', () => {
     if (inside) await staged.send('PUT', `${path}.war`, zip([{ name: 'WEB-INF/lib/a.jar', content: inside }]))
   }
 
+  function publishMalware(key: string, name: string, version: string): Promise<unknown> {
+    const content = JSON.stringify({ name: 'hijacked', version: '1.0.0' })
+    const tarball = packed({ name, version }, [{ name: 'package/node_modules/hijacked/package.json', content }])
+    return staged.fleet.api('PUT', `/repository/${key}/${name}`, publishDocument({ name, version }, { tarball }))
+  }
+
+  /** Returns the dependencies that have findings, or else the outcome. */
+  async function culprits(key: string, name: string): Promise<string> {
+    const { findings, outcome } = await assessed(key, name)
+    return findings.map(({ through }) => through).join() || outcome
+  }
+
   before(async () => {
     staged = await StagedFleet.open({ nodes: 0, primary: { readImages: true } })
     admin = staged.admin
     const advisories = [
       osv('MAL-0000-1', affected('npm', 'hijacked', '', { versions: ['1.0.0'] })),
+      osv('MAL-0000-2', affected('PyPI', 'hijacked', '', { versions: ['1.0'] })),
       osv('TEST-1', affected('Maven', 'g:logs', 'introduced:0 fixed:2.0'), rated('CRITICAL')),
     ]
-    await imported(staged.fleet, 'all', archiveOf([...wholeEcosystems('npm', 'Maven'), ...advisories]))
+    await imported(staged.fleet, 'all', archiveOf([...wholeEcosystems('npm', 'Maven', 'PyPI'), ...advisories]))
     await staged.stages('s', ['npm', 'maven'], '--advisories-from high')
     await publish('maven-s1', 'fat', [], LOGS)
     await publish('maven-s1', 'app', ['fat@1.0'])
@@ -106,5 +121,80 @@ describe('hosted packages among the pinned dependencies of a version', () => {
     const refusal = await dora.refused('release promote front')
     assert.match(refusal, /^5 .*files that you may not see/s)
     assert.doesNotMatch(refusal + (await dora.run('release show front --json')), /logs|TEST-1|vault/)
+  })
+
+  it('a range leads to the newest version that it admits, and to the one with the tag latest', async () => {
+    await staged.npm('npm-s1', 'lib', '1.9.0')
+    await publishMalware('npm-s1', 'lib', '2.0.0')
+    await staged.npm('npm-s1', 'web', '1.0.0', { dependencies: { lib: '^1.0.0', public: '^1.0.0' } })
+    assert.match(await admin.run('assess npm-s1 web'), /for its ranges \(1\).*its other dependencies \(1\)/)
+    await publishMalware('npm-s1', 'lib', '1.10.0')
+    await staged.npm('npm-s1', 'lib', '1.2.0')
+    assert.match(
+      await admin.refused('release promote npm-s1/web@1.0.0'),
+      /^5 .*hijacked@1\.0\.0 in lib@1\.10\.0, a dependency of web@1\.0\.0: MAL-0000-1/s,
+    )
+    await staged.npm('npm-s1', 'lib', '1.11.0')
+    assert.equal(await culprits('npm-s1', 'web'), 'clean')
+    await publishMalware('npm-s1', 'lib', '1.3.0')
+    assert.equal(await culprits('npm-s1', 'web'), 'lib@1.3.0')
+  })
+
+  it('a range passes over quarantined, blocked and hidden versions, and is satisfied by a pin', async () => {
+    await create('guarded', { format: 'npm' })
+    await staged.npm('guarded', 'part', '1.0.0')
+    await publishMalware('guarded', 'part', '1.1.0')
+    await admin.run('repo update guarded --quarantine')
+    await staged.npm('guarded', 'part', '1.2.0')
+    await staged.npm('npm-s1', 'middle', '1.0.0', { dependencies: { part: '1.x', top: '*' } })
+    await staged.npm('npm-s1', 'top', '1.0.0', { dependencies: { middle: '*', part: '^1.0.0' } })
+    await staged.npm('npm-s1', 'careful', '1.0.0', { dependencies: { middle: '*', part: '1.0.0' } })
+    assert.deepEqual([await culprits('npm-s1', 'top'), await culprits('npm-s1', 'careful')], ['part@1.1.0', 'clean'])
+    const erik = await staged.user('erik', { 'npm-s*': ['read', 'write'] })
+    const told = (await erik.run('assess npm-s1 top')) + (await erik.refused('release promote npm-s1/top@1.0.0'))
+    assert.match(told, /files that you may not see/)
+    assert.doesNotMatch(told, /1\.1\.0|hijacked|guarded/)
+    await admin.run('rule block part@1.1.0 --format npm --reason bad')
+    assert.equal(await culprits('npm-s1', 'top'), 'clean')
+  })
+
+  it('a harmless prerelease does not hide the version that pip takes for a range', async () => {
+    await create('wheels', { format: 'pypi' })
+    const projects: Project[] = [
+      { name: 'Own_Lib', version: '1.0', requires: ['hijacked==1.0'] },
+      { name: 'Own_Lib', version: '1.1rc1' },
+      { name: 'app', version: '1.0', requires: ['own.lib>=1'] },
+    ]
+    const headers = { authorization: staged.fleet.admin, 'content-type': FORM_TYPE }
+    for (const project of projects) {
+      const body = new Uint8Array(uploadForm(wheel(project)))
+      assert.ok((await fetch(`${staged.fleet.primaryUrl}/repository/wheels/`, { method: 'POST', headers, body })).ok)
+    }
+    assert.equal(await culprits('wheels', 'app'), 'own-lib@1.0')
+  })
+
+  it('a promotion resolves a range in the target, where a newer version in the release replaces a bad one', async () => {
+    await publishMalware('npm-s2', 'core', '1.0.0')
+    await staged.npm('npm-s1', 'core', '1.1.0')
+    await publishMalware('npm-s1', 'core', '1.2.0')
+    for (const name of ['shop', 'blog']) await staged.npm('npm-s1', name, '1.0.0', { dependencies: { core: '^1.0.0' } })
+    assert.match(await admin.refused('release promote npm-s1/shop@1.0.0'), /^5 .* in core@1\.0\.0, a dependency/s)
+    await admin.run('release create mended npm-s1/shop@1.0.0 npm-s1/core@1.1.0')
+    await admin.run('release promote mended')
+    await admin.run('release promote npm-s1/blog@1.0.0')
+  })
+
+  it('a version in a snapshot gets the dependencies of the snapshot, also after the source has lost them', async () => {
+    await create('moving', { format: 'npm' })
+    await publishMalware('moving', 'old', '1.0.0')
+    await staged.npm('moving', 'exact', '1.0.0', { dependencies: { old: '1.0.0' } })
+    await staged.npm('moving', 'loose', '1.0.0', { dependencies: { old: '^1.0.0' } })
+    await create('moving-all', { format: 'npm', repo_type: 'virtual', members: ['moving'] })
+    await admin.run('repo snapshot moving-all frozen')
+    await staged.npm('moving', 'old', '1.1.0')
+    const inSnapshot = async () => [await culprits('frozen', 'exact'), await culprits('frozen', 'loose')]
+    assert.deepEqual([await culprits('moving', 'loose'), ...(await inSnapshot())], ['clean', 'old@1.0.0', 'old@1.0.0'])
+    await admin.run('rm moving/old/-/old-1.0.0.tgz')
+    assert.deepEqual(await inSnapshot(), ['old@1.0.0', 'old@1.0.0'])
   })
 })

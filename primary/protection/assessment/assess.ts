@@ -180,15 +180,21 @@ function examinedIn(
 ): string {
   const pins = components.filter(({ relation }) => relation === 'pins').length
   const inside = components.filter(({ relation, through }) => relation === 'contains' && through === undefined).length
-  const closed = pins - followed
+  const closed = pins - followed.pins
+  const open = ranges.length - followed.ranges
   const omitted = [
     ...(closed > 0
       ? [`the contents of pinned dependencies that were not found in a local repository (${closed})`]
       : []),
-    ...(ranges.length > 0 ? [`the versions that clients choose for its other dependencies (${ranges.length})`] : []),
+    ...(open > 0 ? [`the versions that clients choose for its other dependencies (${open})`] : []),
   ]
   const rest = omitted.length > 0 ? `, but not ${omitted.join(', or ')}` : ''
-  return `Examined ${own}, the packages inside it (${inside}) and its pinned dependencies (${pins})${rest}`
+  const examined = [
+    own,
+    `the packages inside it (${inside})`,
+    ...(followed.ranges > 0 ? [`the hosted versions that clients take for its ranges (${followed.ranges})`] : []),
+  ]
+  return `Examined ${examined.join(', ')} and its pinned dependencies (${pins})${rest}`
 }
 
 /** The images on one page share most of their packages, so each package is judged once. */

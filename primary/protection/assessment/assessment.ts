@@ -34,7 +34,7 @@ export interface VersionComponent extends VersionKey {
   platform?: string | undefined
   /** The file does not tell the whole name, or the version. */
   isUncertain?: boolean
-  /** The hosted package among the pinned dependencies that `relation` and `path` refer to, such as `lib@1.0`. Default: the version. */
+  /** The hosted package among the dependencies that `relation` and `path` refer to, such as `lib@1.0`. Default: the version. */
   through?: string
 }
 

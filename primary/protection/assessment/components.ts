@@ -30,8 +30,8 @@ export interface VersionComponents extends ComponentList {
   recorded: RecordedVersion
   /** The dependencies that name no single version. */
   ranges: AdvisedComponent[]
-  /** The number of pinned dependencies whose own components were added (pinned-contents.ts). */
-  followed: number
+  /** The number of dependencies whose own components were added (pinned-contents.ts). */
+  followed: Record<'pins' | 'ranges', number>
 }
 
 /** How long a page waits for the newest changes to be read. */
@@ -72,7 +72,7 @@ export async function componentsOf(
         ...needed.components.filter(({ relation }) => relation === 'pins'),
       ],
       ranges: needed.components.filter(({ relation }) => relation === 'needs'),
-      followed: 0,
+      followed: { pins: 0, ranges: 0 },
       gaps: gaps.map(({ kind, reason }) => ({ kind, reason: `${label}: ${reason}` })),
     })
   }

@@ -1,24 +1,31 @@
 /**
- * Adds to the components of a version those of the hosted packages that it pins, and of the hosted packages that those pin in turn. Each
- * level of the chains is read at once for all versions. A hosted package that the reader may not see counts as one that is not stored.
+ * Adds to the components of a version those of the hosted packages that it pins or needs with a range, and of the hosted packages that those
+ * need in turn. Each level of the chains is read at once for all versions. A hosted package that the reader may not see counts as one that is
+ * not stored.
  */
 import type { Gap } from '../../../protocol/advisories/outcome.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import { labelOf } from '../../../protocol/rules/reason.js'
+import { admits } from '../../../protocol/rules/requirement.js'
 import type { AdvisedComponent, AssessedVersion, AssessOptions } from './assessment.js'
 import { accessOf, type ComponentParts, componentsOf, type VersionComponents } from './components.js'
-import { copyChooser, type HostedPinParts, keyOf, pinKey, pinnedCopies } from './hosted-pins.js'
+import { CopyChoice, type CopyChoiceParts, type PromotedVersions } from './copy-choice.js'
+import { type HostedPinParts, hostedCopies, keyOf, pinKey } from './hosted-pins.js'
 
-export type PinnedContentParts = ComponentParts & HostedPinParts
+export type PinnedContentParts = ComponentParts & HostedPinParts & CopyChoiceParts
 
 /** The progress along the chains of one version. */
 interface PinWalk {
   whole: VersionComponents
-  choose: ReturnType<typeof copyChooser>
-  /** The pins that the next level follows. */
+  choice: CopyChoice
+  /** The dependencies that the next level follows. */
   open: AdvisedComponent[]
   /** The dependencies so far, by `identityOf`. */
   seen: Set<string>
+  /** The copies whose components were added. Several ranges may lead to the same one. */
+  visited: Set<string>
+  /** The versions that clients install in any case, by `keyOf`: the assessed one and its pins. */
+  installed: Map<string, string>
   /** The packages, by `keyOf`, whose version the assessed version chooses for its dependencies, too. */
   overridden: Set<string>
 }
@@ -38,24 +45,30 @@ export async function withPinnedContents(
     const leftMs = readWithinMs && Math.max(1, Math.ceil(readWithinMs - (performance.now() - startMs)))
     return componentsOf(parts, some, { reader, readWithinMs: leftMs })
   }
-  const walks = (await read(versions)).map((whole) => walkFrom(parts, whole))
+  const assessed = await read(versions)
+  const promoted = promotedIn(assessed)
+  const walks = assessed.map((whole) => walkFrom(whole, new CopyChoice(parts, whole.recorded.version, promoted)))
+  const snapshots = [...new Set(walks.flatMap(({ choice }) => choice.snapshots))]
   const known = new Map<string, VersionComponents>()
   let added = 0
   for (let level = 0; level < MOST_LEVELS; level++) {
-    const pins = new Map(walks.flatMap(({ open }) => open.map((pin) => [pinKey(pin), pin])))
-    const copies = pins.size > 0 && (await pinnedCopies(parts, [...pins.values()], accessOf(parts, reader)))
+    const needed = new Map(walks.flatMap(({ open }) => open.map((one) => [pinKey(one), one])))
+    const copies =
+      needed.size > 0 && (await hostedCopies(parts, [...needed.values()], snapshots, accessOf(parts, reader)))
     if (!copies) break
-    const copiesOf = ({ choose }: PinWalk, pin: AdvisedComponent) => choose(copies.get(pinKey(pin)) ?? [])
-    const chosen = new Set(walks.flatMap((walk) => walk.open.flatMap((pin) => copiesOf(walk, pin))))
-    const unread = [...chosen].filter((copy) => !known.has(placeOf(copy)))
-    if (known.size + unread.length > MOST_READ) break
-    if (unread.length > 0) for (const one of await read(unread)) known.set(placeOf(one.recorded.version), one)
+    const copiesOf = ({ choice }: PinWalk, one: AdvisedComponent) => choice.among(copies.get(pinKey(one)) ?? [], one)
+    const chosen = walks.flatMap((walk) => walk.open.flatMap((one) => copiesOf(walk, one)))
+    const unread = new Map([...new Set(chosen)].map((copy) => [placeOf(copy), copy]))
+    for (const place of known.keys()) unread.delete(place)
+    if (known.size + unread.size > MOST_READ) break
+    if (unread.size > 0)
+      for (const one of await read([...unread.values()])) known.set(placeOf(one.recorded.version), one)
     for (const walk of walks) {
       if (pace.isDue) await pace.rest()
       if (added > MOST_ADDED) break
-      for (const pin of walk.open.splice(0)) {
-        const found = copiesOf(walk, pin).flatMap((copy) => known.get(placeOf(copy)) ?? [])
-        added += follow(walk, pin, found)
+      for (const dependency of walk.open.splice(0)) {
+        const found = copiesOf(walk, dependency).flatMap((copy) => known.get(placeOf(copy)) ?? [])
+        added += follow(walk, dependency, found)
       }
     }
   }
@@ -63,30 +76,49 @@ export async function withPinnedContents(
   return walks.map(({ whole }) => whole)
 }
 
-function walkFrom(parts: HostedPinParts, whole: VersionComponents): PinWalk {
-  const open = whole.components.filter(({ relation }) => relation === 'pins')
-  const direct = [...whole.components.filter(({ relation }) => relation !== 'contains'), ...whole.ranges]
-  const overridden = new Set(open.filter((pin) => hasSoftPins(pin) && !pin.isOptional).map(keyOf))
-  const choose = copyChooser(parts, whole.recorded.version)
-  return { whole, choose, open, seen: new Set(direct.map(identityOf)), overridden }
+function promotedIn(assessed: readonly VersionComponents[]): PromotedVersions {
+  const promoted = new Map<string, string[]>()
+  for (const { components } of assessed.filter(({ recorded }) => recorded.version.target))
+    for (const own of components.filter(({ relation }) => relation === 'itself'))
+      promoted.set(keyOf(own), [...(promoted.get(keyOf(own)) ?? []), own.version])
+  return promoted
 }
 
-/** Adds the components and gaps of a pin's copies, and returns their number. The copies in several stages usually have the same ones. */
+function walkFrom(whole: VersionComponents, choice: CopyChoice): PinWalk {
+  const exact = whole.components.filter(({ relation }) => relation !== 'contains')
+  const pins = exact.filter(({ relation }) => relation === 'pins')
+  const installed = new Map(exact.filter((one) => !one.isOptional).map((one) => [keyOf(one), one.version]))
+  return {
+    whole,
+    choice,
+    open: [...pins, ...whole.ranges.filter((range) => !isSatisfied(range, installed))],
+    seen: new Set([...exact, ...whole.ranges].map(identityOf)),
+    visited: new Set(),
+    installed,
+    overridden: new Set(pins.filter((pin) => hasSoftPins(pin) && !pin.isOptional).map(keyOf)),
+  }
+}
+
+/** Adds the components and gaps of a dependency's copies, and returns their number. The copies in several stages usually have the same ones. */
 function follow(
-  { whole, open, seen, overridden }: PinWalk,
-  pin: AdvisedComponent,
+  { whole, open, seen, visited, installed, overridden }: PinWalk,
+  dependency: AdvisedComponent,
   copies: readonly VersionComponents[],
 ): number {
-  const through = labelOf(pin)
+  const isPin = dependency.relation === 'pins'
   const inside = new Set<string>()
   let count = 0
-  for (const { components, ranges, gaps } of copies) {
+  for (const { recorded, components, ranges, gaps } of copies) {
+    const visit = `${placeOf(recorded.version)} ${dependency.isOptional === true} ${dependency.isReplaceable === true}`
+    if (visited.has(visit)) continue
+    visited.add(visit)
+    const through = labelOf(isPin ? dependency : recorded.version.shown)
     for (const gap of gaps) whole.gaps.push(gap)
     count += gaps.length
     for (const one of [...components, ...ranges].filter(({ relation }) => relation !== 'itself')) {
       const isInside = one.relation === 'contains'
-      const isOptional = pin.isOptional === true || one.isOptional === true
-      const isReplaceable = pin.isReplaceable === true || (!isInside && hasSoftPins(one))
+      const isOptional = dependency.isOptional === true || one.isOptional === true
+      const isReplaceable = dependency.isReplaceable === true || (!isInside && hasSoftPins(one))
       const component = { ...one, through, isOptional, isReplaceable }
       const [others, identity] = isInside ? [inside, `${pinKey(one)} ${one.path}`] : [seen, identityOf(component)]
       if (others.has(identity) || (!isInside && overridden.has(keyOf(one)))) continue
@@ -94,11 +126,17 @@ function follow(
       count++
       if (one.relation === 'needs') whole.ranges.push(component)
       else whole.components.push(component)
-      if (one.relation === 'pins') open.push(component)
+      if (!isInside && !isSatisfied(one, installed)) open.push(component)
     }
   }
-  if (copies.length > 0) whole.followed++
+  if (copies.length > 0) whole.followed[isPin ? 'pins' : 'ranges']++
   return count
+}
+
+/** Clients do not install a second version for a range that admits one which they install anyway. */
+function isSatisfied(dependency: AdvisedComponent, installed: PinWalk['installed']): boolean {
+  const version = dependency.relation === 'needs' ? installed.get(keyOf(dependency)) : undefined
+  return version !== undefined && admits(dependency.version, version, dependency.ecosystem.grammar) === true
 }
 
 /** An optional dependency does not hide a required one. */
@@ -115,6 +153,6 @@ function placeOf({ repository, record }: AssessedVersion): string {
 }
 
 function tooMany({ recorded }: VersionComponents): Gap {
-  const reason = `${labelOf(recorded.version.shown)}: There are too many pinned dependencies to look into them all`
+  const reason = `${labelOf(recorded.version.shown)}: There are too many dependencies to look into them all`
   return { kind: 'chain_ends', reason }
 }

@@ -24,7 +24,7 @@ const relation = z.enum(['itself', 'contains', 'pins', 'needs']).meta({
     'The package is the version itself, is inside it, is a dependency that names one version, or is one with a range',
 })
 const through = z.string().nullable().default(null).meta({
-  description: 'The pinned dependency in a local repository that `relation` and `path` refer to; null: the version',
+  description: 'The dependency in a local repository that `relation` and `path` refer to; null: the version',
 })
 const component = { format: z.string(), package: z.string(), version: z.string(), relation, through }
 const path = z.string().nullable().meta({ description: 'The file inside the version that names the package' })
