@@ -40,7 +40,9 @@ export const installed: readonly (InstalledProgram | InstalledFile)[] = [
   {
     scan: (beginning, size, path = '') => {
       const isElf = beginning.toString('latin1') === '\x7fELF' && size > ELF_HEADER
-      return RUBY.test(path) ? undefined : new RustScanner(isElf ? new SectionScanner(size) : undefined)
+      // Many npm packages bring WebAssembly that was written in Rust, and a gap for it could never be closed.
+      if (RUBY.test(path) || beginning.toString('latin1') === '\0asm') return undefined
+      return new RustScanner(isElf ? new SectionScanner(size) : undefined)
     },
   },
   {

@@ -1,6 +1,7 @@
 /**
  * The modules in a Go program, as `go version -m` prints them. The linker writes them behind a mark at a multiple of 16 bytes: a header
- * of 32 bytes, then the version of Go and the list of modules, each with its length before it.
+ * of 32 bytes, then the version of Go and the list of modules, each with its length before it. WebAssembly has no such
+ * header: the list is among the program's data, and the version is in the section that names the compiler.
  */
 import type {
   InstalledItems,
@@ -9,6 +10,7 @@ import type {
   ProgramScanner,
   ReportGap,
 } from '../../protocol/format/installed.js'
+import { ChunkSearch } from '../text/chunk-search.js'
 
 const MARK = Buffer.from('\xff Go buildinf:', 'latin1')
 const ALIGNMENT = 16
@@ -17,7 +19,14 @@ const HEADER = 32
 const HAS_TEXTS = 2
 const MOST_BYTES = 1024 * 1024
 
-export const installed: readonly InstalledProgram[] = [{ scan: () => new BuildInfoScanner() }]
+/** The go command puts these bytes around the list of modules, whose first line names the main package. */
+const LIST_START = Buffer.concat([Buffer.from('3077af0c9274080241e1c107e6d618e6', 'hex'), Buffer.from('path\t')])
+const LIST_END = Buffer.from('f932433186182072008242104116d8f2', 'hex')
+const COMPILER = Buffer.from('\x0eGo cmd/compile')
+
+export const installed: readonly InstalledProgram[] = [
+  { scan: (beginning) => (beginning.toString('latin1') === '\0asm' ? new WasmScanner() : new BuildInfoScanner()) },
+]
 
 class BuildInfoScanner implements ProgramScanner {
   /** The bytes from the mark on, once it is found. */
@@ -44,8 +53,7 @@ class BuildInfoScanner implements ProgramScanner {
       return
     }
     const toolchain = textAt(info, HEADER)
-    const [, version] = /^go(\d\S*)/.exec(toolchain.text) ?? []
-    if (version !== undefined) yield { package: 'stdlib', version, licences: ['BSD-3-Clause'] }
+    yield standardLibrary(toolchain.text)
     yield* modulesIn(textAt(info, toolchain.end).text)
   }
 
@@ -64,6 +72,57 @@ class BuildInfoScanner implements ProgramScanner {
     }
     return undefined
   }
+}
+
+class WasmScanner implements ProgramScanner {
+  readonly #toolchain = new ChunkSearch(toolchainIn)
+  /** The bytes from the start of the list on, once it is found. */
+  readonly #kept: Buffer[] = []
+  #keptBytes = 0
+  /** The end of the bytes so far, in which the list may begin. */
+  #cut = Buffer.alloc(0)
+
+  write(chunk: Buffer): void {
+    this.#toolchain.write(chunk)
+    if (this.#keptBytes >= MOST_BYTES) return
+    const found = this.#keptBytes > 0 ? chunk : this.#fromList(chunk)
+    if (!found) return
+    const part = Buffer.from(found.subarray(0, MOST_BYTES - this.#keptBytes))
+    this.#kept.push(part)
+    this.#keptBytes += part.length
+  }
+
+  *end(report: ReportGap): InstalledItems {
+    const [list, toolchain] = [Buffer.concat(this.#kept), this.#toolchain.found]
+    if (list.length === 0 && toolchain === undefined) return
+    const end = list.indexOf(LIST_END)
+    // Optimizers may remove the section that names the compiler.
+    if (end < 0 || toolchain === undefined)
+      report('is a Go program that does not name its modules or its version of Go')
+    yield standardLibrary(toolchain ?? '')
+    if (end >= 0) yield* modulesIn(list.toString('utf8', 0, end))
+  }
+
+  #fromList(chunk: Buffer): Buffer | undefined {
+    const bytes = Buffer.concat([this.#cut, chunk])
+    const at = bytes.indexOf(LIST_START)
+    this.#cut = Buffer.from(bytes.subarray(-LIST_START.length))
+    return at < 0 ? undefined : bytes.subarray(at)
+  }
+}
+
+/** One byte with its length stands before the version. */
+function toolchainIn(bytes: Buffer): string | undefined {
+  const at = bytes.indexOf(COMPILER)
+  if (at < 0) return undefined
+  const start = at + COMPILER.length + 1
+  const end = start + (bytes[start - 1] ?? 0)
+  return end <= bytes.length ? bytes.toString('utf8', start, end) : undefined
+}
+
+function standardLibrary(toolchain: string): InstalledPackage | undefined {
+  const [, version] = /^go(\d\S*)/.exec(toolchain) ?? []
+  return version === undefined ? undefined : { package: 'stdlib', version, licences: ['BSD-3-Clause'] }
 }
 
 function textAt(bytes: Buffer, start: number): { text: string; end: number } {

@@ -11,7 +11,14 @@ import { type BlobRole, readLayer } from '../../primary/protection/inventory/lay
 import { packageUrl } from '../../protocol/format/purl.js'
 import { ar, controlOf, membersOf } from '../support/debian-package.js'
 import { gemOf } from '../support/gem.js'
-import { assembly, auditableProgram, bytesOf, goProgram, rustProgram } from '../support/installed-files.js'
+import {
+  assembly,
+  auditableProgram,
+  bytesOf,
+  goProgram,
+  goWasmProgram,
+  rustProgram,
+} from '../support/installed-files.js'
 import { xz, zstd } from '../support/packing.js'
 import { assembled, rpmPackage } from '../support/rpm-package.js'
 import { type Entry, tar, tgz } from '../support/tar-writer.js'
@@ -91,6 +98,15 @@ describe('the packages inside a file', () => {
       ['pypi moss 1.2', 'pypi fern 3', 'pypi leaf 2', 'cargo serde 1.0.1'],
     ],
     ['tool', GO, IN_GO],
+    [
+      'web.tgz',
+      tgzOf({
+        'go.wasm': goWasmProgram(['dep\tgo.example/text\tv0.3.0\th1:x']),
+        'rust.wasm': Buffer.concat([Buffer.from('\0asm'), rustProgram()]),
+      }),
+      IN_GO,
+    ],
+    ['tool.wasm', goWasmProgram(['dep\tgo.example/text\tv0.3.0\th1:x']), IN_GO],
     [
       'runtimes.tgz',
       tgzOf({
@@ -209,6 +225,7 @@ describe('gaps', () => {
     ['cut.war', zip([{ name: 'logs.jar', content: LOGS, stored: true }]).subarray(0, 38 + LOGS.length), /is damaged/],
     ['cut.tgz', tgzOf({ a: text }).subarray(0, 70), /is damaged/],
     ['old', goProgram([], 0), /Go before 1\.18/],
+    ['stripped.wasm', goWasmProgram([], ''), /Go program that does not name/],
     ['rusty', rustProgram(), /cargo-auditable/],
     ['a.bin', Buffer.from('377abcaf271c0004', 'hex'), /packed in a way that is not read/],
     [

@@ -15,6 +15,7 @@ import {
   berkeleyOf,
   bytesOf,
   goProgram,
+  goWasmProgram,
   ndbOf,
   sqliteStatements,
   storedHeader,
@@ -110,6 +111,7 @@ export const INSTALLED: FuzzTarget[] = [
     samples: [
       assembly('1.2.3'),
       goProgram(['dep\texample.test/leaf\tv1.0.0\th1:a']),
+      goWasmProgram(['dep\texample.test/leaf\tv1.0.0\th1:a']).subarray(65_000).fill('\0asm', 0, 4),
       auditableProgram([{ name: 'leaf', version: '1.0.0', source: 'registry' }]),
     ],
     throwsAnything: true,

@@ -95,6 +95,17 @@ export function goProgram(lines: string[], flags = 2): Buffer {
   return elfOf('.go.buildinfo', Buffer.concat([header, Buffer.from('\x08go1.22.3'), length, modules]))
 }
 
+/** The parts of a program for `GOARCH=wasm` that name its modules, which lie across the boundary of two chunks, and its compiler. */
+export function goWasmProgram(lines: string[], compiler = '\x0eGo cmd/compile\x08go1.22.3'): Buffer {
+  return Buffer.concat([
+    Buffer.concat([Buffer.from('\0asm\x01')], 65_536 - 4),
+    Buffer.from('3077af0c9274080241e1c107e6d618e6', 'hex'),
+    Buffer.from(`path\tmain\n${lines.join('\n')}\n`),
+    Buffer.from('f932433186182072008242104116d8f2', 'hex'),
+    Buffer.from(`\x09producers\x01\x0cprocessed-by\x01${compiler}`),
+  ])
+}
+
 /** A program that the official toolchain of Rust has built, without cargo-auditable. */
 export function rustProgram(): Buffer {
   return elfOf('.rodata', Buffer.from(`/rustc/${'5a'.repeat(20)}/library/core/src/option.rs`))

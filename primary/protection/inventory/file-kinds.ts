@@ -14,8 +14,8 @@ export interface KindOfFormat<Kind> {
 /** `members`: a package of Debian or RPM. `foreign`: an archive that cannot be opened. */
 export type ContainerKind = 'zip' | 'members' | 'foreign' | SpanPacking
 
-/** The first bytes of ELF and Mach-O in hexadecimal, and those of PE. */
-const PROGRAM = /^(?:7f454c46|c[ef]faedfe|4d5a)/
+/** The first bytes of ELF, Mach-O and WebAssembly in hexadecimal, and those of PE. */
+const PROGRAM = /^(?:7f454c46|c[ef]faedfe|0061736d|4d5a)/
 /** The first bytes of 7z, RAR, LZ4, lzip, compress, SquashFS, CAB and xar. */
 const FOREIGN = /^(?:377abcaf271c|526172211a07|04224d18|4c5a495001|1f9d90|68737173|4d53434600000000|78617221001c)/
 /** What follows the script of a self-extracting installer: gzip, xz, zstd or bzip2 on a new line, or a tar header. */
