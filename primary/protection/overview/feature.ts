@@ -7,6 +7,7 @@ import { type AdvisoryGuardParts, advisoryGuards } from './advisory-guards.js'
 import { type ArrivalGuardParts, arrivalGuards } from './arrival-guards.js'
 import { checkProtection, type ProtectionCheckParts } from './checks.js'
 import { type InboxParts, protectionInbox } from './inbox.js'
+import { type OfflineNodeParts, withOfflineNodes } from './offline-nodes.js'
 import { type RuleGuardParts, ruleGuards } from './rule-guards.js'
 import { protectionStartEndpoint } from './start.endpoints.js'
 import { type StoppedParts, withStopped } from './stopped.js'
@@ -14,6 +15,7 @@ import { unreadEndpoint } from './unread.endpoints.js'
 
 type OverviewParts = AdvisoryGuardParts &
   ArrivalGuardParts &
+  OfflineNodeParts &
   RuleGuardParts &
   StoppedParts & { rulesInForce: RulesInForce }
 
@@ -37,5 +39,5 @@ async function guards(parts: OverviewParts, { only, repositories }: ProtectionQu
     ...ruleGuards(parts, guarded),
     ...arrivalGuards(parts, guarded),
   ]
-  return withStopped(parts, rows, repositories)
+  return withStopped(parts, await withOfflineNodes(parts, rows, repositories), repositories)
 }
