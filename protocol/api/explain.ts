@@ -165,6 +165,8 @@ async function ofMember(
     const offered = isOffered && (await explainOffers(over, repository, grammar, asked))
     if (offered) return { ...bare(member), state: 'known', ...offered }
     const known = await repository.package(asked.name)
+    if (!known && isOffered)
+      return { ...unknown, reason: `No list that a client has fetched from ${record.key} names ${asked.name}` }
     if (!known) return unknown
     await repository.refuseWithdrawn?.(asked.name)
     const found = {

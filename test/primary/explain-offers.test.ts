@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { it } from 'node:test'
 import { StagedFleet } from '../releases/staged-fleet.js'
+import { consoleSession } from '../support/console-session.js'
 import { debOf } from '../support/debian-package.js'
-import { until } from '../support/fleet.js'
+import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { bytes, scriptedUpstream } from '../support/upstream.js'
 
 const LIST = 'main/binary-amd64/Packages'
@@ -42,8 +43,16 @@ it('explains which packages of a Debian upstream are served, too young or blocke
   assert.match(await admin.run('explain all moss@2.0'), /^No: .*far has a minimum age of 7 days/)
   assert.match(await admin.run('explain all moss@3.0'), /^Yes: .*judged when it is downloaded/)
   assert.match(await admin.run('explain all moss@4.0'), /^No: .*far knows moss, and no 4\.0 of it/s)
-  assert.match(await admin.run('explain all fern'), /^No: all has no fern/)
+  assert.match(
+    await admin.run('explain all fern'),
+    /^No: all has no fern.*No list that a client has fetched from far names/s,
+  )
   assert.equal(upstream.asked.length, asked)
+  const { text: rules } = await (await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)).get(
+    '/browse/far/rules',
+  )
+  assert.match(rules, /This list lacks the packages of debian upstreams/)
+  assert.doesNotMatch(rules, /No version is (withheld|blocked)/)
   await admin.run('rule block moss@3.0 --repository far --reason dry')
   assert.match(await admin.run('explain far moss@3.0'), /^No: .*blocked in far: dry/)
 })

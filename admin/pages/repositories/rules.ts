@@ -39,7 +39,8 @@ const rules: AdminPage = {
       )
     const isVirtual = known.repo_type === 'virtual'
     // Advisories can block versions, too, and a virtual repository has no list of what its members withhold.
-    const isAllServed = !isVirtual && withheld.items.length === 0 && withheld.next === null
+    const isAllServed =
+      !isVirtual && withheld.items.length === 0 && withheld.next === null && withheld.gap === undefined
     const noReview = isVirtual ? 'No member that you may audit reviews new versions.' : 'New versions need no review.'
     return {
       title,

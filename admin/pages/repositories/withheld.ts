@@ -61,7 +61,7 @@ export async function allowNow(
 
 function withheldTable(
   key: string,
-  { items, next }: z.output<typeof withheldList>,
+  { items, next, gap }: z.output<typeof withheldList>,
   { forms, administers }: PageContext,
 ): Content {
   const rows = items.map(({ package: name, version, rule, reason, until, exception }) =>
@@ -80,6 +80,7 @@ function withheldTable(
         }),
     ),
   )
+  if (gap !== undefined && rows.length === 0) return html`<p class="note">${gap}.</p>`
   const empty = next === null ? 'No version is withheld.' : 'No version is withheld in this part of the repository.'
   return table(['Version', 'State', 'Reason', 'Until', ''], rows, empty)
 }

@@ -37,8 +37,19 @@ export function withheldEndpoint(parts: WithheldParts): ApiEndpoint {
     access: { repository: 'audit' },
     query: z.strictObject({ limit, after, package: packageName.optional().meta({ description: 'Default: all' }) }),
     reply: withheldList,
-    handle: async ({ repository, query }) => search(parts, repository, query),
+    handle: async ({ repository, query }) => ({
+      ...(await search(parts, repository, query)),
+      ...gapIn(parts, repository),
+    }),
   })
+}
+
+/** The packages of an upstream that has indexes over the whole repository, as in Debian and RPM, have no records to search. */
+function gapIn({ formats }: WithheldParts, { type, format }: RepositoryRecord): { gap?: string } {
+  const isIndexed = formats.some(({ name, upstream }) => name === format && upstream?.indexSets?.offers)
+  return type === 'remote' && isIndexed
+    ? { gap: `This list lacks the packages of ${format} upstreams. Ask about one of them with cairn explain` }
+    : {}
 }
 
 async function search(

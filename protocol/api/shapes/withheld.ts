@@ -17,4 +17,6 @@ export const withheldShape = z
   })
   .meta({ id: 'WithheldVersion' })
 
-export const withheldList = pageOf(withheldShape)
+export const withheldList = pageOf(withheldShape).extend({
+  gap: z.string().optional().meta({ description: 'Says which withheld versions the list lacks, if it lacks any' }),
+})
