@@ -367,12 +367,14 @@ it('the form of a new import keeps what was typed and gives the reason, and a fa
     [{ requests: '0' }, /“Requests at once” must be at least 1\./],
     [{ kind: 'other' }, /There is no kind of source/],
     [{ options: 'a' }, /must have the form name=value/],
+    [{ address: typed.address.replace('//', '//bob:hunter2@') }, /neither credentials nor a query/],
   ]
   for (const [mistake, reason] of mistakes) {
     const { status, text: page } = await admin.post('/admin/imports', { ...typed, ...mistake })
     assert.equal(status, 400)
     assert.match(page, reason)
     assert.ok(page.includes(`value="${typed.address}"`))
+    assert.doesNotMatch(page, /hunter2/)
   }
   await admin.post('/admin/imports', typed)
   assert.equal((await new TestImport(fleet, 'lost').ended()).state, 'failed')

@@ -135,6 +135,8 @@ export function requestPlan(submission: FormSubmission): Promise<unknown> {
   const [name = '', address = '', kind, username, requests] = ['name', 'address', 'kind', 'username', 'requests'].map(
     (field) => filledValue(form, field),
   )
+  // The address is refused if it has credentials, and the form that comes back must not show them.
+  form.set('address', address.replace(/^(\w+:\/\/)[^/]*@/, '$1'))
   const limits = requests === undefined ? {} : { requests: Number(requests) }
   return sendWithSecret(submission, SECRET, async (secret) => {
     const auth = username === undefined ? secret && { token: secret } : { username, password: secret ?? '' }
