@@ -175,5 +175,9 @@ export function linesOf(form: URLSearchParams, name: string): string[] {
 
 /** Values separated by spaces, commas or line breaks. */
 export function listOf(form: URLSearchParams, name: string): string[] {
-  return (form.get(name) ?? '').split(/[\s,]+/).filter((one) => one !== '')
+  return form
+    .getAll(name)
+    .join(' ')
+    .split(/[\s,]+/)
+    .filter((one) => one !== '')
 }

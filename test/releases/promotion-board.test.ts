@@ -8,6 +8,8 @@ import { StagedFleet } from './staged-fleet.js'
 describe('the board of stages', () => {
   let staged: StagedFleet
   let session: Awaited<ReturnType<typeof consoleSession>>
+  let presetPage: string
+  let withoutTicks: string
   before(async () => {
     staged = await StagedFleet.open()
     session = await consoleSession(staged.fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
@@ -16,11 +18,25 @@ describe('the board of stages', () => {
     await staged.npm('npm-dev', '@acme/grid', '1.1.0')
     await staged.image('oci-dev', 'shop', ['1.4'], ['layer'])
     await staged.send('PUT', 'generic-dev/docs/manual.pdf', 'text')
-    const preset = { do: 'preset', repositories: 'npm-dev oci-dev generic-dev', approvals: '1', advisories_from: '' }
-    assert.match((await session.get('/admin/stages')).text, /Start with dev, staging and production/)
+    const preset = {
+      do: 'preset',
+      repositories: ['npm-dev', 'oci-dev', 'generic-dev'],
+      approvals: '1',
+      advisories_from: '',
+    }
+    await staged.admin.run('repo create npm-both --format npm --type virtual --member npm-dev')
+    presetPage = (await session.get('/admin/stages')).text
+    withoutTicks = (await session.post('/admin/stages', { ...preset, repositories: [] })).text
     assert.equal((await session.post('/admin/stages', preset)).status, 303)
   })
   after(() => staged?.fleet.close())
+
+  it('the preset offers the local repositories to tick, and suggests a condition on advisories', () => {
+    const form = presetPage.slice(presetPage.indexOf('Start with dev, staging and production'))
+    assert.match(form, /type="checkbox" name="repositories" value="npm-dev".*value="critical" selected/s)
+    assert.doesNotMatch(form, /npm-both/)
+    assert.match(withoutTicks, /Name the repositories of the stage/)
+  })
 
   it('the preset seals staging and production', async () => {
     assert.match(

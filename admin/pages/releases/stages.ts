@@ -40,7 +40,7 @@ const list: AdminPage = {
       ...(administers && { create: { text: 'New stage', form } }),
       content:
         stages.length === 0
-          ? [overview, administers && presetSection(context)]
+          ? [overview, administers && (await presetSection(context))]
           : [await board(context, stages), html`<section><h2>Repositories and conditions</h2>${overview}</section>`],
     }
   },
