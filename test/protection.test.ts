@@ -165,6 +165,30 @@ describe('the area Protection', () => {
     assert.match(await reviewer.refused('protection'), /^4 /)
   })
 
+  it('the inbox, the board and the list of releases mark a release whose version has become malware or was blocked', async () => {
+    const approver = await staged.user('adam', { 'npm-s*': ['read', 'write'] })
+    for (const name of ['tick', 'flea']) {
+      await staged.npm('npm-s1', name, '1.0.0')
+      await admin.run(`release create with-${name} npm-s1/${name}@1.0.0`)
+    }
+    await admin.run('rule block tick@1.0.0 --repository npm-s1 --reason bites')
+    await imported(staged.fleet, 'notices', osv('MAL-0000-3', affected('npm', 'flea', '', { versions: ['1.0.0'] })))
+    await until(async () => /with-flea cannot enter s2 .*MAL-0000-3/.test((await inboxOf(approver)).join()))
+    assert.deepEqual((await inboxOf(approver)).slice(1), [
+      'The release with-tick cannot enter s2 even with your approval: tick@1.0.0 is blocked in npm-s1: bites.',
+      'The release spring waits for your approval to enter s2.',
+    ])
+    for (const path of ['/admin/stages', '/admin/releases']) {
+      const marked = (await session.get(path)).text.matchAll(/>([\w-]+)<\/a> <span class="tag bad">1 version withheld/g)
+      assert.deepEqual(
+        [...marked].map(([, name]) => name),
+        ['with-flea', 'with-tick'],
+        path,
+      )
+    }
+    assert.match(await admin.run('release list'), /WITHHELD.*\nwith-flea +s1 +1 +1 /)
+  })
+
   it('the overview names a stage that is not sealed, and leads to the versions that were not read whole', async () => {
     assert.match(await gapsOf('stages'), /s2 is not sealed/)
     await staged.send('PUT', 'jars/g/web/1.0/web-1.0.war', DAMAGED_WAR)

@@ -42,11 +42,11 @@ export function releaseCommand(terminal: Terminal): Command {
           lines([`Approved ${release.name}`, ...findingLines(release), ...records(release.next).flatMap(nextLines)]),
       }),
       rest('rollback <stage>', 'POST /stages/{stage}/rollback', {
-        summary: 'take the last promotion to a stage back: remove what it added, and return the tags that it moved',
-        options: { '--release <name>': 'take this release back instead', '--dry-run': DRY_RUN },
+        summary: 'roll back the last promotion to a stage: remove what it added, and return the tags that it moved',
+        options: { '--release <name>': 'roll back this release instead', '--dry-run': DRY_RUN },
         says: ({ release, stage, outcome, changes, remarks }) =>
           lines([
-            `${outcome === 'possible' ? 'Would take' : 'Took'} ${release} out of ${stage}`,
+            `${outcome === 'possible' ? 'Would roll back' : 'Rolled back'} ${release} in ${stage}`,
             ...changeLines(changes),
             ...texts(remarks),
           ]),
@@ -59,6 +59,7 @@ export function releaseCommand(terminal: Terminal): Command {
           RELEASE: 'name',
           STAGES: 'stages',
           VERSIONS: 'version_count',
+          WITHHELD: 'withheld_count',
           SIZE: ({ bytes }) => size(bytes),
           CREATED: 'created_at',
           BY: 'created_by',

@@ -21,7 +21,14 @@ const releaseSummaryShape = z
   })
   .meta({ id: 'ReleaseSummary' })
 
-export const releaseList = pageOf(releaseSummaryShape)
+export const releaseList = pageOf(
+  releaseSummaryShape.extend({
+    withheld_count: z.number().default(0).meta({
+      description:
+        'Its versions that clients cannot get, such as blocked ones. What is inside the versions is not examined',
+    }),
+  }),
+)
 
 const stageCheckShape = z.object({
   stage: z.string(),

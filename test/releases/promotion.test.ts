@@ -408,7 +408,7 @@ describe('a rollback', () => {
     for (const version of ['1.0.0', '2.0.0']) await release('b', version, 'npm-b1/shared@1.0.0')
     await release('b', '3.0.0')
     const state = async () => `${await staged.npmState('npm-b2', 'web')}; ${await staged.npmState('npm-b2', 'shared')}`
-    assert.match(await admin.run('release rollback b2 --dry-run'), /^Would take b-3.0.0 out of b2/)
+    assert.match(await admin.run('release rollback b2 --dry-run'), /^Would roll back b-3.0.0 in b2/)
     await admin.run('release rollback b2')
     assert.equal(await state(), '9.0.0 0.1.0 1.0.0 2.0.0 latest=2.0.0; 1.0.0 latest=1.0.0')
     assert.match(

@@ -9,6 +9,7 @@ import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { assessmentBadge } from '../packages/assessment.js'
 import { adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
+import { releaseLink } from './link.js'
 
 const [RELEASES, PACKAGES, VERSIONS] = [5, 8, 3]
 
@@ -45,7 +46,7 @@ async function column(context: PageContext, stage: ShownStage, hasNext: boolean)
   const { items, next } = await context.rest.get(api`/releases`, releaseList, { stage: name, limit: String(RELEASES) })
   const releases = items.map(
     (one) =>
-      html`<li><a href="${adminPath`/releases/${one.name}`}">${one.name}</a>${one.stages.at(-1) !== name && html` <small>also in ${one.stages.at(-1)}</small>`}</li>`,
+      html`<li>${releaseLink(one)}${one.stages.at(-1) !== name && html` <small>also in ${one.stages.at(-1)}</small>`}</li>`,
   )
   const more =
     next !== null && html`<li><a href="${adminPath`/releases`}?stage=${name}">All releases in ${name}</a></li>`

@@ -7,6 +7,7 @@ import { api } from '../../rest.js'
 import { ago, numbers, pager, row, table } from '../../table.js'
 import { bytes } from '../../units.js'
 import { type AdminPage, adminPath } from '../page.js'
+import { releaseLink } from './link.js'
 
 const list: AdminPage = {
   path: '/admin/releases',
@@ -18,7 +19,7 @@ const list: AdminPage = {
     const releases = await rest.get(api`/releases`, releaseList, { after: after ?? undefined, stage })
     const rows = releases.items.map((one) =>
       row(
-        html`<a href="${adminPath`/releases/${one.name}`}">${one.name}</a>`,
+        releaseLink(one),
         one.stages.join(' → '),
         one.formats.map((format) => html`${signOf(format)} `),
         one.version_count,

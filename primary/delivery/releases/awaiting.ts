@@ -2,6 +2,7 @@
 import type { Principal } from '../../../protocol/ports.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
 import type { ReleaseContext } from './context.js'
+import { withheldIn } from './findings.js'
 import { hasApproved } from './history.js'
 import { nextStages } from './promotion.js'
 
@@ -18,6 +19,8 @@ export interface AwaitedApproval {
   approvers: string | undefined
   /** The principal may approve, and has not done so. */
   mayApprove: boolean
+  /** Why versions of the release are withheld, which stops its promotion. */
+  withheld: string[]
 }
 
 /** Older releases of a stage are not looked at, since nobody is going to promote them any more. */
@@ -47,6 +50,7 @@ export async function awaitedApprovals(context: ReleaseContext, principal: Princ
         needed,
         approvers,
         mayApprove,
+        withheld: await withheldIn(context, release, principal),
       })
     }
   }

@@ -40,10 +40,7 @@ export async function assessRelease(
   release: Release,
   principal: Principal,
 ): Promise<ReleasedOutcome[]> {
-  const places = placesOf(release)
-    .toReversed()
-    .flatMap((entry) => context.openScopes(entry))
-    .filter(({ record }) => context.gate.sees(principal, record))
+  const places = visiblePlaces(context, release, principal)
   const located = await Promise.all(release.versions.map((released) => locate(places, released)))
   const options = { reader: principal, readWithinMs: PATIENCE_MS }
   const assessments = await assess(located.flat(), 'unknown', options)
@@ -51,6 +48,28 @@ export async function assessRelease(
     const [own, ...attached] = assessments.splice(0, length)
     return own ? joined(own, attached.filter(mayHavePackages)) : outcomeOf([], [GONE], '')
   })
+}
+
+/**
+ * Says why versions of a release are withheld from clients in the furthest stage that the principal sees, with one reason for each such
+ * version. It does not look inside versions, so it is fast enough for lists.
+ */
+export async function withheldIn(context: ReleaseContext, release: Release, principal: Principal): Promise<string[]> {
+  const places = visiblePlaces(context, release, principal)
+  const reasons = release.versions.map(async (released) => {
+    const place = places.find(({ format }) => format.name === released.format)
+    const record = await place?.version(released)
+    return record && place?.whyWithheld(record)
+  })
+  return (await Promise.all(reasons)).filter((reason) => reason !== undefined)
+}
+
+/** The repositories of the furthest stage come first. */
+function visiblePlaces(context: ReleaseContext, release: Release, principal: Principal): StageRepository[] {
+  return placesOf(release)
+    .toReversed()
+    .flatMap((entry) => context.openScopes(entry))
+    .filter(({ record }) => context.gate.sees(principal, record))
 }
 
 /** Returns the version and then its attachments, or nothing. */

@@ -46,9 +46,12 @@ export async function approvalItems({ releases }: StageGuardParts, principal: Pr
   const awaited = await releases.awaitingApproval(principal)
   return awaited
     .filter(({ mayApprove }) => mayApprove)
-    .map(({ release, stage, since }) => ({
+    .map(({ release, stage, since, withheld: [reason] }) => ({
       kind: 'approval',
-      text: `The release ${release} waits for your approval to enter ${stage}.`,
+      text:
+        reason === undefined
+          ? `The release ${release} waits for your approval to enter ${stage}.`
+          : `The release ${release} cannot enter ${stage} even with your approval: ${reason.replace(/\.$/, '')}.`,
       since,
       page: `/admin/releases/${encodeURIComponent(release)}`,
     }))

@@ -16,7 +16,7 @@ import type {
 import { type ReleasedVersion, recordsOf } from '../../../protocol/resources/release-records.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
 import { isAdmitted } from '../../packages/admission/versions.js'
-import type { ReleasedOutcome } from './findings.js'
+import { type ReleasedOutcome, withheldIn } from './findings.js'
 import { hasApproved, placesOf, type Release } from './history.js'
 import type { RepositoryChange } from './package-change.js'
 import { hasAcceptableGaps } from './refusal.js'
@@ -43,7 +43,8 @@ export class ReleaseReplies {
       const summary = summaryOf(release)
       if (stage !== undefined && !summary.stages.includes(stage)) continue
       if (items.length === limit) return { items, next: last }
-      items.push(summary)
+      const withheld = await withheldIn(this.#releases.context, release, principal)
+      items.push({ ...summary, withheld_count: withheld.length })
       last = String(release.entries[0].number)
     }
     return { items, next: null }
@@ -143,7 +144,7 @@ function assessmentJson(assessment: ReleasedOutcome | undefined) {
   }
 }
 
-function summaryOf(release: Release): ReleasePage['items'][number] {
+function summaryOf(release: Release): Omit<ReleasePage['items'][number], 'withheld_count'> {
   const { name, versions, entries } = release
   return {
     name,
