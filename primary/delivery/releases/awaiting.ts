@@ -1,4 +1,4 @@
-/** The releases that wait for a person's approval, as one principal sees them. */
+/** The releases that wait for the approval of one principal. */
 import type { Principal } from '../../../protocol/ports.js'
 import { storedConditions } from '../../../protocol/resources/stage.js'
 import type { ReleaseContext } from './context.js'
@@ -12,13 +12,6 @@ export interface AwaitedApproval {
   stage: string
   /** When the release came into the stage before. ISO 8601. */
   since: string
-  approvedBy: string[]
-  /** Number of approvals that the stage demands. */
-  needed: number
-  /** The group whose members may approve; undefined: everybody who may publish in the stage. */
-  approvers: string | undefined
-  /** The principal may approve, and has not done so. */
-  mayApprove: boolean
   /** Why versions of the release are withheld, which stops its promotion. */
   withheld: string[]
 }
@@ -31,7 +24,7 @@ export async function awaitedApprovals(context: ReleaseContext, principal: Princ
   const { stages, history, rights } = context
   const awaited: AwaitedApproval[] = []
   for (const stage of stages.all()) {
-    const { approvals: needed, approvers } = storedConditions(stage)
+    const { approvals: needed } = storedConditions(stage)
     if (needed === 0 || stage.after === undefined || !rights.seesStage(principal, stage)) continue
     const stays = (await history.staysIn(stage.after)).filter(({ endedBy }) => endedBy === undefined)
     for (const { entry } of stays.slice(-NEWEST_PER_STAGE)) {
@@ -41,15 +34,11 @@ export async function awaitedApprovals(context: ReleaseContext, principal: Princ
       const wasThere = release.entries.some(({ id, stage: name }) => id === 'rolled_back' && name === stage.id)
       const approvedBy = rights.approversOf(stage, release)
       if (!isNext || wasThere || approvedBy.length >= needed) continue
-      const mayApprove = !rights.whyNoApprover(principal, stage, release) && !hasApproved(principal, stage, release)
+      if (rights.whyNoApprover(principal, stage, release) || hasApproved(principal, stage, release)) continue
       awaited.push({
         release: release.name,
         stage: stage.id,
         since: entry.at,
-        approvedBy,
-        needed,
-        approvers,
-        mayApprove,
         withheld: await withheldIn(context, release, principal),
       })
     }

@@ -10,7 +10,7 @@ export interface OpenReleases {
   load: () => Promise<Releases>
   /** Tells which versions of a repository retention rules must leave. */
   keptIn: (repository: RepositoryRecord) => Promise<(version: VersionKey) => boolean>
-  /** The releases that the principal sees and that lack approvals for their next stage, the newest first. */
+  /** The releases that lack approvals for their next stage and that the principal may approve, the newest first. */
   awaitingApproval: (principal: Principal) => Promise<AwaitedApproval[]>
 }
 

@@ -44,15 +44,13 @@ export async function stageGuards(
 
 export async function approvalItems({ releases }: StageGuardParts, principal: Principal): Promise<InboxItem[]> {
   const awaited = await releases.awaitingApproval(principal)
-  return awaited
-    .filter(({ mayApprove }) => mayApprove)
-    .map(({ release, stage, since, withheld: [reason] }) => ({
-      kind: 'approval',
-      text:
-        reason === undefined
-          ? `The release ${release} waits for your approval to enter ${stage}.`
-          : `The release ${release} cannot enter ${stage} even with your approval: ${reason.replace(/\.$/, '')}.`,
-      since,
-      page: `/admin/releases/${encodeURIComponent(release)}`,
-    }))
+  return awaited.map(({ release, stage, since, withheld: [reason] }) => ({
+    kind: 'approval',
+    text:
+      reason === undefined
+        ? `The release ${release} waits for your approval to enter ${stage}.`
+        : `The release ${release} cannot enter ${stage} even with your approval: ${reason.replace(/\.$/, '')}.`,
+    since,
+    page: `/admin/releases/${encodeURIComponent(release)}`,
+  }))
 }
