@@ -20,9 +20,9 @@ import type {
 } from './assessment.js'
 import { type BlockJudgeParts, ComponentBlocks } from './blocks.js'
 import type { VersionComponents } from './components.js'
-import { type PinnedContentParts, withPinnedContents } from './pinned-contents.js'
+import { type DependencyContentParts, withDependencyContents } from './dependency-contents.js'
 
-export type AssessParts = PinnedContentParts & AdvisorParts & BlockJudgeParts
+export type AssessParts = DependencyContentParts & AdvisorParts & BlockJudgeParts
 
 /** What advisories say about one package, wherever it occurs. */
 interface PackageJudgement {
@@ -46,7 +46,7 @@ export async function assess(
   least: Severity = 'unknown',
   options: AssessOptions = {},
 ): Promise<Assessment[]> {
-  const found = await withPinnedContents(parts, versions, options)
+  const found = await withDependencyContents(parts, versions, options)
   const [judge, blocks] = [judgeOf(parts, least), new ComponentBlocks(parts, options.reader)]
   const all: Assessment[] = []
   for (const one of found) all.push(await assessOne(one, judge, await blocksOn(one, blocks), least))

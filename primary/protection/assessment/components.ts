@@ -30,7 +30,7 @@ export interface VersionComponents extends ComponentList {
   recorded: RecordedVersion
   /** The dependencies that name no single version. */
   ranges: AdvisedComponent[]
-  /** The number of dependencies whose own components were added (pinned-contents.ts). */
+  /** The number of dependencies whose own components were added (dependency-contents.ts). */
   followed: Record<'pins' | 'ranges', number>
 }
 

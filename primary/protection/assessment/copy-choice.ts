@@ -5,7 +5,7 @@
 import type { Metadata } from '../../../protocol/ports.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { AdvisedComponent, AssessedVersion } from './assessment.js'
-import { keyOf } from './hosted-pins.js'
+import { keyOf } from './hosted-copies.js'
 import { mayAdmit } from './hosted-ranges.js'
 
 export interface CopyChoiceParts {

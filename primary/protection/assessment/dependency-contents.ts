@@ -10,12 +10,12 @@ import { admits } from '../../../protocol/rules/requirement.js'
 import type { AdvisedComponent, AssessedVersion, AssessOptions } from './assessment.js'
 import { accessOf, type ComponentParts, componentsOf, type VersionComponents } from './components.js'
 import { CopyChoice, type CopyChoiceParts, type PromotedVersions } from './copy-choice.js'
-import { type HostedPinParts, hostedCopies, keyOf, pinKey } from './hosted-pins.js'
+import { dependencyKey, type HostedCopyParts, hostedCopies, keyOf } from './hosted-copies.js'
 
-export type PinnedContentParts = ComponentParts & HostedPinParts & CopyChoiceParts
+export type DependencyContentParts = ComponentParts & HostedCopyParts & CopyChoiceParts
 
 /** The progress along the chains of one version. */
-interface PinWalk {
+interface DependencyWalk {
   whole: VersionComponents
   choice: CopyChoice
   /** The dependencies that the next level follows. */
@@ -35,8 +35,8 @@ const MOST_LEVELS = 20
 const MOST_READ = 5000
 const MOST_ADDED = 150_000
 
-export async function withPinnedContents(
-  parts: PinnedContentParts,
+export async function withDependencyContents(
+  parts: DependencyContentParts,
   versions: readonly AssessedVersion[],
   { reader, readWithinMs }: AssessOptions,
 ): Promise<VersionComponents[]> {
@@ -46,17 +46,18 @@ export async function withPinnedContents(
     return componentsOf(parts, some, { reader, readWithinMs: leftMs })
   }
   const assessed = await read(versions)
-  const promoted = promotedIn(assessed)
-  const walks = assessed.map((whole) => walkFrom(whole, new CopyChoice(parts, whole.recorded.version, promoted)))
+  const choiceFor = choicesAmong(parts, assessed)
+  const walks = assessed.map((whole) => walkFrom(whole, choiceFor(whole.recorded.version)))
   const snapshots = [...new Set(walks.flatMap(({ choice }) => choice.snapshots))]
   const known = new Map<string, VersionComponents>()
   let added = 0
   for (let level = 0; level < MOST_LEVELS; level++) {
-    const needed = new Map(walks.flatMap(({ open }) => open.map((one) => [pinKey(one), one])))
+    const needed = new Map(walks.flatMap(({ open }) => open.map((one) => [dependencyKey(one), one])))
     const copies =
       needed.size > 0 && (await hostedCopies(parts, [...needed.values()], snapshots, accessOf(parts, reader)))
     if (!copies) break
-    const copiesOf = ({ choice }: PinWalk, one: AdvisedComponent) => choice.among(copies.get(pinKey(one)) ?? [], one)
+    const copiesOf = ({ choice }: DependencyWalk, one: AdvisedComponent) =>
+      choice.among(copies.get(dependencyKey(one)) ?? [], one)
     const chosen = walks.flatMap((walk) => walk.open.flatMap((one) => copiesOf(walk, one)))
     const unread = new Map([...new Set(chosen)].map((copy) => [placeOf(copy), copy]))
     for (const place of known.keys()) unread.delete(place)
@@ -76,6 +77,21 @@ export async function withPinnedContents(
   return walks.map(({ whole }) => whole)
 }
 
+/** A choice looks through all repositories, so versions with the same repository and target share one. */
+function choicesAmong(
+  parts: CopyChoiceParts,
+  assessed: readonly VersionComponents[],
+): (version: AssessedVersion) => CopyChoice {
+  const promoted = promotedIn(assessed)
+  const choices = new Map<string, CopyChoice>()
+  return (version) => {
+    const key = `${version.repository.scope} ${version.target?.scope}`
+    const choice = choices.get(key) ?? new CopyChoice(parts, version, promoted)
+    choices.set(key, choice)
+    return choice
+  }
+}
+
 function promotedIn(assessed: readonly VersionComponents[]): PromotedVersions {
   const promoted = new Map<string, string[]>()
   for (const { components } of assessed.filter(({ recorded }) => recorded.version.target))
@@ -84,7 +100,7 @@ function promotedIn(assessed: readonly VersionComponents[]): PromotedVersions {
   return promoted
 }
 
-function walkFrom(whole: VersionComponents, choice: CopyChoice): PinWalk {
+function walkFrom(whole: VersionComponents, choice: CopyChoice): DependencyWalk {
   const exact = whole.components.filter(({ relation }) => relation !== 'contains')
   const pins = exact.filter(({ relation }) => relation === 'pins')
   const installed = new Map(exact.filter((one) => !one.isOptional).map((one) => [keyOf(one), one.version]))
@@ -101,7 +117,7 @@ function walkFrom(whole: VersionComponents, choice: CopyChoice): PinWalk {
 
 /** Adds the components and gaps of a dependency's copies, and returns their number. The copies in several stages usually have the same ones. */
 function follow(
-  { whole, open, seen, visited, installed, overridden }: PinWalk,
+  { whole, open, seen, visited, installed, overridden }: DependencyWalk,
   dependency: AdvisedComponent,
   copies: readonly VersionComponents[],
 ): number {
@@ -120,7 +136,9 @@ function follow(
       const isOptional = dependency.isOptional === true || one.isOptional === true
       const isReplaceable = dependency.isReplaceable === true || (!isInside && hasSoftPins(one))
       const component = { ...one, through, isOptional, isReplaceable }
-      const [others, identity] = isInside ? [inside, `${pinKey(one)} ${one.path}`] : [seen, identityOf(component)]
+      const [others, identity] = isInside
+        ? [inside, `${dependencyKey(one)} ${one.path}`]
+        : [seen, identityOf(component)]
       if (others.has(identity) || (!isInside && overridden.has(keyOf(one)))) continue
       others.add(identity)
       count++
@@ -134,14 +152,14 @@ function follow(
 }
 
 /** Clients do not install a second version for a range that admits one which they install anyway. */
-function isSatisfied(dependency: AdvisedComponent, installed: PinWalk['installed']): boolean {
+function isSatisfied(dependency: AdvisedComponent, installed: DependencyWalk['installed']): boolean {
   const version = dependency.relation === 'needs' ? installed.get(keyOf(dependency)) : undefined
   return version !== undefined && admits(dependency.version, version, dependency.ecosystem.grammar) === true
 }
 
 /** An optional dependency does not hide a required one. */
 function identityOf(dependency: AdvisedComponent): string {
-  return `${pinKey(dependency)} ${dependency.isOptional === true}`
+  return `${dependencyKey(dependency)} ${dependency.isOptional === true}`
 }
 
 function hasSoftPins({ ecosystem }: AdvisedComponent): boolean {

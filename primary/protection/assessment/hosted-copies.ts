@@ -19,18 +19,18 @@ import type { RowAccess } from '../who-uses/visibility.js'
 import type { AdvisedComponent, AssessedVersion } from './assessment.js'
 import { RangeResolver, type RangeResolverParts } from './hosted-ranges.js'
 
-export type HostedPinParts = RangeResolverParts & {
+export type HostedCopyParts = RangeResolverParts & {
   pool: Pick<pg.Pool, 'query'>
   metadata: Pick<Metadata, 'scope' | 'versions'>
 }
 
-/** The stored copies that the reader may see, by `pinKey`. */
+/** The stored copies that the reader may see, by `dependencyKey`. */
 export type HostedCopies = Map<string, AssessedVersion[]>
 
 const MOST_COPIES = 20_000
 
 /** The same text may be a pin or a range, as `1.0.0` in Cargo. */
-export function pinKey(dependency: AdvisedComponent): string {
+export function dependencyKey(dependency: AdvisedComponent): string {
   return `${keyOf(dependency)} ${dependency.relation === 'needs'} ${dependency.version}`
 }
 
@@ -40,7 +40,7 @@ export function keyOf({ ecosystem, package: name }: AdvisedComponent): string {
 
 /** Every dependency gets an entry. Among all snapshots, only `snapshots` are searched. undefined: there are too many copies. */
 export async function hostedCopies(
-  parts: HostedPinParts,
+  parts: HostedCopyParts,
   dependencies: readonly AdvisedComponent[],
   snapshots: readonly RepositoryRecord[],
   access: RowAccess,
@@ -71,14 +71,14 @@ export async function hostedCopies(
     const found = places
       ? (await Promise.all(places.map(copiesAt))).flat()
       : await ranges.copiesFor(one, stored.get(keyOf(one)) ?? [])
-    copies.set(pinKey(one), found)
+    copies.set(dependencyKey(one), found)
   }
   return copies
 }
 
 /** A snapshot has no rows in the table of dependencies, and keeps versions that its source has lost. */
 async function rowsInSnapshots(
-  { metadata }: HostedPinParts,
+  { metadata }: HostedCopyParts,
   dependencies: readonly AdvisedComponent[],
   snapshots: readonly RepositoryRecord[],
 ): Promise<Map<Occurrence, DependencyRow[]>> {
@@ -96,7 +96,11 @@ async function rowsInSnapshots(
 }
 
 /** Returns nothing if the reader may not see the version. */
-async function copyIn({ metadata }: HostedPinParts, row: DependencyRow, access: RowAccess): Promise<AssessedVersion[]> {
+async function copyIn(
+  { metadata }: HostedCopyParts,
+  row: DependencyRow,
+  access: RowAccess,
+): Promise<AssessedVersion[]> {
   const repository = metadata.scope(row.scope)
   const { shown, path, binary } = row.details
   // A package of a distribution also has a row under the name of its source package.
