@@ -276,7 +276,14 @@ async function compose(
     access: gate,
     accounts: () => accounts,
     formats,
-    ...openRepositories({ replica, link, blobs, hosted: publishes.hosted, absences }),
+    ...openRepositories({
+      replica,
+      link,
+      blobs,
+      hosted: publishes.hosted,
+      absences,
+      onListingRead: (scope, name) => prefetch.noteListingRead(scope, name),
+    }),
     indexProgress: new LinkIndexProgress({
       state,
       formats,

@@ -120,6 +120,8 @@ export interface SingleRepository extends Repository {
   owner(path: string): Promise<Pick<VersionRecord, 'package' | 'version'> | undefined>
   /** A version as recorded here, regardless of rules. Does not ask the origin. */
   recorded(name: string, version: string): Promise<VersionRecord | undefined>
+  /** The version of a stored file, as far as it is known without the upstream's listing. Remote repositories only. */
+  withoutListing?(path: string): Promise<JudgedVersion | undefined>
   /**
    * The dates of an upstream's file, from records alone. `version` is the result of `recorded`. `file` is absent before the file is
    * requested. Remote repositories only.

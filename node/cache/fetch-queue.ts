@@ -10,6 +10,8 @@ export interface QueuedFetch {
   scope: string
   /** An administrator requested it, so it is fetched at any time of day. */
   isRequested: boolean
+  /** It is an upstream's listing of the package that `file.path` names. */
+  isListing?: boolean
 }
 
 export interface FetchQueueOptions {

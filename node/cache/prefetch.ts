@@ -2,7 +2,7 @@
  * Fetches blobs before clients ask for them, according to the sync policies from the primary: `eager` as soon as a change arrives,
  * `scheduled` within a daily window (UTC), `on_demand` never. Blobs that a policy pins are not evicted, whatever caused them to be fetched.
  * Without any policy, the node follows the indexes over whole repositories that its clients use, so that it can serve the newest ones while
- * it is cut off.
+ * it is cut off. It follows the upstreams' listings that they use in the same way, and under a policy whenever that policy fetches.
  */
 
 import type { Blobs } from '../../protocol/blobs/store.js'
@@ -40,6 +40,7 @@ export interface PrefetchOptions {
 
 const MAX_PINS = 1_000_000
 const INDEXES_FOLLOWED = 10_000
+const LISTINGS_FOLLOWED = 20_000
 const PAGE = 500
 
 export class Prefetch {
@@ -49,6 +50,8 @@ export class Prefetch {
   readonly #snapshots: SnapshotPins
   /** Index files that clients have read here, by scope and path. */
   readonly #followed = lru<true>(INDEXES_FOLLOWED)
+  /** Listings that were read here, by scope and package. */
+  readonly #listings = lru<true>(LISTINGS_FOLLOWED)
   #policies: NodeSyncPolicy[] = []
   #requested = ''
   /** The policies, as JSON, for which all existing files were checked last. */
@@ -97,6 +100,7 @@ export class Prefetch {
     // The files of a snapshot arrive without changes of their own.
     if (change.kind === 'repository')
       for (const scope of this.#keepSnapshots()) this.#sweep('due', scope).catch(this.#options.onError)
+    if (change.kind === 'listing') this.#follow(change.scope, { ...change.blob, path: change.package })
     const files = filesOf(change)
     if (files.length === 0) return
     const { scope } = change
@@ -127,6 +131,11 @@ export class Prefetch {
     this.#followed.set(`${scope}\0${lastingName(path)}`, true)
   }
 
+  /** Notes that an upstream's listing of a package was read. Nothing is fetched before that listing changes. */
+  noteListingRead(scope: string, name: string): void {
+    this.#listings.set(`${scope}\0${name}`, true)
+  }
+
   /** Number of blobs that are still to be fetched. */
   get waiting(): number {
     return this.#queue.waiting
@@ -135,6 +144,11 @@ export class Prefetch {
   async close(): Promise<void> {
     this.#closed = true
     await this.#queue.close()
+  }
+
+  #follow(scope: string, listing: RecordedFile): void {
+    const wanted = { file: listing, scope, isRequested: false, isListing: true }
+    if (this.#isFollowed(scope, listing) && this.#isStillWanted(wanted)) this.#queue.add(wanted)
   }
 
   /** Fetches the rows of new snapshots, and returns their scopes. */
@@ -199,7 +213,7 @@ export class Prefetch {
   }
 
   #isFollowed(scope: string, { path }: RecordedFile): boolean {
-    return this.#followed.has(`${scope}\0${lastingName(path)}`)
+    return this.#followed.has(`${scope}\0${lastingName(path)}`) || this.#listings.has(`${scope}\0${path}`)
   }
 
   #isDue(policy: NodeSyncPolicy): boolean {
@@ -222,8 +236,10 @@ export class Prefetch {
   }
 
   /** Throws if the blob is not in the cache afterwards. */
-  async #fetch({ file, scope }: QueuedFetch): Promise<void> {
-    const { blobs, passes, fits } = this.#options
+  async #fetch({ file, scope, isListing }: QueuedFetch): Promise<void> {
+    const { metadata, blobs, passes, fits } = this.#options
+    // A node that catches up meets many listings of one package, and needs only the last.
+    if (isListing && (await metadata.listing(scope, file.path))?.blob.digest !== file.digest) return
     if (file.size === 0 || (await blobs.has(file.digest)) || (await passes?.(scope, file.digest)) === false) return
     if (fits?.(file.size) === false) throw noRoom(file.path)
     const bytes = await blobs.open(file, scope)

@@ -24,6 +24,7 @@ export interface NodeRepositoriesParts {
   blobs: NodeBlobs
   hosted: HostedParts
   absences: Absences
+  onListingRead: (scope: string, name: string) => void
 }
 
 export function openRepositories({
@@ -32,6 +33,7 @@ export function openRepositories({
   blobs,
   hosted,
   absences,
+  onListingRead,
 }: NodeRepositoriesParts): Pick<RegistryOptions, 'open' | 'buildIndexes'> {
   const { state } = replica
   const licences = new FileLicences(archiveReader())
@@ -50,7 +52,8 @@ export function openRepositories({
     if (record.type !== 'remote' || !upstream)
       return new RemoteRepository(record, state, blobs, undefined, grammar?.name)
     const times = { nowMs: Date.now, absentMs: ABSENT_MS, patienceMs: PATIENCE_MS }
-    return new RemoteRepository(record, state, blobs, { origin, upstream, listings, absences, licences, ...times })
+    const parts = { origin, upstream, listings, absences, licences, onListingRead, ...times }
+    return new RemoteRepository(record, state, blobs, parts)
   }
   return {
     open,

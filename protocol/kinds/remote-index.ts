@@ -106,6 +106,7 @@ export class RemoteIndex {
   async held(name: string): Promise<{ listing: ReadableListing; at: string } | undefined> {
     const { scope } = this.#record
     const row = await this.#metadata.listing(scope, name)
+    if (row) this.#parts?.onListingRead?.(scope, name)
     const listing = row && (await this.#parts?.listings.read(name, row.blob, () => this.#blobs.open(row.blob, scope)))
     return listing && { listing, at: row.at }
   }

@@ -24,6 +24,8 @@ export interface RemoteParts {
   remembered?: number
   /** Called with the reason when recorded data could not be refreshed. */
   onFault?: (error: unknown, repository: RepositoryRecord, name: string) => void
+  /** Called when a request needs a recorded listing. */
+  onListingRead?: (scope: string, name: string) => void
 }
 
 /** The default of `remembered`. */

@@ -12,6 +12,7 @@ import type { RecordedFile } from '../records/files.js'
 import type { FileRecord, Package, VersionKey, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { SingleRepository } from '../repository.js'
+import type { JudgedVersion } from '../rules/reason.js'
 import { hasReviews } from '../rules/review.js'
 import { lru } from '../runtime/lru.js'
 import type { Arrival } from './arrival.js'
@@ -176,6 +177,14 @@ export class RemoteRepository extends RecordedRepository {
     return listed ? withReviewOf(listed, own) : own
   }
 
+  async withoutListing(path: string): Promise<JudgedVersion | undefined> {
+    const file = await super.file(path)
+    if (!file) return undefined
+    const { package: name, version } = file
+    const review = (await super.recorded(name, version))?.review
+    return { package: name, version, publishedAt: '', files: [], meta: '', ...(review && { review }) }
+  }
+
   async datesOf(version: VersionKey & ListedDates, path: string, file?: DatedFile): Promise<FileDates> {
     const { upstream = {} } = this.#parts ?? {}
     const given = this.#index.lists && version.publishedAt !== '' ? version : undefined
@@ -232,7 +241,7 @@ export class RemoteRepository extends RecordedRepository {
       const bytes = await open()
       return parts.listings.read(name, blob, async () => bytes)
     }
-    const { onFault: _, ...rest } = parts
+    const { onFault: _, onListingRead: __, ...rest } = parts
     const cut = { ...rest, origin: NOWHERE, listings: { read }, remembered: REMEMBERED_OFFLINE }
     return new RemoteRepository(this.record, this.metadata, blobs, cut)
   }

@@ -11,7 +11,7 @@ import type { Grammar } from '../format/grammar.js'
 import { isIndexSet } from '../format/index-set.js'
 import type { PageRequest } from '../ports.js'
 import type { PackageFile, RecordedFile } from '../records/files.js'
-import type { FileRecord, Package, VersionRecord } from '../records/packages.js'
+import type { FileRecord, Package, VersionKey, VersionRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { PublishTarget, SingleRepository } from '../repository.js'
 import {
@@ -25,7 +25,7 @@ import { RememberedReasons } from '../rules/remembering.js'
 import { lru } from '../runtime/lru.js'
 import { AllowedFiles } from './allowed-files.js'
 import type { Arrival } from './arrival.js'
-import type { AWAY } from './checks.js'
+import { type AWAY, isOutage } from './checks.js'
 import type { DatedFile, FileDates } from './dates.js'
 import { withheldFiles } from './joined-files.js'
 import type { OriginCheck, UpstreamFreshness } from './origin.js'
@@ -290,12 +290,16 @@ export class ScreenedRepository implements SingleRepository {
 
   /** Whether a block asks for a licence that only the files of the version tell, and nothing else refuses it. */
   #needsLicence(judged: JudgedVersion): boolean {
+    return this.#inner.licenceOf !== undefined && this.#lacksLicence(judged)
+  }
+
+  #lacksLicence(judged: JudgedVersion): boolean {
     let isAsked = false
     const licenceInFile = () => {
       isAsked = true
       return ''
     }
-    return this.#inner.licenceOf !== undefined && !this.judge({ ...judged, licenceInFile }) && isAsked
+    return !this.judge({ ...judged, licenceInFile }) && isAsked
   }
 
   /** Whether a recorded file is refused for good. */
@@ -348,7 +352,7 @@ export class ScreenedRepository implements SingleRepository {
     const isReserved = names.some((name) => name !== undefined && this.reserves(name))
     const owner = isReserved ? undefined : await this.#inner.owner(path)
     if (!owner) return undefined
-    const judged = await this.#judged(owner.package, owner.version)
+    const judged = await this.#ownerOf(path, owner)
     if (!this.identify) this.#refuse(await this.#forFile(judged, path))
     return judged
   }
@@ -399,8 +403,20 @@ export class ScreenedRepository implements SingleRepository {
     return recorded ?? { package: name, version, publishedAt: '', files: [], meta: '' }
   }
 
+  /**
+   * A node that is cut off may lack the newest listing. A stored file is then judged by its own record, unless a block needs a licence that
+   * only the listing tells.
+   */
+  #ownerOf(path: string, { package: name, version }: VersionKey): Promise<JudgedVersion> {
+    return this.#judged(name, version).catch(async (error: unknown) => {
+      const judged = isOutage(error) ? await this.#inner.withoutListing?.(path) : undefined
+      if (!judged || (!this.#inner.licenceOf && this.#lacksLicence(judged))) throw error
+      return judged
+    })
+  }
+
   async #judgedOf(file: FileRecord): Promise<JudgedVersion> {
-    const judged = await this.#forFile(await this.#judged(file.package, file.version), file.path, file)
+    const judged = await this.#forFile(await this.#ownerOf(file.path, file), file.path, file)
     return { ...judged, files: [...judged.files, file] }
   }
 
