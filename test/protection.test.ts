@@ -186,7 +186,7 @@ describe('the area Protection', () => {
         path,
       )
     }
-    assert.match(await admin.run('release list'), /WITHHELD.*\nwith-flea +s1 +1 +1 /)
+    assert.match(await admin.run('release list'), /WITHHELD\nwith-flea +s1 +1 .* 1$/m)
   })
 
   it('the overview names a stage that is not sealed, and leads to the versions that were not read whole', async () => {

@@ -19,9 +19,9 @@ export function quarantineCommand(terminal: Terminal): Command {
       options: { '--rejected': { about: 'list the rejected ones instead', field: 'state', value: () => 'rejected' } },
       columns: {
         VERSION: 'label',
-        FINGERPRINT: 'fingerprint',
         SINCE: 'since',
         BY: 'by',
+        FINGERPRINT: 'fingerprint',
         REASON: ({ reasons }) =>
           records(reasons)
             .map(({ validator, reason }) => (validator ? `${validator}: ${reason}` : reason))

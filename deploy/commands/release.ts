@@ -59,10 +59,10 @@ export function releaseCommand(terminal: Terminal): Command {
           RELEASE: 'name',
           STAGES: 'stages',
           VERSIONS: 'version_count',
-          WITHHELD: 'withheld_count',
           SIZE: ({ bytes }) => size(bytes),
           CREATED: 'created_at',
           BY: 'created_by',
+          WITHHELD: 'withheld_count',
         },
       }),
       rest('show <name>', 'GET /releases/{name}', {
