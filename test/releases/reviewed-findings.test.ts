@@ -48,7 +48,8 @@ describe('findings for people who decide about a version', () => {
   })
 
   it('an approval with a fingerprint is refused if the version was replaced after it was listed', async () => {
-    const listed = async () => /^moss@1\.0\.0 +(\w{32}) /m.exec(await staged.admin.run('quarantine list reviewed'))?.[1]
+    const listed = async () =>
+      /^moss@1\.0\.0 .* (\w{32}) /m.exec(await staged.admin.run('quarantine list reviewed'))?.[1]
     const command = 'quarantine approve reviewed moss@1.0.0'
     await staged.npm('reviewed', 'moss', '1.0.0')
     const seen = await listed()
