@@ -21,7 +21,6 @@ export function quarantineCommand(terminal: Terminal): Command {
         VERSION: 'label',
         SINCE: 'since',
         BY: 'by',
-        FINGERPRINT: 'fingerprint',
         REASON: ({ reasons }) =>
           records(reasons)
             .map(({ validator, reason }) => (validator ? `${validator}: ${reason}` : reason))
@@ -48,7 +47,7 @@ function decision(terminal: Terminal, verb: string, done: string, summary: strin
     .argument('<key>')
     .argument('<versions...>', 'as `cairn quarantine list` shows them, such as left@1.0.0')
     .option('--reason <text>', 'recorded in the audit trail')
-    .option('--fingerprint <value>', 'from the list: decide only if the version still has the files that it had then')
+    .option('--fingerprint <value>', 'from `list --json`: decide only if the version still has the same files')
     .action(async (key: string, labels: string[], flags: DecisionFlags) => {
       const { fingerprint } = flags
       if (fingerprint !== undefined && labels.length > 1)

@@ -48,8 +48,10 @@ describe('findings for people who decide about a version', () => {
   })
 
   it('an approval with a fingerprint is refused if the version was replaced after it was listed', async () => {
-    const listed = async () =>
-      /^moss@1\.0\.0 .* (\w{32}) /m.exec(await staged.admin.run('quarantine list reviewed'))?.[1]
+    const listed = async () => {
+      const items = JSON.parse(await staged.admin.run('quarantine list reviewed --json')) as Record<string, string>[]
+      return items.find(({ label }) => label === 'moss@1.0.0')?.fingerprint
+    }
     const command = 'quarantine approve reviewed moss@1.0.0'
     await staged.npm('reviewed', 'moss', '1.0.0')
     const seen = await listed()
