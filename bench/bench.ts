@@ -42,7 +42,7 @@ export interface Skipped {
   skipped: string
 }
 
-export type Unit = 'x' | 'MiB' | 'ms' | 's' | '% of a core' | '/s'
+export type Unit = 'x' | 'kB' | 'MiB' | 'ms' | 's' | '% of a core' | '/s'
 
 export type RowVerdict = 'reached' | 'missed' | 'shown' | 'skipped'
 

@@ -5,6 +5,7 @@ import { advisories } from './rows/advisories.js'
 import { backups } from './rows/backup.js'
 import { budgets } from './rows/budgets.js'
 import { catchUp } from './rows/catch-up.js'
+import { company } from './rows/company.js'
 import { engines } from './rows/engine.js'
 import { fanout } from './rows/fanout.js'
 import { guards } from './rows/guards.js'
@@ -29,6 +30,7 @@ import { upstreams } from './rows/upstream.js'
 import { whoUses } from './rows/who-uses.js'
 
 export const benches: readonly Bench[] = [
+  company,
   packument,
   indexes,
   engines,

@@ -1,8 +1,9 @@
 /** Starts Cairn like a user does: `cairn up` in a directory of its own, on free ports, with a process for each part. */
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { fleetPortOf } from '../../deploy/config/parts.js'
 import { type RigProcess, start } from './child.js'
 import { untilMeshed, untilSettled } from './fleet-state.js'
 import { freeBase } from './ports.js'
@@ -15,6 +16,10 @@ import { until } from './until.js'
 export interface CairnOptions {
   nodes: number
   env?: Record<string, string>
+  /** The data directory. Default: a new one, which is removed at the end. */
+  dir?: string
+  /** The administrator's password. Default: a random one. */
+  password?: string
 }
 
 /** A directory and ports; the same site can be started again. */
@@ -46,10 +51,10 @@ export const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.met
 /** Long, because the primary first signs all records that `fill` added. */
 const START_MS = 900_000
 
-async function site(rig: Rig, { nodes, env = {} }: CairnOptions): Promise<CairnSite> {
-  const dir = join(await rig.directory(), 'data')
+async function site(rig: Rig, options: CairnOptions): Promise<CairnSite> {
+  const { nodes, env = {}, password = randomBytes(12).toString('hex') } = options
+  const dir = options.dir ?? join(await rig.directory(), 'data')
   const port = await freeBase(nodes + 1)
-  const password = randomBytes(12).toString('hex')
   const url = (i: number) => `http://127.0.0.1:${port + i}`
   return {
     dir,
@@ -79,6 +84,24 @@ export async function startCairn(rig: Rig, options: CairnOptions): Promise<Cairn
   const place = await site(rig, options)
   const child = await up(rig, place)
   await repositoriesExist(place)
+  return signedIn(place, child)
+}
+
+/** Starts Cairn with the data of an earlier start, on new ports. */
+export async function resumeCairn(rig: Rig, options: Required<CairnOptions>): Promise<Cairn> {
+  const place = await site(rig, options)
+  for (let i = 1; i <= place.nodes; i++) await pointAtPrimary(join(place.dir, `node-${i}`, 'identity.json'), place)
+  return signedIn(place, await up(rig, place))
+}
+
+/** A node remembers the address at which it has joined. A node that has not joined yet has no such file. */
+async function pointAtPrimary(identityFile: string, { port }: CairnSite): Promise<void> {
+  const text = await readFile(identityFile, 'utf8').catch(() => undefined)
+  const url = `https://127.0.0.1:${fleetPortOf(port)}`
+  if (text !== undefined) await writeFile(identityFile, JSON.stringify({ ...JSON.parse(text), url }))
+}
+
+async function signedIn(place: CairnSite, child: RigProcess): Promise<Cairn> {
   const rest = await signIn(place.primary, place.password)
   const cairn: Cairn = {
     ...place,

@@ -1,0 +1,92 @@
+/**
+ * A running company: a primary with the data of a plan, and one node. The data is generated once for each directory, so a directory that
+ * is kept starts again within seconds. It also keeps whatever earlier runs have added.
+ */
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Context, Row } from '../bench.js'
+import { type Cairn, resumeCairn, startCairn } from '../rig/cairn.js'
+import { metric } from '../rig/rest.js'
+import { until } from '../rig/until.js'
+import { fleetSteps } from './people.js'
+import { type CompanyPlan, type CompanySizes, history, planCompany } from './plan.js'
+import { type CompanyWriter, writeInto } from './writer.js'
+
+/** One subject of the bench. Parts run one after another in the same company. */
+export interface CompanyPart {
+  name: string
+  run(company: Company, context: Context): Promise<Row[]>
+}
+
+export interface Company {
+  readonly plan: CompanyPlan
+  /** The processes and their addresses. A restart replaces this object, and changes the ports. */
+  readonly cairn: Cairn
+  /** Starts the primary and the node again, with more settings if there are any. Returns when both have caught up. */
+  restart(env?: Record<string, string>): Promise<void>
+  /** Stops everything, lets `work` add repositories and versions, and restarts. */
+  extend(work: (writer: CompanyWriter) => Promise<void>): Promise<void>
+}
+
+/** The file company.json, which marks a directory as complete. */
+interface GeneratedCompany {
+  sizes: CompanySizes
+  /** The administrator's. */
+  password: string
+}
+
+const CATCH_UP_MS = 3_600_000
+
+/** A directory that holds a company already keeps the sizes that it was generated with. */
+export async function openCompany(context: Context, dir: string, sizes: CompanySizes): Promise<Company> {
+  const generated = (await readGenerated(dir)) ?? (await generate(context, dir, sizes))
+  const start = async (env: Record<string, string> = {}) => {
+    const started = await resumeCairn(context.rig, { nodes: 1, env, dir: join(dir, 'data'), ...generated })
+    await untilCaughtUp(started)
+    return started
+  }
+  context.say('starting the primary and a node')
+  let cairn = await start()
+  return {
+    plan: planCompany(generated.sizes),
+    get cairn() {
+      return cairn
+    },
+    async restart(env) {
+      await cairn.process.stop()
+      cairn = await start(env)
+    },
+    async extend(work) {
+      await cairn.process.stop()
+      await writeInto(join(cairn.dir, 'primary'), work)
+      cairn = await start()
+    },
+  }
+}
+
+async function readGenerated(dir: string): Promise<GeneratedCompany | undefined> {
+  const text = await readFile(join(dir, 'company.json'), 'utf8').catch(() => undefined)
+  return text === undefined ? undefined : (JSON.parse(text) as GeneratedCompany)
+}
+
+async function generate({ rig, say }: Context, dir: string, sizes: CompanySizes): Promise<GeneratedCompany> {
+  await mkdir(dir, { recursive: true })
+  const empty = await startCairn(rig, { nodes: 0, dir: join(dir, 'data') })
+  await empty.process.stop()
+  say(`generating ${sizes.versions.toLocaleString('en-US')} versions`)
+  const plan = planCompany(sizes)
+  await writeInto(join(empty.dir, 'primary'), async (writer) => {
+    await writer.configure(fleetSteps(plan))
+    await writer.publish(history(plan))
+  })
+  const generated = { sizes, password: empty.password }
+  await writeFile(join(dir, 'company.json'), JSON.stringify(generated), { mode: 0o600 })
+  return generated
+}
+
+/** Waits until the node and the primary's followers have taken in the whole log. */
+async function untilCaughtUp(cairn: Cairn): Promise<void> {
+  await cairn.settled(CATCH_UP_MS)
+  const isFollowed = async () => (await metric(cairn.primary, 'cairn_log_follower_lag')) === 0
+  await until(isFollowed, { what: 'the followers reaching the end of the log', deadlineMs: CATCH_UP_MS, everyMs: 500 })
+}
