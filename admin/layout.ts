@@ -45,6 +45,8 @@ export interface ReadingNode {
   name: string
   /** Time since the node last knew that its records were current; undefined if it never did. */
   ageMs: number | undefined
+  /** The node reads the records of packages at the primary. */
+  isBorrowing?: boolean
   /** Where visitors can change something, if browsers reach the primary. */
   primaryUrl?: string | undefined
 }
@@ -180,9 +182,9 @@ function viewer({ visitor, administrator, node, address, navigation }: PageLayou
   return html`<a class="way" href="/admin/login${next}">Log in</a>`
 }
 
-function standing({ name, ageMs, primaryUrl }: ReadingNode): Html {
+function standing({ name, ageMs, isBorrowing = false, primaryUrl }: ReadingNode): Html {
   const age = ageMs === undefined ? 'of unknown age' : ageMs < CURRENT_MS ? 'current' : `${duration(ageMs)} old`
-  return html`<p class="${age === 'current' ? 'note' : 'notice'}" role="status">Node <strong>${name}</strong>. Its records are ${age}.${primaryUrl !== undefined && html` Changes are made at <a href="${primaryUrl}">the primary</a>.`}</p>
+  return html`<p class="${age === 'current' && !isBorrowing ? 'note' : 'notice'}" role="status">Node <strong>${name}</strong>. Its records are ${age}.${isBorrowing && ' It has not loaded all of them yet, so it cannot serve without the primary, and its searches are incomplete.'}${primaryUrl !== undefined && html` Changes are made at <a href="${primaryUrl}">the primary</a>.`}</p>
 `
 }
 

@@ -55,6 +55,7 @@ import { BandwidthLimits } from './mesh/bandwidth-limits.js'
 import { Mesh } from './mesh/mesh.js'
 import { cachedEntitlement } from './mesh/serving/entitlements.js'
 import { news } from './news.js'
+import { BorrowedRows } from './replica/borrowed-rows.js'
 import type { SystemClock } from './replica/knowledge.js'
 import { Replica } from './replica/replica.js'
 import { passwordAtPrimary, readOnly } from './serving/accounts.js'
@@ -83,6 +84,10 @@ export interface NodeProgram {
   logTo?: DestinationStream
   /** Set if the node serves one step of a build. */
   buildStep?: BuildStepWatch | undefined
+  /** The node serves a single command. In a large fleet it reads the records of packages at the primary, and never loads them all. */
+  onlyBorrows?: boolean
+  /** Length of the log from which a fleet counts as large. Default: 10,000 changes. */
+  far?: number
 }
 
 export async function startNode(settings: NodeSettings, program: NodeProgram): Promise<RunningPart> {
@@ -93,7 +98,7 @@ export async function startNode(settings: NodeSettings, program: NodeProgram): P
 
 async function compose(
   settings: NodeSettings,
-  { version, clock, buildStep }: NodeProgram,
+  { version, clock, buildStep, onlyBorrows = false, far }: NodeProgram,
   general: Logger,
   life: Lifetime,
 ): Promise<RunningPart> {
@@ -119,13 +124,15 @@ async function compose(
   const pending = await Pending.open(join(settings.data, 'pending'))
   life.onClose(() => pending.close())
 
-  const replica = await Replica.open({
+  const borrowed = new BorrowedRows({ fleet: self.fleet, link, replica: () => replica })
+  const replica: Replica = await Replica.open({
     dir: join(settings.data, 'replica'),
     fleet: self.fleet,
     publicKey: Buffer.from(self.logKey, 'base64url'),
     onAlarm: alarm,
     ...(clock ? { clock } : {}),
     wrapRows: (rows) => pending.over(rows),
+    borrowed,
   })
   life.onClose(() => replica.close())
   const { state } = replica
@@ -200,6 +207,7 @@ async function compose(
   // Sources of the log
   const logSources = news(settings, {
     replica,
+    borrowing: { borrowed, mayBorrow: () => pending.entries.length === 0, onlyBorrows, far },
     mesh,
     link,
     cache,
@@ -332,6 +340,7 @@ async function compose(
     passes: (scope, digest) => registry.passes(scope, digest),
     pins: cache,
     fits: (size) => cache.fits(size),
+    isPostponed: () => replica.isBorrowing,
     now: () => new Date(),
     onError: (error) => log.warn(errorFields(error), 'a blob could not be fetched ahead; it is tried again'),
   })
@@ -343,6 +352,7 @@ async function compose(
     state,
     registry,
     formats,
+    isPostponed: () => replica.isBorrowing,
     log,
     life,
   })
@@ -376,6 +386,7 @@ async function compose(
     prover,
     advisories,
     version,
+    anonymous: settings.anonymous,
     forwarding,
   })
   const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica })

@@ -22,6 +22,7 @@ import { Rebroadcast } from './mesh/connections/rebroadcast.js'
 import type { Mesh } from './mesh/mesh.js'
 import { NodeBaselines } from './replica/baselines.js'
 import { LogFollower } from './replica/follow.js'
+import { RecordLoading, type RecordLoadingParts } from './replica/loading.js'
 import { LogRepairer } from './replica/log-repair.js'
 import { serveLog } from './replica/log-server.js'
 import { RangeFetch } from './replica/range-fetch.js'
@@ -46,6 +47,7 @@ export interface NewsParts {
   onAdopted: () => void
   /** The node exists only for a short time, so it does not fetch history that it does not need. */
   isEphemeral: boolean
+  borrowing: Pick<RecordLoadingParts, 'borrowed' | 'mayBorrow' | 'onlyBorrows' | 'far'>
   log: Logger
   life: Lifetime
 }
@@ -110,18 +112,31 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
   })
   if (scrubRate > 0 && !isEphemeral) repairer.start()
   life.onClose(() => repairer.close())
+  const onAdopted = () => {
+    log.info({ number: replica.head.number }, 'this node has loaded its records')
+    parts.onAdopted()
+    if (!isEphemeral) repairer.fill()
+  }
   const baselines = new NodeBaselines({
     fleet: parts.fleet,
     replica,
     sources: () => logSources(mesh, link, repositories(), replica),
     blobs: parts.blobs,
     holds: parts.holds,
-    onAdopted: () => {
-      log.info({ number: replica.head.number }, 'this node goes on from a baseline')
-      parts.onAdopted()
-      if (!isEphemeral) repairer.fill()
-    },
+    onAdopted,
     onError: (error) => log.info(errorFields(error), 'a baseline was not taken'),
+  })
+  const loading = new RecordLoading({
+    replica,
+    ...parts.borrowing,
+    baselines,
+    ranges,
+    onBorrowing: () => {
+      log.info({ number: replica.head.number }, 'this node answers, and reads the records of packages at the primary')
+      parts.onAdopted()
+    },
+    onLoaded: onAdopted,
+    onError: (error) => log.info(errorFields(error), 'records were not loaded; this is tried again'),
   })
   mesh.handle('snapshot', async function* ({ certificate }) {
     yield encodeParts(baselines.parts((scope) => covers(certificate.repositories, scope) && !isStale(scope)))
@@ -136,7 +151,7 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
     hasHub: () => mesh.hubs().length > 0,
     seesAll,
     ranges,
-    shorten: (signal) => baselines.shorten(signal),
+    shorten: (signal) => loading.shorten(signal),
     isPublic: (scope) => scope === FLEET || state.scope(scope)?.public === true,
     log: (sentence, error) => log.warn(errorFields(error), sentence),
   })
@@ -154,6 +169,8 @@ export function news({ hub, site, scrubRate }: NodeSettings, parts: NewsParts): 
     follow,
     start: () => {
       follow.start()
+      loading.start()
+      life.onClose(() => loading.close())
       life.onClose(async () => rebroadcast.close())
       life.onClose(() => follow.close())
     },

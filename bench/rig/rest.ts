@@ -41,19 +41,22 @@ export async function signIn(url: string, password: string): Promise<Rest> {
 
 async function onDemand(url: string, authorization: string): Promise<void> {
   const nodes = `${url}/api/v1/edge-nodes`
-  const list = async () =>
-    JSON.parse((await get(nodes, { authorization })).body.toString('utf8')) as { items: NodeItem[] }
-  for (const { id } of (await list()).items) {
+  const list = async () => {
+    const { items } = JSON.parse((await get(nodes, { authorization })).body.toString('utf8')) as { items: NodeItem[] }
+    return items.filter(({ status }) => status !== 'revoked' && status !== 'key')
+  }
+  for (const { id } of await list()) {
     const headers = { authorization, 'content-type': 'application/json' }
     await checked(await fetch(`${nodes}/${id}`, { method: 'PATCH', headers, body: '{"sync_policies":[]}' }))
   }
   const since = new Date().toISOString()
-  const heard = async () => (await list()).items.every((node) => (node.last_heartbeat ?? '') > since)
+  const heard = async () => (await list()).every((node) => (node.last_heartbeat ?? '') > since)
   await until(heard, { what: 'every node hearing of its policies', deadlineMs: 60_000, everyMs: 100 })
 }
 
 interface NodeItem {
   id: string
+  status: string
   last_heartbeat: string | null
 }
 

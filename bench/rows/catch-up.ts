@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openAlone } from '../../node/replica/database.js'
+import { MAX_RANGE } from '../../protocol/wire/range.js'
 import type { Bench, Context, Row } from '../bench.js'
 import { type Cairn, startCairn, up } from '../rig/cairn.js'
 import { fill } from '../rig/fill.js'
@@ -143,12 +144,14 @@ async function anew(cairn: Cairn, number: number): Promise<{ seconds: number; by
     const answers = async () => (await told(edge, 'cairn_log_number')) !== undefined
     await until(answers, { what: 'the node answering', deadlineMs: FOLLOW_MS, everyMs: 20 })
     const beganAt = performance.now()
-    const isThere = async () => ((await told(edge, 'cairn_log_number')) ?? 0) >= number
+    const isThere = async () =>
+      ((await told(edge, 'cairn_log_number')) ?? 0) >= number && (await told(edge, 'cairn_records_borrowed')) === 0
     await until(isThere, { what: `the node having ${number}`, deadlineMs: FOLLOW_MS, everyMs: LOOK_MS })
     const seconds = (performance.now() - beganAt) / 1000
     await running
     // Wait for the entries before the baseline, which the node fetches in the background.
-    const mended = async () => ((await told(edge, 'cairn_log_mended_total')) ?? 0) >= number
+    // Up to one range of them was fetched together with the entries after the baseline.
+    const mended = async () => ((await told(edge, 'cairn_log_mended_total')) ?? 0) >= number - MAX_RANGE
     await until(mended, { what: 'the node having the log', deadlineMs: FOLLOW_MS, everyMs: 1000 })
     const bytes = (await told(edge, 'cairn_primary_received_bytes_total')) ?? Number.NaN
     return { seconds, bytes, peak: (await memory(await cairn.nodePid(0))).peak }

@@ -78,7 +78,7 @@ async function runBeside(
   const { formats } = await import('../../formats/index.js')
   const { BuildStepWatch } = await import('../../node/serving/build-step.js')
   const watch = record ? new BuildStepWatch(randomUUID()) : undefined
-  const node = await startNode(nodeSettings(values), { version: programVersion(), buildStep: watch })
+  const node = await startNode(nodeSettings(values), { version: programVersion(), buildStep: watch, onlyBorrows: true })
   try {
     await untilSynced(node.url)
     const found = await visibleRepositories(new Client({ url: node.url, token }))
@@ -96,11 +96,11 @@ async function runBeside(
   }
 }
 
-/** Waits until the node has applied the whole log, from the primary or, if that is unreachable, from its peers. */
+/** Waits until the node is at the end of the log, with changes from the primary or, if that is unreachable, from its peers. */
 async function untilSynced(url: string): Promise<void> {
   for (let waited = 0; waited < READY_MS; waited += POLL_MS) {
-    const { number, log_number } = (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
-    if (typeof log_number === 'number' && number === log_number) return
+    const { number, log_number, records } = (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
+    if (records !== 'arriving' && number === log_number) return
     await delay(POLL_MS)
   }
   throw new RegistryError('unavailable', 'The node heard nothing of its fleet; can the primary or a peer be reached?')

@@ -29,6 +29,8 @@ export interface PrefetchOptions {
   pins?: { pin(digest: Digest): void; unpin(digest: Digest): void }
   /** True if the cache has room for a blob of this size. Default: always. */
   fits?: (size: number) => boolean
+  /** True while the records cannot be read as a whole at this node. `recheck` is called afterwards. Default: never. */
+  isPostponed?: () => boolean
   now: () => Date
   /** Called when a blob could not be fetched; the fetch is retried. */
   onError: (error: unknown) => void
@@ -78,6 +80,7 @@ export class Prefetch {
     const text = JSON.stringify(policies)
     const changed = text !== this.#swept
     this.#policies = policies
+    if (this.#options.isPostponed?.()) return
     const asked = requestedAt !== undefined && requestedAt !== this.#requested
     if (changed) this.#unpinAll()
     const window = this.#window()
@@ -160,6 +163,7 @@ export class Prefetch {
 
   /** Pins the files that policies pin, and queues those that are due. 'all' includes policies whose window is closed. */
   async #sweep(which: 'due' | 'all', onlyScope?: string): Promise<void> {
+    if (this.#options.isPostponed?.()) return
     const isRequested = which === 'all'
     for (const repository of this.#options.metadata.repositories()) {
       if (onlyScope !== undefined && repository.scope !== onlyScope) continue

@@ -85,14 +85,18 @@ export async function publishing(settings: NodeSettings, parts: PublishingParts)
     state,
     // While the time is unknown, any lease may have ended.
     nowMs: () => (replica.isTimeKnown ? replica.nowMs : Number.POSITIVE_INFINITY),
-    isComplete: () => replica.current && replica.isTimeKnown && replica.contradiction === undefined,
+    isComplete: () =>
+      replica.current && !replica.isBorrowing && replica.isTimeKnown && replica.contradiction === undefined,
     holds,
     copying: spreading,
     onAlarm: alarm,
   })
   await leasing.start()
   life.onClose(() => leasing.close())
-  if (!self.ephemeral) new PeerCopies({ mesh, pending, leasing, metadata: state, bytes: blobs, holds, limits }).start()
+  // Pending changes lie on top of the node's own rows, so a node that borrows its rows takes none.
+  const keepsCopies: typeof holds = (record) => holds(record) && !replica.isBorrowing
+  if (!self.ephemeral)
+    new PeerCopies({ mesh, pending, leasing, metadata: state, bytes: blobs, holds: keepsCopies, limits }).start()
   const { maxUploadBytes } = settings
   const maxBytes = maxUploadBytes + FORM_BYTES
   const bodies = new TemporaryBodies(join(settings.data, 'pending', 'bodies'), maxBytes)

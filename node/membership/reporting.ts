@@ -79,6 +79,7 @@ export function reporting(settings: NodeSettings, parts: ReportingParts): Heartb
     removal: parts.removal,
     status: () => ({
       position: replica.head,
+      isBorrowing: replica.isBorrowing || undefined,
       addresses: mesh.addresses.map((address) => address.replace(/\/p2p\/[^/]+$/, '')),
       url,
       cache: { used: cache.used, limit: cache.limit },

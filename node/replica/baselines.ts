@@ -1,5 +1,5 @@
 /**
- * Lets a node that is new or far behind start from a baseline (protocol/log/baseline.ts) instead of replaying the log. The baseline
+ * Lets a node that is new or far behind take a baseline (protocol/log/baseline.ts) instead of replaying the whole log. The baseline
  * consists of blobs that the mesh transfers like any others. The older entries are fetched in the background (log-repair.ts), so that this
  * node can pass them on.
  */
@@ -15,6 +15,7 @@ import {
   MAX_PARTS_BYTES,
   openPart,
 } from '../../protocol/log/baseline.js'
+import { pace } from '../../protocol/reading/pace.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { Digest, StoredBlob } from '../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
@@ -22,6 +23,7 @@ import { collect } from '../../protocol/runtime/chunks.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
 import type { LogSource } from './range-fetch.js'
+import type { BaselineStart, GivenRows } from './records.js'
 import type { Replica } from './replica.js'
 
 export interface NodeBaselinesOptions {
@@ -39,13 +41,18 @@ export interface NodeBaselinesOptions {
   far?: number
 }
 
+export interface OfferedBaseline {
+  start: BaselineStart
+  /** Fetches the rows. From then on, this node offers the baseline to its peers. */
+  rows: () => GivenRows
+}
+
 interface FoundBaseline {
-  number: number
   /** The keys are scopes. */
   parts: ReadonlyMap<string, { part: BaselinePart; signed: SignedJson }>
 }
 
-const FAR = 10_000
+export const FAR = 10_000
 const DEADLINE_MS = 10_000
 
 export class NodeBaselines {
@@ -73,23 +80,29 @@ export class NodeBaselines {
     const { replica, onAdopted, onError, far = FAR } = this.#options
     const behind = (replica.highest?.number ?? 0) - replica.head.number
     if (behind < far) return
-    // The primary is asked first, since it has the newest one.
-    for (const source of [...this.#options.sources()].reverse())
+    for await (const { start, rows } of this.offered(signal))
       try {
-        const found = await this.#ask(source, signal)
         // A baseline must save at least half of the way.
-        if (!found || found.number - replica.head.number < behind / 2) continue
-        this.#known = found
-        const start = found.parts.get(FLEET)?.part
-        if (
-          start &&
-          (await replica.adopt({ epoch: start.epoch, frontier: frontierOf(start) }, this.#rows(found, signal)))
-        )
-          onAdopted()
+        if (start.frontier.size - replica.head.number < behind / 2) continue
+        if (await replica.adopt(start, rows())) onAdopted()
         return
       } catch (error) {
         if (signal.aborted) return
         onError(error)
+      }
+  }
+
+  /** Asks one source after the other for its baseline. The primary is asked first, since it has the newest one. */
+  async *offered(signal: AbortSignal): AsyncGenerator<OfferedBaseline, void, undefined> {
+    for (const source of [...this.#options.sources()].reverse())
+      try {
+        const found = await this.#ask(source, signal)
+        const part = found?.parts.get(FLEET)?.part
+        if (!found || !part) continue
+        yield { start: { epoch: part.epoch, frontier: frontierOf(part) }, rows: () => this.#rows(found, signal) }
+      } catch (error) {
+        if (signal.aborted) return
+        this.#options.onError(error)
       }
   }
 
@@ -98,15 +111,22 @@ export class NodeBaselines {
     const { fleet, replica } = this.#options
     const keys = replica.keys.at(new Date(replica.highest?.time ?? 0))
     const answer = await collect(baseline(deadline(DEADLINE_MS, signal)), MAX_PARTS_BYTES)
-    const opened = decodeParts(answer).map((signed) => ({ part: openPart(signed, fleet, keys), signed }))
+    const opened: { part: BaselinePart; signed: SignedJson }[] = []
+    // Verifying the signatures of thousands of parts takes a second, and clients may be waiting.
+    for (const signed of decodeParts(answer)) {
+      if (pace.isDue) await pace.rest()
+      opened.push({ part: openPart(signed, fleet, keys), signed })
+    }
     const [first] = opened
     if (opened.some(({ part }) => part.number !== first?.part.number || part.epoch !== first.part.epoch))
       throw new RegistryError('corrupt', 'These parts are not of one baseline')
-    return first && { number: first.part.number, parts: new Map(opened.map((one) => [one.part.scope, one])) }
+    return first && { parts: new Map(opened.map((one) => [one.part.scope, one])) }
   }
 
   /** Rows of the fleet come first, because they say which other parts are needed. */
-  async *#rows({ parts }: FoundBaseline, signal: AbortSignal): AsyncGenerator<BaselineRow[]> {
+  async *#rows(found: FoundBaseline, signal: AbortSignal): AsyncGenerator<BaselineRow[]> {
+    this.#known = found
+    const { parts } = found
     const scopes: string[] = []
     for await (const rows of this.#part(parts, FLEET, signal)) {
       for (const { key, json } of rows) {

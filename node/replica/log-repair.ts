@@ -8,6 +8,7 @@ import { bytesOf } from '../../protocol/log/entry.js'
 import type { KnownLog } from '../../protocol/log/range.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
+import { MAX_RANGE } from '../../protocol/wire/range.js'
 import { type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
 
@@ -15,18 +16,20 @@ export interface LogRepairOptions {
   replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair'>
   ranges: Pick<RangeFetch, 'fetch'>
   bytesPerSecond: number
+  /** Number of entries at the beginning of the log that need not be checked. Default 0. */
+  from?: number
 }
 
 /** Returns the number of restored entries. Throws what `RangeFetch.fetch` throws. */
 export async function repairLog(
-  { replica, ranges, bytesPerSecond }: LogRepairOptions,
+  { replica, ranges, bytesPerSecond, from = 0 }: LogRepairOptions,
   signal: AbortSignal,
 ): Promise<number> {
   const { epoch, number: length } = replica.head
   const log: KnownLog = { epoch, length, root: replica.root }
   const begunMs = performance.now()
   let [repaired, read] = [0, 0]
-  for (let start = 0; start < length; ) {
+  for (let start = from - (from % MAX_RANGE); start < length; ) {
     signal.throwIfAborted()
     const end = rangeEnd(start, log)
     const held = await replica.entries(start, end)

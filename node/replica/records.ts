@@ -1,8 +1,10 @@
 /**
  * The log that a node holds and the rows that result from it, in one LevelDB that is always at a single position. If rows are damaged or
  * lost, all rows are rebuilt from the stored log as the next generation. The log itself is repaired separately (log-repair.ts).
+ * A generation that borrows has only the rows of the fleet, until a complete one has been loaded beside it (loading.ts).
  */
 import { join } from 'node:path'
+import { RegistryError } from '../../protocol/errors.js'
 import type { BaselineRow } from '../../protocol/log/baseline.js'
 import type { EpochBeginning } from '../../protocol/log/beginning.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
@@ -12,7 +14,7 @@ import { Frontier } from '../../protocol/log/merkle.js'
 import { LogTree } from '../../protocol/log/tree.js'
 import type { Rows } from '../../protocol/metadata/rows.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
-import type { Change, Position } from '../../protocol/records/changes.js'
+import { type Change, FLEET, type Position } from '../../protocol/records/changes.js'
 import type { RecoveryRecord } from '../../protocol/records/recovery.js'
 import { failpoint } from '../../protocol/runtime/failpoint.js'
 import type { SerialQueue } from '../../protocol/runtime/turn.js'
@@ -22,7 +24,14 @@ import { isDamage, openDatabase, startOver } from './database.js'
 import { LevelRows } from './level-rows.js'
 import { LogStore, type StoredNote, type Tail } from './log-store.js'
 import { missedMoves } from './missed-moves.js'
-import { EMPTY, positionOf, positionOperation, type RecordsPosition, readRecordsPosition } from './records-position.js'
+import {
+  EMPTY,
+  positionOf,
+  positionOperation,
+  type RecordsPosition,
+  readRecordsPosition,
+  switchOperations,
+} from './records-position.js'
 import { type Reduced, reduced } from './reduced.js'
 import { needsReplay, type StoppedRepositories, understood } from './stopped.js'
 import { keepTakenBack } from './taken-back.js'
@@ -33,10 +42,18 @@ export interface RecordsOptions {
   disk?: Disk
   /** Wraps the rows for readers. It is called again whenever the rows were rebuilt. Default: the rows themselves. */
   wrapRows?: (rows: Rows) => Rows
+  /** Needed to borrow: the rows of repositories at the primary. */
+  borrowed?: RepositoryRows
   /** Serializes all writes to the records. */
   turn: SerialQueue
   belief: TrustedLog
 }
+
+/** Rows that can also be found by the digest of a file. */
+export type RepositoryRows = Rows & Pick<LevelRows, 'held' | 'holders'>
+
+/** Rows in their stored form, in batches. */
+export type GivenRows = AsyncIterable<readonly BaselineRow[]> | Iterable<readonly BaselineRow[]>
 
 /** The part of Belief that verifies and learns from the log. */
 interface TrustedLog {
@@ -82,6 +99,8 @@ interface ReplayEnd extends Position {
 const REPLAY_PAGE = 5000
 /** Number of entries in a step, unless it would end within a group. */
 const STEP = 128
+/** Number of entries that are applied to rows being loaded before new changes have their turn. */
+const LOAD_STEP = 256
 const NO_ROWS: Rows = {
   get: async () => undefined,
   async *scan() {},
@@ -94,6 +113,8 @@ export class Records {
   #db: Database
   #log: LogStore
   #rows: LevelRows
+  /** The generation that is being written. There is only one at a time. */
+  #next: LevelRows | undefined
   #stand: RecordsPosition
   #frontier: Frontier
   /** The tree over the stored entries. */
@@ -124,7 +145,8 @@ export class Records {
     const holder: { records?: Records } = {}
     const found = await readRecordsPosition(db)
     const rows = new LevelRows(db, `g${found?.generation ?? 1}`, () => holder.records?.rebuild())
-    const state = found && (await MetadataState.open(wrapRows(rows), positionOf(found)).catch(() => undefined))
+    const state =
+      found && (await MetadataState.open(shownRows(rows, found, options), positionOf(found)).catch(() => undefined))
     const records = new Records(
       options,
       db,
@@ -176,8 +198,12 @@ export class Records {
     return this.#log
   }
 
-  get rows(): LevelRows {
-    return this.#rows
+  get rows(): RepositoryRows {
+    return (this.isBorrowing && this.#options.borrowed) || this.#rows
+  }
+
+  get isBorrowing(): boolean {
+    return this.#stand.isBorrowing === true
   }
 
   get tree(): LogTree {
@@ -231,7 +257,8 @@ export class Records {
   async #prepare({ items, leaves, epoch, notes, sync }: ProvedEntries, before?: Step): Promise<Step> {
     const last = before?.stand ?? this.#stand
     const { changes, unknown } = understood(visible(items), last)
-    const { writes, operations, grown } = await reduced(this.#rows, changes, before?.writes)
+    const stored = last.isBorrowing ? changes.filter(({ change }) => change.scope === FLEET) : changes
+    const { writes, operations, grown } = await reduced(this.#rows, stored, before?.writes)
     const frontier = (before?.frontier ?? this.#frontier).with(leaves)
     const stand = {
       ...last,
@@ -346,6 +373,7 @@ export class Records {
       await this.#db.close()
       this.#db = await startOver(recordsIn(dir), onAlarm, disk)
       this.#log = new LogStore(this.#db)
+      this.#next = undefined
       this.#rows = new LevelRows(this.#db, `g${EMPTY.generation}`, () => this.rebuild())
       this.#stand = EMPTY
       this.#frontier = new Frontier()
@@ -358,9 +386,7 @@ export class Records {
    * hold the turn.
    */
   async replay(end?: ReplayEnd): Promise<void> {
-    const generation = this.#stand.generation + 1
-    const rows = new LevelRows(this.#db, `g${generation}`, () => this.rebuild())
-    await rows.clear()
+    const { generation, rows } = await this.#beginGeneration()
     let stand: RecordsPosition = { ...EMPTY, generation, epoch: this.#stand.epoch }
     let frontier = new Frontier()
     while (!this.#stop.signal.aborted) {
@@ -383,27 +409,81 @@ export class Records {
 
   /**
    * Replaces all rows by those of a baseline (log/baseline.ts). They belong to a longer log, whose entries are missing here until they have
-   * been mended. The caller must hold the turn.
+   * been mended. `isBorrowing`: the rows are those of the fleet alone. The caller must hold the turn.
    */
-  async adopt(start: BaselineStart, given: AsyncIterable<readonly BaselineRow[]>): Promise<void> {
+  async adopt({ epoch, frontier }: BaselineStart, given: GivenRows, isBorrowing: boolean): Promise<void> {
+    const { generation, rows } = await this.#beginGeneration()
+    const count = await this.#store(rows, given, (operations) => this.#db.batch(operations))
+    const stand = { generation, epoch, number: frontier.size, frontier: frontier.toJSON(), rows: count }
+    await this.#switchTo(rows, isBorrowing ? { ...stand, isBorrowing } : stand)
+  }
+
+  /**
+   * Ends the borrowing: stores the rows of a baseline, applies the stored entries after it, and switches to the result. It takes the turn
+   * for one small step at a time, so that the replica follows the log meanwhile. `start`: the edge of the tree at the baseline. Throws
+   * `unavailable` if an entry is missing, or if other rows were begun in between.
+   */
+  async load(start: Frontier, given: GivenRows, signal: AbortSignal): Promise<void> {
+    const { turn } = this.#options
+    const { generation, rows } = await turn.run(() => this.#beginGeneration())
+    const step = <T>(work: () => Promise<T>) =>
+      turn.run(() => {
+        signal.throwIfAborted()
+        if (this.#next === rows && this.isBorrowing) return work()
+        throw new RegistryError('unavailable', 'The records were replaced while others were being loaded')
+      })
+    const count = await this.#store(rows, given, (operations) => step(() => this.write(operations, false)))
+    let stand: RecordsPosition = { ...EMPTY, generation, rows: count }
+    let frontier = start
+    const applyNext = async () => {
+      const held = await this.#log.held(frontier.size, Math.min(frontier.size + LOAD_STEP, this.head.number))
+      const items = held.filter((item) => item !== undefined)
+      if (items.length < held.length) throw new RegistryError('unavailable', 'An entry after the baseline is missing')
+      const { changes, unknown } = understood(visible(items), stand)
+      const { operations, grown } = await reduced(rows, changes)
+      await this.write(operations, false)
+      frontier = frontier.with(items.map(leafOf))
+      stand = { ...stand, rows: stand.rows + grown, ...unknown }
+      if (frontier.size < this.head.number) return false
+      if (Buffer.compare(frontier.root(), this.#frontier.root()) !== 0)
+        throw new RegistryError('corrupt', 'The baseline belongs to another log')
+      await this.#switchTo(rows, { ...stand, ...this.head, frontier: frontier.toJSON() })
+      return true
+    }
+    while (!(await step(applyNext)));
+  }
+
+  /** The caller must hold the turn. */
+  async #beginGeneration(): Promise<{ generation: number; rows: LevelRows }> {
     const generation = this.#stand.generation + 1
     const rows = new LevelRows(this.#db, `g${generation}`, () => this.rebuild())
+    this.#next = rows
     await rows.clear()
+    return { generation, rows }
+  }
+
+  /** Returns the number of rows. */
+  async #store(
+    rows: LevelRows,
+    given: GivenRows,
+    write: (operations: DatabaseOperation[]) => Promise<void>,
+  ): Promise<number> {
     let count = 0
     let written = Promise.resolve()
-    for await (const some of given) {
-      this.#stop.signal.throwIfAborted()
-      const operations = rows.given(some)
-      // The next rows are read while these are written.
+    try {
+      for await (const some of given) {
+        this.#stop.signal.throwIfAborted()
+        const operations = rows.given(some)
+        // The next rows are read while these are written.
+        await written
+        written = write(operations)
+        written.catch(() => undefined)
+        count += some.length
+      }
+    } finally {
       await written
-      written = this.#db.batch(operations)
-      written.catch(() => undefined)
-      count += some.length
     }
-    await written
-    const { epoch, frontier } = start
-    const number = frontier.size
-    await this.#switchTo(rows, { generation, epoch, number, frontier: frontier.toJSON(), rows: count })
+    return count
   }
 
   /** Switches atomically to the new rows, then deletes the old ones. */
@@ -412,7 +492,7 @@ export class Records {
     stand: RecordsPosition,
     operations: readonly DatabaseOperation[] = [],
   ): Promise<void> {
-    await this.#db.batch([...operations, positionOperation(stand)], { sync: true })
+    await this.#db.batch([...operations, ...switchOperations(stand)], { sync: true })
     const before = this.#rows
     this.#rows = rows
     this.#stand = stand
@@ -428,9 +508,8 @@ export class Records {
   }
 
   /** Directs readers to the current rows. */
-  async #showRows({ epoch, number }: Position): Promise<void> {
-    const { wrapRows = (own) => own } = this.#options
-    await this.state.replace(wrapRows(this.#rows), { epoch, number })
+  async #showRows(stand: RecordsPosition): Promise<void> {
+    await this.state.replace(shownRows(this.#rows, stand, this.#options), positionOf(stand))
     await this.#learnRecovery()
   }
 
@@ -439,6 +518,15 @@ export class Records {
     const recovery = this.state.access('recovery', 'key')
     if (recovery) await this.#options.belief.learnRecovery(recovery)
   }
+}
+
+/** The rows for readers. */
+function shownRows(stored: Rows, { isBorrowing }: RecordsPosition, { wrapRows, borrowed }: RecordsOptions): Rows {
+  const own = wrapRows?.(stored) ?? stored
+  if (!isBorrowing) return own
+  if (!borrowed) throw new Error('these records need the rows of the primary')
+  const of = (scope: string) => (scope === FLEET ? own : borrowed)
+  return { get: (key) => of(key.scope).get(key), scan: (table, scope, scan) => of(scope).scan(table, scope, scan) }
 }
 
 function recordsIn(dir: string): string {

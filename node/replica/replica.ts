@@ -6,7 +6,6 @@
  */
 
 import { RegistryError } from '../../protocol/errors.js'
-import type { BaselineRow } from '../../protocol/log/baseline.js'
 import type { Checkpoint } from '../../protocol/log/checkpoint.js'
 import type { Contradiction } from '../../protocol/log/contradiction.js'
 import { type LogItem, leafOf } from '../../protocol/log/entry.js'
@@ -32,7 +31,7 @@ import { LogTrust, type LogTrustOptions, type VerifiedNote } from './belief.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
 import type { StoredNote, Tail } from './log-store.js'
-import { type BaselineStart, Records } from './records.js'
+import { type BaselineStart, type GivenRows, Records, type RepositoryRows } from './records.js'
 import type { StoppedRepositories } from './stopped.js'
 
 /** The result of a batch. `behind`: entries are missing and must be fetched, which is impossible while the disk accepts no writes. */
@@ -41,6 +40,8 @@ export type BatchResult = 'applied' | 'known' | 'behind'
 export interface ReplicaOptions extends LogTrustOptions {
   /** Wraps the rows for readers. It is called again whenever the rows were rebuilt. Default: the rows themselves. */
   wrapRows?: (rows: Rows) => Rows
+  /** Needed to borrow: the rows of repositories at the primary. */
+  borrowed?: RepositoryRows
 }
 
 export class Replica {
@@ -142,6 +143,11 @@ export class Replica {
     return this.#belief.knowledge.isReached(this.head)
   }
 
+  /** True while the rows of repositories are read at the primary, so that the node cannot serve without it. */
+  get isBorrowing(): boolean {
+    return this.#records.isBorrowing
+  }
+
   /** False if nobody knows how long this node was off. `nowMs` is then an estimate. */
   get isTimeKnown(): boolean {
     return this.#belief.knowledge.isTimeKnown
@@ -212,12 +218,26 @@ export class Replica {
    * Continues from a baseline that is newer than the replica, but not newer than its target; false otherwise. Later entries prove that the
    * baseline belongs to the same log.
    */
-  adopt(start: BaselineStart, rows: AsyncIterable<readonly BaselineRow[]>): Promise<boolean> {
+  adopt(start: BaselineStart, rows: GivenRows): Promise<boolean> {
+    return this.#adopt(start, rows, false)
+  }
+
+  /** Like `adopt`, with the rows of the fleet alone. The others are borrowed until `load` has finished. */
+  borrow(start: BaselineStart, rows: GivenRows): Promise<boolean> {
+    return this.#adopt(start, rows, true)
+  }
+
+  /** Replaces borrowed rows by those of a baseline and the entries after it, which must be stored. `start`: the edge of the baseline's tree. */
+  load(start: Frontier, rows: GivenRows, signal: AbortSignal): Promise<void> {
+    return this.#records.load(start, rows, signal)
+  }
+
+  #adopt(start: BaselineStart, rows: GivenRows, isBorrowing: boolean): Promise<boolean> {
     return this.#turn.run(async () => {
       const { epoch = 0, number = 0 } = this.highest ?? {}
       const { size } = start.frontier
       if (this.contradiction || start.epoch !== epoch || size <= this.head.number || size > number) return false
-      await this.#records.adopt(start, rows)
+      await this.#records.adopt(start, rows, isBorrowing)
       this.#wake()
       return true
     })

@@ -34,6 +34,8 @@ export interface RestParts {
   advisories: KnownAdvisories
   doctor: Doctor
   version: string
+  /** Whether this node serves callers without credentials. */
+  anonymous: boolean
   forwarding: (request: HttpRequest) => Promise<Reply>
 }
 
@@ -58,9 +60,14 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
   const reads = [...readEndpoints(known), ...proofEndpoints({ ...known, prover }), doctorEndpoint(parts)]
   const api = serveApi([...reads, openApiEndpoint(() => ({ version, endpoints: reads }))], { metadata: state, gate })
   const asked = endpointMatcher(reads.filter(({ asks }) => asks))
+  const searches = endpointMatcher(reads.filter(({ name }) => name.startsWith('search.') || name === 'packages.list'))
+  /** A node that borrows its rows has no catalogue, and must not read whole repositories at the primary. */
+  const isForPrimary = (request: HttpRequest) =>
+    replica.isBorrowing && searches.match(request.method, parsePath(request.path).path).kind !== 'none'
   const answer = async (request: HttpRequest): Promise<Reply> => {
     const credentials = request.headers.get('authorization')
     const principal = credentials === undefined ? gate.anonymous : await gate.authenticate(credentials, request.remote)
+    if ((credentials !== undefined || parts.anonymous) && isForPrimary(request)) return forwarding(request)
     return api(request, principal) ?? forwarding(request)
   }
   const handler: AppHandler = (sent) => {

@@ -34,6 +34,11 @@ export function gauges(metrics: Metrics, parts: Gauged): void {
     () => pending.copied,
   )
   metrics.gauge('cairn_log_number', 'Number of the newest change that was applied.', () => replica.head.number)
+  metrics.gauge(
+    'cairn_records_borrowed',
+    '1 until a new node has loaded all records and can serve without the primary.',
+    () => Number(replica.isBorrowing),
+  )
   metrics.gauge('cairn_knowledge_age_seconds', 'Since there were news of the primary.', () => replica.ageMs / 1000)
   metrics.gauge('cairn_primary_reachable', '1 while the primary can be reached.', () => Number(link.reachable))
   metrics.gauge('cairn_disk_refuses_writes', '1 while the disk takes no writes, and nothing new is taken in.', () =>

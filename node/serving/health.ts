@@ -2,6 +2,7 @@
 
 import type { AdvisoryLists } from '../../protocol/advisories/lists.js'
 import type { AppOptions } from '../../protocol/app/app.js'
+import { BORROWING } from '../../protocol/doctor/node-health.js'
 import type { ChosenEngine } from '../../protocol/http/engine/choice.js'
 import type { Pending } from '../lease/pending.js'
 import type { Publishing } from '../lease/publishing.js'
@@ -45,6 +46,7 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       version,
       fleet: self.fleet,
       number: state.head.number,
+      records: replica.isComplete ? (replica.isBorrowing ? 'borrowed' : 'complete') : 'arriving',
       primary: link.reachable ? 'reachable' : 'unreachable',
       peers: mesh.peers().length,
       clock_skew_seconds: Math.round(link.skewMs / 1000),
@@ -60,14 +62,18 @@ export function nodeHealth(parts: NodeHealthParts): Pick<AppOptions, 'health' | 
       http_engine_reason: engine.reason,
     }),
     ready,
-    impaired: () => replica.refusal && `${replica.refusal}: this node serves what it holds, and takes in nothing new`,
+    impaired: () => {
+      if (replica.refusal) return `${replica.refusal}: this node serves what it holds, and takes in nothing new`
+      return replica.isBorrowing ? BORROWING : undefined
+    },
   }
 }
 
 /** Why the node cannot serve requests yet. A node that is cut off serves what it has. */
-function unready({ highest, isComplete, state }: Replica, reachable: boolean): string | undefined {
+function unready({ highest, isComplete, isBorrowing, state }: Replica, reachable: boolean): string | undefined {
   if (highest === undefined) return 'this node has not heard of its fleet yet'
   if (!isComplete) return 'this node is still fetching its records'
+  if (isBorrowing && !reachable) return 'this node has not loaded all records, and cannot reach the primary'
   const behind = highest.number - state.head.number
   return reachable && behind > MAX_BEHIND ? `this node is ${behind} changes behind` : undefined
 }

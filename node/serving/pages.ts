@@ -30,7 +30,11 @@ export async function nodePages({
     metadata: state,
     formats,
     nowMs: () => replica.nowMs,
-    node: () => ({ name, ageMs: replica.isTimeKnown && replica.isComplete ? replica.ageMs : undefined }),
+    node: () => ({
+      name,
+      ageMs: replica.isTimeKnown && replica.isComplete ? replica.ageMs : undefined,
+      isBorrowing: replica.isBorrowing,
+    }),
     authenticate: (request) => {
       const credentials = request.headers.get('authorization')
       return credentials === undefined ? gate.anonymous : gate.authenticate(credentials, request.remote)

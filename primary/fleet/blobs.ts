@@ -56,6 +56,11 @@ export class FleetBlobs {
     return encodeBundled(found)
   }
 
+  /** The blob as the scope records it, whatever the rules say. */
+  async recordedIn(scope: string, digest: Digest): Promise<StoredBlob | undefined> {
+    return (await this.#recorded([digest], scope)).get(digest)
+  }
+
   async #file(digest: string, scope: string, sees: ScopeFilter): Promise<StoredBlob> {
     if (!/^[0-9a-f]{64}$/.test(digest)) throw new RegistryError('invalid', 'That is no SHA-256 digest')
     const stored = sees(scope) ? (await this.#recorded([digest], scope)).get(digest) : undefined

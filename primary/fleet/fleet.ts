@@ -11,6 +11,7 @@
  *     GET  log?after&limit                                 -> frames: entries, then a checkpoint that covers them
  *     POST range                                           wire/range.ts
  *     GET  snapshot                                        -> the parts of the newest baseline that the node may see: log/baseline.ts
+ *     GET  start, POST rows                                   for a node that has not loaded a baseline: wire/borrowed-rows.ts
  *     GET  blobs/{digest}?scope                            -> bytes, with ranges
  *     POST bundle                                             small blobs together: wire/swarm.ts
  *     GET  leaves/{digest}?scope                           -> 32 bytes for each 64 KiB
@@ -43,6 +44,7 @@ import type { NodeRecord } from '../../protocol/records/fleet.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import type { IndexProgress } from '../../protocol/serving/index-progress.js'
 import { peerIdOf } from '../../protocol/trust/peer-id.js'
+import { MAX_QUESTIONS_BYTES } from '../../protocol/wire/borrowed-rows.js'
 import { decodeHoldings, MAX_ANSWER_BYTES } from '../../protocol/wire/holdings.js'
 import { type LockQuestion, lockReportShape, MAX_REPORT_BYTES } from '../../protocol/wire/lock-survey.js'
 import { decodeRangeAsk } from '../../protocol/wire/range.js'
@@ -61,6 +63,7 @@ import type { HoldingsSurvey } from './holdings-survey.js'
 import type { LeaseReturns } from './lease-returns.js'
 import type { LockSurveys } from './lock-surveys.js'
 import { NodeAuthenticator } from './node-authenticator.js'
+import type { RowLender } from './row-lender.js'
 import type { SelfJoinedNodes } from './self-joined.js'
 import { FleetUpstreams, type FleetUpstreamsParts } from './upstreams.js'
 import type { Witnesses } from './witnesses.js'
@@ -86,6 +89,7 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   selfJoined?: Pick<SelfJoinedNodes, 'keys' | 'admit'> | undefined
   witnesses: Witnesses
   baselines: BaselinePublisher
+  rowLender: RowLender
   /** Takes in what nodes published under their leases. */
   leaseReturns: Pick<LeaseReturns, 'handle'>
   /** Makes a certificate for a node. */
@@ -156,6 +160,10 @@ export class Fleet {
         return this.#range(request, sees)
       case 'GET snapshot':
         return { status: 200, headers: BYTES, body: encodeParts(this.#options.baselines.parts(sees)) }
+      case 'GET start':
+        return { status: 200, headers: BYTES, body: await this.#options.rowLender.start() }
+      case 'POST rows':
+        return this.#rows(request, sees)
       case 'HEAD blobs':
       case 'GET blobs': {
         const body = await this.#blobs.open(argument, query.get('scope') ?? '', sees)
@@ -207,6 +215,12 @@ export class Fleet {
       default:
         throw new RegistryError('missing', 'There is no such fleet endpoint')
     }
+  }
+
+  async #rows(request: HttpRequest, sees: (scope: string) => boolean): Promise<Reply> {
+    const questions = await collect(request.body, MAX_QUESTIONS_BYTES)
+    const body = await this.#options.rowLender.answer(questions, sees, (...asked) => this.#blobs.recordedIn(...asked))
+    return { status: 200, headers: BYTES, body }
   }
 
   async #indexes(scope: string, sees: (scope: string) => boolean): Promise<Reply> {

@@ -21,6 +21,8 @@ const downloader = z.object({ user: z.string().max(256), address: z.string().max
 
 export const heartbeatSchema = z.object({
   position: z.object({ epoch: z.number().int().nonnegative(), number: z.number().int().nonnegative() }),
+  /** The node reads the records of packages here, because it has not loaded them yet. */
+  isBorrowing: z.boolean().optional(),
   /** Multiaddrs without the peer id. */
   addresses: z.array(z.string().max(256)).max(32),
   url: z.string().max(256),

@@ -169,6 +169,7 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
     created_at: node.createdAt,
     last_heartbeat: node.heardAt ?? null,
     lag: node.lag ?? null,
+    is_loading: heartbeat?.isBorrowing === true,
     cache_used_bytes: heartbeat?.cache.used ?? null,
     cache_limit_bytes: heartbeat?.cache.limit ?? null,
     traffic: heartbeat?.traffic && {

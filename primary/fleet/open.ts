@@ -23,6 +23,7 @@ import { LeaseReturns } from './lease-returns.js'
 import { Leases } from './leases.js'
 import { LockSurveys } from './lock-surveys.js'
 import { Nodes } from './nodes.js'
+import { RowLender } from './row-lender.js'
 import type { SelfJoinedNodes, SelfJoinedOptions } from './self-joined.js'
 import { onlyAt, type Whereabouts, type WhereaboutsOptions, whereabouts } from './whereabouts.js'
 import { Witnesses } from './witnesses.js'
@@ -131,6 +132,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     selfJoined,
     witnesses,
     baselines,
+    rowLender: new RowLender({ pool, rows, metadata: state, signing, signer }),
     open: (record) => registry.repository(record, gate.anonymous),
     listed: (record) => indexer.listed(record),
     buildIndexes: (record, set) => indexer.include(record, set),

@@ -32,6 +32,8 @@ export interface CatalogueOptions {
   /** Opens a repository without its rules, limited to what this machine has. */
   open: (record: RepositoryRecord) => Repository
   onError: (error: unknown, what: string) => void
+  /** True while the catalogue is not told of changes. */
+  isPostponed?: () => boolean
   /** Shortest time between the starts of two updates; 0: they follow each other without a pause. */
   everyMs?: number
 }
@@ -86,7 +88,7 @@ export class Catalogue {
 
   /** False while packages may be missing, because the catalogue is being made. */
   get isComplete(): boolean {
-    return this.#isComplete
+    return this.#isComplete && !this.#options.isPostponed?.()
   }
 
   /** Looks for changes that were made while the catalogue was not following them. */

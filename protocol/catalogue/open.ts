@@ -13,13 +13,15 @@ export interface OpenCatalogueParts {
   state: MetadataState
   registry: Pick<Registry, 'recorded' | 'search'>
   formats: readonly Format[]
+  /** True while a node borrows its rows, which must not be read as a whole. The catalogue is made when they are replaced. */
+  isPostponed?: () => boolean
   log: Logger
   life: Pick<Lifetime, 'onClose'>
 }
 
 /** Returns at once with what the folder has. What is missing is read in the background. */
 export async function openCatalogue(parts: OpenCatalogueParts): Promise<Catalogue> {
-  const { folder, state, registry, formats, log, life } = parts
+  const { folder, state, registry, formats, isPostponed = () => false, log, life } = parts
   const store = await LevelCatalogueStore.open(folder).catch((error: unknown): CatalogueStore => {
     log.warn(errorFields(error), 'the catalogue for searches cannot be kept on the disk, and is made in memory')
     return new MemoryCatalogueStore()
@@ -28,14 +30,15 @@ export async function openCatalogue(parts: OpenCatalogueParts): Promise<Catalogu
     metadata: state,
     formats,
     store,
+    isPostponed,
     open: (record) => registry.recorded(record).held(),
     onError: (error, what) => log.warn({ what, ...errorFields(error) }, 'the catalogue for searches was not updated'),
   })
   registry.search = (...asked) => searchForClient(catalogue, ...asked)
   life.onClose(() => catalogue.close())
-  state.onChange((change) => catalogue.note(change))
-  state.onTouched((scope, name) => catalogue.notePackage(scope, name))
-  state.onReplaced(() => catalogue.start())
-  catalogue.start()
+  state.onChange((change) => isPostponed() || catalogue.note(change))
+  state.onTouched((scope, name) => isPostponed() || catalogue.notePackage(scope, name))
+  state.onReplaced(() => isPostponed() || catalogue.start())
+  if (!isPostponed()) catalogue.start()
   return catalogue
 }

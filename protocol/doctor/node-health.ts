@@ -6,6 +6,7 @@ import { checkClock } from './machine.js'
 const healthShape = z.object({
   primary: z.string(),
   peers: z.number(),
+  records: z.string().optional(),
   alarm: z.string().nullish(),
   disk: z.string().nullish(),
   stopped: z.array(z.string()).default([]),
@@ -14,12 +15,13 @@ const healthShape = z.object({
 })
 
 export const NODE_DISK = 'Free space on the disk, or lower CAIRN_CACHE_BYTES'
+export const BORROWING = 'This node has not loaded all records yet, so it cannot serve without the primary'
 export const CONTRADICTION =
   'If the primary was restored, stop it and run `cairn rescue --restored`. Otherwise keep the data of the node as evidence'
 
 /** `unready`: why the node is not ready, if it is not. */
 export function nodeHealthChecks(health: unknown, unready: string | undefined): DoctorChecks {
-  const { primary, peers, alarm, disk, stopped, pending, clock_skew_seconds: skew } = healthShape.parse(health)
+  const { primary, peers, records, alarm, disk, stopped, pending, clock_skew_seconds: skew } = healthShape.parse(health)
   const isCutOff = primary !== 'reachable'
   return {
     primary: () => {
@@ -38,6 +40,7 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
         ...(unready
           ? [failure(`It is not ready: ${unready}`, 'Wait until it has caught up; it needs the primary or a peer')]
           : []),
+        ...(records === 'borrowed' ? [warning(BORROWING, 'Keep it connected until it has loaded them')] : []),
         ...stopped.map((key) =>
           failure(`The changes of ${key} are not applied`, 'Upgrade this node, and read its log'),
         ),

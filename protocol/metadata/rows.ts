@@ -34,6 +34,19 @@ export interface Tombstone {
 
 export type Table = keyof Tables
 
+const TABLES: Record<Table, true> = {
+  access: true,
+  file: true,
+  listing: true,
+  package: true,
+  repository: true,
+  returned: true,
+  tag: true,
+  version: true,
+}
+/** In the order of the keys of their rows. */
+export const TABLE_NAMES = Object.keys(TABLES).sort() as Table[]
+
 export interface RowKey<T extends Table = Table> {
   table: T
   scope: string

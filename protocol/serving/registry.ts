@@ -290,6 +290,8 @@ export class Registry {
     try {
       reply = await (route ? route.handle(call) : call.send(path.slice(1)))
     } catch (error) {
+      const lacksCatalogue = error instanceof RegistryError && error.code === 'catalogue_incomplete'
+      if (lacksCatalogue && isRead(request) && this.#options.primary?.reachable) return this.#forwarding.send(request)
       if (!isReviewRefusal(error)) {
         if (!route || route.writes || !asksForSharedPart(error, call, target)) throw error
         return route.handle(this.#call(request, address, target, principal, true))

@@ -1,11 +1,17 @@
-/** New nodes that start from a baseline, with a real primary database, real blobs, and the nodes' own disks. */
+/** New nodes that start from a baseline or from borrowed rows, with a real primary database, real blobs, and the nodes' own disks. */
 import assert from 'node:assert/strict'
+import { EventEmitter, once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, it } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
+import type { LinkReply, PrimaryLink } from '../../node/link/link.js'
 import { NodeBaselines, type NodeBaselinesOptions } from '../../node/replica/baselines.js'
+import { BorrowedRows } from '../../node/replica/borrowed-rows.js'
 import { catchUp } from '../../node/replica/catch-up.js'
+import { openAlone } from '../../node/replica/database.js'
+import { RecordLoading } from '../../node/replica/loading.js'
 import { repairLog } from '../../node/replica/log-repair.js'
 import { type LogSource, RangeFetch } from '../../node/replica/range-fetch.js'
 import { Replica } from '../../node/replica/replica.js'
@@ -17,14 +23,17 @@ import { SigningKeys } from '../../primary/database/log/signing.js'
 import { LogTail } from '../../primary/database/log/tail.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
+import { RowLender } from '../../primary/fleet/row-lender.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
 import type { Bytes } from '../../protocol/blobs/store.js'
 import { decodeParts, encodeParts } from '../../protocol/log/baseline.js'
 import { leafOf } from '../../protocol/log/entry.js'
 import { type EntryView, RangeAnswerer } from '../../protocol/log/ranges.js'
+import { rowKey } from '../../protocol/metadata/rows.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET } from '../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
+import { singleChunk } from '../../protocol/runtime/chunks.js'
 import type { SignedJson } from '../../protocol/trust/signed.js'
 import { publish, repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
@@ -42,6 +51,7 @@ describe('a node that is far behind', () => {
   let signer: Signer
   let keys: PrimaryKeys
   let made: Made
+  let lender: RowLender
   const replicas: Replica[] = []
   const alarms: string[] = []
 
@@ -79,6 +89,8 @@ describe('a node that is far behind', () => {
     made = new Made({ pool: database.pool, blobs, signing, metadata: state, dir, least: 100 })
     await made.refresh(state.head)
     await commit(COUNT, COUNT + 20)
+    const rows = new PostgresRows(database.pool)
+    lender = new RowLender({ pool: database.pool, rows, metadata: state, signing, signer })
   })
   after(async () => {
     await signer.close()
@@ -108,9 +120,25 @@ describe('a node that is far behind', () => {
       },
     }
   }
-  async function node(source: LogSource, options: Partial<NodeBaselinesOptions> = {}) {
-    const replica = await Replica.open({
-      dir: join(dir, `node-${Math.random()}`),
+  /** `change` alters the replies on their way; undefined stands for the 404 of an older primary. */
+  const linkTo = (
+    sees: (scope: string) => boolean = () => true,
+    change = (reply: Uint8Array): Uint8Array | undefined => reply,
+  ): Pick<PrimaryLink, 'request'> => ({
+    request: async (method, _, { body } = {}): Promise<LinkReply> => {
+      const made =
+        method === 'GET' ? lender.start() : lender.answer(Buffer.from(String(body)), sees, async () => undefined)
+      const reply = change(await made)
+      const unread = { dump: async () => undefined, text: async () => '' }
+      return { status: reply ? 200 : 404, headers: {}, body: Object.assign(singleChunk(reply ?? Buffer.of()), unread) }
+    },
+  })
+  async function node(source: LogSource, options: Partial<NodeBaselinesOptions> = {}, link = linkTo()) {
+    const folder = join(dir, `node-${Math.random()}`)
+    const borrowed = new BorrowedRows({ fleet: keys.fleet, link, replica: () => replica })
+    const replica: Replica = await Replica.open({
+      dir: folder,
+      borrowed,
       fleet: keys.fleet,
       publicKey: keys.logPublic,
       onAlarm: (sentence) => alarms.push(sentence),
@@ -135,7 +163,21 @@ describe('a node that is far behind', () => {
       blame: assert.fail,
       log: assert.fail,
     })
-    return { replica, baselines, ranges, refused }
+    const events = new EventEmitter()
+    const loading = (onlyBorrows: boolean) =>
+      new RecordLoading({
+        replica,
+        borrowed,
+        baselines,
+        ranges,
+        onlyBorrows,
+        mayBorrow: () => true,
+        far: 100,
+        onBorrowing: () => undefined,
+        onLoaded: () => events.emit('loaded'),
+        onError: (error) => refused.push(String(error)),
+      })
+    return { folder, replica, borrowed, baselines, ranges, refused, loading, loaded: once(events, 'loaded') }
   }
   const shown = async ({ state }: Replica, { scope }: RepositoryRecord) => {
     const packages = await state.packages(scope, { limit: 1000 })
@@ -258,6 +300,112 @@ describe('a node that is far behind', () => {
     assert.equal(made.parts(() => true)[0], last)
     await made.refresh({ epoch: 2, number: made.number })
     assert.notEqual(made.parts(() => true)[0], last)
+  })
+
+  it('borrows the same records as it would have itself, and follows the log while it loads them', async () => {
+    await commit(COUNT + 20, COUNT + 25)
+    const during = async (...file: Parameters<DiskBlobs['open']>): Promise<Bytes> => {
+      if (file[1] === closed.scope) {
+        await commit(COUNT + 25, COUNT + 30)
+        for (const one of [quick, slow]) await follow(one)
+        whileLoading = [await shown(quick.replica, open), await shown(slow.replica, open), quick.replica.isBorrowing]
+      }
+      return blobs.open(...file)
+    }
+    const follow = async ({ replica, ranges }: typeof slow) => {
+      await replica.receive([], signer.latest.note)
+      await catchUp(replica, ranges, signal)
+    }
+    let whileLoading: unknown[] = []
+    const [slow, quick] = [await node(primary()), await node(primary(), { blobs: { open: during } })]
+    await quick.loading(false).shorten(signal)
+    await quick.loaded
+    assert.deepEqual([whileLoading[0], whileLoading[2], quick.refused], [whileLoading[1], true, []])
+    assert.equal(quick.replica.isBorrowing, false)
+    for (const record of [open, closed])
+      assert.deepEqual(await shown(quick.replica, record), await shown(slow.replica, record))
+    // The check raises an alarm unless the rows were counted correctly.
+    quick.replica.start()
+    await quick.replica.checked()
+  })
+
+  it('borrows lists that need several replies, whether they have many rows or large ones', async () => {
+    const paths = Array.from({ length: 1200 }, (_, i) => `many/${String(i).padStart(4, '0')}`)
+    const large = ['1', '2', '3', '4', '5', '6'].map((version) => {
+      const step = publish('large', version, [`large-${version}`])
+      assert.ok(step.kind === 'publish')
+      return { ...step, manifest: { ...step.manifest, meta: JSON.stringify(version.repeat(1_500_000)) } }
+    })
+    for (const step of [publish('many', '1', paths), ...large])
+      await ledger.commit({ scope: open.scope, steps: [step], by: 'x' })
+    await commit(0, 0)
+    const sizes: number[] = []
+    const measured = linkTo(undefined, (reply) => (sizes.push(reply.length) ? reply : undefined))
+    const { replica, loading, ranges, borrowed } = await node(primary(), {}, measured)
+    await loading(true).shorten(signal)
+    await catchUp(replica, ranges, signal)
+    const files = await replica.state.files(open.scope, { prefix: 'many/', limit: 2000 })
+    assert.deepEqual(
+      files.map(({ path }) => path),
+      paths,
+    )
+    const metas = large.map(({ manifest }) => manifest.meta)
+    const listed: string[] = []
+    for await (const { meta } of replica.state.versions(open.scope, 'large')) listed.push(meta)
+    const single = large.map(({ manifest }) => borrowed.get(rowKey('version', open.scope, 'large', manifest.version)))
+    assert.ok(isDeepStrictEqual([listed, (await Promise.all(single)).map((row) => row?.meta)], [metas, metas]))
+    assert.ok(Math.max(...sizes) < 6_000_000, String(sizes))
+  })
+
+  it('is lent nothing of a repository that it may not hold', async () => {
+    const { replica, loading } = await node(
+      primary(),
+      {},
+      linkTo((scope) => scope !== closed.scope),
+    )
+    await loading(true).shorten(signal)
+    const file = (await replica.state.file(open.scope, 'ü-3')) ?? assert.fail()
+    assert.equal(await replica.state.file(closed.scope, 'ü-3'), undefined)
+    assert.deepEqual(await replica.state.packages(closed.scope, { limit: 10 }), [])
+    assert.deepEqual(new Set((await replica.holders(file.digest)).map(({ scope }) => scope)), new Set([open.scope]))
+  })
+
+  it('refuses borrowed rows that were altered, or that answer an earlier question', async () => {
+    let change = (reply: Uint8Array) => reply
+    const { replica, loading } = await node(
+      primary(),
+      {},
+      linkTo(undefined, (reply) => change(reply)),
+    )
+    await loading(true).shorten(signal)
+    let earlier: Uint8Array | undefined
+    change = (reply) => {
+      earlier ??= reply
+      return earlier
+    }
+    assert.ok(await replica.state.file(open.scope, 'ü-3'))
+    await assert.rejects(replica.state.file(open.scope, 'ü-4'), { kind: 'unavailable' })
+    change = (reply) => Buffer.from(Buffer.from(reply).toString().replace('"size":', '"size":1'))
+    await assert.rejects(replica.state.file(open.scope, 'ü-5'), { kind: 'unavailable' })
+  })
+
+  it('takes a whole baseline if the primary is too old to lend rows', async () => {
+    const { replica, loading } = await node(
+      primary(),
+      {},
+      linkTo(undefined, () => undefined),
+    )
+    await loading(true).shorten(signal)
+    assert.deepEqual([replica.isBorrowing, replica.head.number], [false, made.number])
+  })
+
+  it('stores no position that an earlier version would read while it borrows', async () => {
+    const { folder, replica, loading } = await node(primary())
+    await loading(true).shorten(signal)
+    assert.equal(replica.isBorrowing, true)
+    await replicas.pop()?.close()
+    const db = await openAlone(join(folder, 'records'))
+    assert.equal(await db.get('stand').finally(() => db.close()), undefined)
   })
 
   it('does not wait for the part of a repository that was removed in the meantime', async () => {

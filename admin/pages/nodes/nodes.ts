@@ -128,9 +128,13 @@ function summary({ items, next }: z.output<typeof nodeList>): Content {
 }
 
 /** Empty for a node that needs no attention. */
-function troubleOf({ status, lag, alarm }: Node): string {
+function troubleOf({ status, lag, is_loading, alarm }: Node): string {
   if (status !== 'online' && status !== 'offline') return ''
-  const states = [status === 'offline' && 'offline', lag && `${count(lag, 'change')} behind`].filter(Boolean)
+  const states = [
+    status === 'offline' && 'offline',
+    lag && `${count(lag, 'change')} behind`,
+    is_loading && 'still loading its records',
+  ].filter(Boolean)
   return [states.length > 0 && `is ${states.join(' and ')}`, alarm && `reports: ${alarm}`]
     .filter(Boolean)
     .join(', and ')
@@ -150,6 +154,8 @@ function nodePart(known: Node, { nowMs }: LiveContext): LivePart {
     isChanging: known.status === 'pending' || known.status === 'online',
     content: [
       known.alarm !== null && html`<p class="problem" role="alert">${known.alarm}</p>`,
+      known.is_loading === true &&
+        html`<p class="notice" role="status">This node has not loaded all records yet, so it cannot serve without the primary.</p>`,
       properties(
         ['Status', state(known)],
         ['Behind', lagOf(known)],

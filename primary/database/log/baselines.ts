@@ -17,12 +17,14 @@ import {
   signPart,
 } from '../../../protocol/log/baseline.js'
 import { Frontier } from '../../../protocol/log/merkle.js'
-import { rowKey, type Table } from '../../../protocol/metadata/rows.js'
+import { rowKey, TABLE_NAMES } from '../../../protocol/metadata/rows.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET, type Position } from '../../../protocol/records/changes.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
+import { collect } from '../../../protocol/runtime/chunks.js'
 import type { SignedJson } from '../../../protocol/trust/signed.js'
+import { MAX_REPLY_BYTES } from '../../../protocol/wire/borrowed-rows.js'
 import { replaceFile } from './keys.js'
 import type { SigningKeys } from './signing.js'
 
@@ -43,16 +45,6 @@ const LEAST = 20_000
 const GROWTH = 1.25
 /** Rows per query. Small, since parsing a page blocks the process. */
 const PAGE = 500
-const TABLES: Record<Table, true> = {
-  access: true,
-  file: true,
-  listing: true,
-  package: true,
-  repository: true,
-  returned: true,
-  tag: true,
-  version: true,
-}
 
 interface SignedBaselinePart {
   part: BaselinePart
@@ -62,6 +54,9 @@ interface SignedBaselinePart {
 export class BaselinePublisher {
   readonly #options: BaselinePublisherOptions
   #made: readonly SignedBaselinePart[] = []
+  /** The blobs of these parts by scope, and their digests. Every blob that a node fetches is looked up here. */
+  #blobs = new Map<string, StoredBlob>()
+  #digests = new Set<Digest>()
   /** Public key that the parts are signed with. */
   #key: Uint8Array | undefined
 
@@ -75,7 +70,7 @@ export class BaselinePublisher {
     const { publicKeys: known } = this.#options.signing
     try {
       const opened = (signed: SignedJson) => ({ part: openPart(signed, known.fleet, [known.newest]), signed })
-      if (text) this.#made = decodeParts(text).map(opened)
+      if (text) this.#use(decodeParts(text).map(opened))
       this.#key = known.newest
     } catch {
       // Signed with a replaced key, or damaged: `refresh` makes a new one soon.
@@ -93,12 +88,13 @@ export class BaselinePublisher {
   }
 
   held(scope: string, digest: string): StoredBlob | undefined {
-    return this.#made.find(({ part }) => part.scope === scope && part.blob.digest === digest)?.part.blob
+    const blob = this.#blobs.get(scope)
+    return blob?.digest === digest ? blob : undefined
   }
 
   /** Whether the newest baseline needs the blob. */
   has(digest: Digest): boolean {
-    return this.#made.some(({ part }) => part.blob.digest === digest)
+    return this.#digests.has(digest)
   }
 
   /** Makes a new baseline if one is due. `head`: the end of the log. */
@@ -108,19 +104,16 @@ export class BaselinePublisher {
     // A baseline is replaced early if its epoch has ended, its key was replaced, or one of its repositories was removed.
     const isGood = epoch === head.epoch && this.#key === signing.publicKeys.newest && this.#isWhole
     if (head.number < Math.max(least, isGood ? number * GROWTH : 0)) return
-    const client = await pool.connect()
-    try {
-      // One view of the database, however long the reading takes.
-      await client.query('begin isolation level repeatable read read only')
-      const key = signing.publicKeys.newest
-      this.#made = await this.#make(client)
-      this.#key = key
-      await client.query('commit')
-      await replaceFile(this.#path, encodeParts(this.#made.map(({ signed }) => signed)).toString('utf8'))
-    } finally {
-      // Closes the connection, and with it an open transaction.
-      client.release(true)
-    }
+    const key = signing.publicKeys.newest
+    this.#use(await inOneView(pool, (client) => this.#make(client)))
+    this.#key = key
+    await replaceFile(this.#path, encodeParts(this.#made.map(({ signed }) => signed)).toString('utf8'))
+  }
+
+  #use(made: readonly SignedBaselinePart[]): void {
+    this.#made = made
+    this.#blobs = new Map(made.map(({ part }) => [part.scope, part.blob]))
+    this.#digests = new Set(made.map(({ part }) => part.blob.digest))
   }
 
   get #isWhole(): boolean {
@@ -157,6 +150,28 @@ export class BaselinePublisher {
   }
 }
 
+/** The rows of the fleet alone at the end of the log, encoded like the blob of a part. */
+export function readFleetRows(pool: pg.Pool): Promise<{ epoch: number; frontier: Frontier; rows: Uint8Array }> {
+  return inOneView(pool, async (client) => ({
+    ...(await edgeOf(client)),
+    rows: await collect(encodeRows(rowsOf(client, FLEET)), MAX_REPLY_BYTES),
+  }))
+}
+
+/** All queries see the same state of the database, however long the reading takes. */
+async function inOneView<T>(pool: pg.Pool, read: (client: Client) => Promise<T>): Promise<T> {
+  const client = await pool.connect()
+  try {
+    await client.query('begin isolation level repeatable read read only')
+    const result = await read(client)
+    await client.query('commit')
+    return result
+  } finally {
+    // Closes the connection, and with it an open transaction.
+    client.release(true)
+  }
+}
+
 /** The edge of the Merkle tree at the end of the log: that of the last checkpoint, extended by entries that are not signed yet. */
 async function edgeOf(client: Client): Promise<{ epoch: number; frontier: Frontier }> {
   const { rows } = await client.query<{ epoch: string; number: string; frontier: string | null }>(
@@ -180,7 +195,7 @@ async function scopesIn(client: Client): Promise<string[]> {
 
 /** In the order of their keys. */
 async function* rowsOf(client: Client, scope: string): AsyncGenerator<BaselineRow[]> {
-  for (const table of Object.keys(TABLES).sort() as Table[])
+  for (const table of TABLE_NAMES)
     for (let [name, sub, more] = ['', '', true]; more; ) {
       const { rows } = await client.query<{ name: string; sub: string; value: string }>({
         name: 'row_snapshot',

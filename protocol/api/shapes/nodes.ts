@@ -29,6 +29,10 @@ export const nodeShape = z
     created_at: time,
     last_heartbeat: time.nullable(),
     lag: z.number().nullable().meta({ description: 'Number of changes not yet applied at the last heartbeat' }),
+    is_loading: z
+      .boolean()
+      .optional()
+      .meta({ description: 'The node has not loaded all records yet, so it cannot serve without the primary' }),
     traffic: z
       .object({
         to_clients_bytes: z.number().nullable(),
