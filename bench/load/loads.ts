@@ -1,7 +1,8 @@
 /** All load generators by name. */
+import { download } from './download.js'
 import { drain } from './drain.js'
 import { publish } from './publish.js'
 import { put } from './put.js'
 
-export const loads = { drain, publish, put }
+export const loads = { download, drain, publish, put }
 export type Loads = typeof loads

@@ -7,14 +7,18 @@
  */
 import { resolve } from 'node:path'
 import type { Bench, Row } from '../bench.js'
+import { coldFiles } from '../company/cold-files.js'
 import { type CompanyPart, openCompany } from '../company/company.js'
 import { databaseSize } from '../company/database.js'
+import { newNode } from '../company/new-node.js'
 import { sizesAt } from '../company/plan.js'
 
 /** In the order in which they run. Those that add versions come after those that measure the company as it was planned. */
 const PARTS: readonly CompanyPart[] = [
   // The size is taken first, since the other parts leave counts of downloads behind.
   databaseSize,
+  coldFiles,
+  newNode,
 ]
 
 export const company: Bench = {
