@@ -10,6 +10,7 @@ import { openCatalogue } from '../../protocol/catalogue/open.js'
 import type { Principal } from '../../protocol/ports.js'
 import type { RepositoryRecord } from '../../protocol/records/repositories.js'
 import type { Registry } from '../../protocol/serving/registry.js'
+import { fileSearchIn } from '../database/postgres/file-search.js'
 import { holdersIn } from '../database/postgres/holders.js'
 import type { ProcessParts } from '../feature.js'
 import { feature } from '../feature.js'
@@ -33,6 +34,7 @@ async function open({
     file: registry.file.bind(registry),
     contents: archiveReader(),
     holders: holdersIn(storage.pool),
+    findFiles: fileSearchIn(storage.pool),
   }
 }
 

@@ -16,7 +16,7 @@ import type { FileRecord } from '../records/packages.js'
 import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 import type { ExplainContext } from './explain.js'
-import type { FindHolders } from './search.js'
+import type { FindFiles, FindHolders } from './search.js'
 
 /** Finds the packages of these advisories that a version which the principal may see contains or needs. Returns their `packageKey`s. */
 export type FindUsedPackages = (principal: Principal, advisories: Advisory[]) => Promise<ReadonlySet<string>>
@@ -35,6 +35,8 @@ export interface ReadOptions extends ExplainContext {
   contents?: ArchiveReader
   /** Finds where a digest is recorded, if the store has an index for that. */
   holders?: FindHolders
+  /** Only at the primary. */
+  findFiles?: FindFiles
   catalogue: CatalogueParts['catalogue']
   /** Default: none are known. */
   knownAdvisories?: KnownAdvisories

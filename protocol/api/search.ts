@@ -14,13 +14,35 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository } from '../repository.js'
 import { matches } from '../runtime/glob.js'
 import { readVisible } from './artifacts.js'
-import { after, cursorAt, limit, placeOf } from './page.js'
+import { after, cursorAt, firstPage, limit, placeOf } from './page.js'
+
+interface FilePlace {
+  scope: string
+  path: string
+}
 
 /** Finds where a digest is recorded, in visible files only. */
-export type FindHolders = (digest: Digest) => Promise<{ scope: string; path: string }[]>
+export type FindHolders = (digest: Digest) => Promise<FilePlace[]>
+
+export interface FileQuestion {
+  /** Local and remote repositories, in the order of the answer. */
+  repositories: readonly RepositoryRecord[]
+  /** Only paths after this one count in the first repository. */
+  after: string | undefined
+  /** `name` and `path` are globs. `name` and `checksum` are in lowercase. */
+  terms: Record<'name' | 'version' | 'path' | 'checksum', string | undefined>
+  limit: number
+}
+
+/** Finds the first files that match, by repository and path, whoever asks. Files that do not match may be among them. */
+export type FindFiles = (question: FileQuestion) => Promise<FilePlace[]>
 
 /** Files that one request looks at, of those that the principal may see. Beyond them, the cursor names the last one. */
 const MOST = 500_000
+/** The size of further questions to the store, if the files of the first one did not fill a page. */
+const FURTHER_PLACES = 2000
+const PLACES_AT_ONCE = 8
+const placeShape = z.tuple([z.string()], z.string())
 
 const term = z.string().min(1).max(1024).optional()
 export const searchQuery = z.strictObject({
@@ -51,8 +73,16 @@ interface SearchContext {
   /** Opens a repository as the principal sees it. */
   open: (record: RepositoryRecord, principal: Principal) => Repository
   holders?: FindHolders
+  /** Default: all files of each repository are read. */
+  findFiles?: FindFiles
   /** A search over all repositories skips those of other formats. Default: it skips none. */
   formats?: readonly Pick<Format, 'name'>[]
+}
+
+interface RunningSearch {
+  over: SearchContext
+  principal: Principal
+  signal: AbortSignal | undefined
 }
 
 /** Throws `invalid` for a cursor that was not returned by this function, and for a search without any term. */
@@ -64,7 +94,8 @@ export async function searchArtifacts(
 ): Promise<{ found: SearchHit[]; next: string | null }> {
   if (!query.name && !query.version && !query.path && !query.checksum)
     throw new RegistryError('invalid', 'Search for a name, version, path or checksum')
-  const wanted = filterOf(query)
+  const terms = termsOf(query)
+  const wanted = filterOf(terms)
   const isKnown = ({ format }: RepositoryRecord) => over.formats?.some(({ name }) => name === format) ?? true
   const repositories = over.metadata
     .repositories()
@@ -76,76 +107,118 @@ export async function searchArtifacts(
     )
   // A search over all repositories skips those whose data is too old; a search in one repository reports it.
   if (query.repository !== undefined) for (const record of repositories) refuseStale(over.gate, record)
+  const search = { over, principal, signal }
   const digest = digestOf(query.checksum)
-  if (digest && over.holders) return byDigest(over, principal, repositories, digest, wanted, query.limit)
-  return scan(over, principal, repositories, { ...query, signal }, wanted)
-}
-
-/** A digest is recorded in few places, so one page is enough. */
-async function byDigest(
-  over: SearchContext,
-  principal: Principal,
-  repositories: RepositoryRecord[],
-  digest: Digest,
-  wanted: (file: FileRecord) => boolean,
-  most: number,
-) {
-  const found: SearchHit[] = []
-  for (const { scope, path } of (await over.holders?.(digest)) ?? []) {
-    const record = repositories.find((one) => one.scope === scope)
-    if (!record || !over.gate.maySeeMetadata(principal, record, path)) continue
-    // Looks the file up as a listing would, without asking an origin.
-    const [file] = await over.open(record, principal).files({ prefix: path, limit: 1 })
-    if (file?.path === path && wanted(file)) found.push({ key: record.key, file })
-    if (found.length === most) break
+  if (digest && over.holders) {
+    // A digest is recorded in few places, so one page is enough.
+    const holding = visibleAt(search, repositories, await over.holders(digest))
+    return { found: (await firstMatches(holding, wanted, query.limit)).found, next: null }
   }
-  return { found, next: null }
+  const [startKey, startPath] = query.after === undefined ? [''] : placeOf(query.after, placeShape)
+  const left = repositories.filter(({ key }) => key >= startKey)
+  const question = {
+    repositories: left,
+    after: left[0]?.key === startKey ? startPath : undefined,
+    terms,
+    limit: query.limit + 1,
+  }
+  return firstMatches(candidates(search, question), wanted, query.limit)
 }
 
-async function scan(
-  { gate, open }: SearchContext,
-  principal: Principal,
-  repositories: RepositoryRecord[],
-  { path: pattern, after: cursor, limit: most, signal }: SearchQuery & { signal: AbortSignal | undefined },
-  wanted: (file: FileRecord) => boolean,
-) {
-  const [startKey, startPath] = cursor === undefined ? [''] : placeOf(cursor, z.tuple([z.string()], z.string()))
-  const prefix = pattern?.split('*', 1)[0] ?? ''
+/** `some`: files in the order of the search, of which not all need to match. */
+async function firstMatches(some: AsyncIterable<SearchHit[]>, wanted: (file: FileRecord) => boolean, most: number) {
+  const cursorOf = ({ key, file }: SearchHit) => cursorAt([key, file.path])
   const found: SearchHit[] = []
   let read = 0
-  for (const record of repositories) {
-    const { key } = record
-    if (key < startKey) continue
-    const request = {
-      prefix,
-      after: key === startKey ? startPath : undefined,
-      allowedPrefixes: gate.allowedPrefixes(principal, record),
-      signal,
+  for await (const hits of some) {
+    found.push(...hits.filter(({ file }) => wanted(file)))
+    if (found.length > most) {
+      const { items, next } = firstPage(found, most, cursorOf)
+      return { found: items, next }
     }
-    const maySee = (path: string) => gate.maySeeMetadata(principal, record, path)
-    for await (const files of readVisible(open(record, principal), request, maySee)) {
-      found.push(...files.filter(wanted).map((file) => ({ key, file })))
-      const page = found.slice(0, most)
-      const last = page.at(-1)
-      if (last && found.length > most) return { found: page, next: cursorAt([last.key, last.file.path]) }
-      read += files.length
-      const [end] = files.slice(-1)
-      if (end && read > MOST) return { found, next: cursorAt([key, end.path]) }
-    }
+    read += hits.length
+    const end = hits.at(-1)
+    if (end && read > MOST) return { found, next: cursorOf(end) }
   }
   return { found, next: null }
 }
 
-function filterOf({ name, version, path, checksum }: SearchQuery): (file: FileRecord) => boolean {
+/**
+ * The visible files that may match, by repository and path. The store's indexes do not know the files of snapshots, and do not help where
+ * the principal may see a few folders only.
+ */
+async function* candidates(search: RunningSearch, question: FileQuestion): AsyncGenerator<SearchHit[]> {
+  const { findFiles, gate } = search.over
+  const needsScan = (record: RepositoryRecord) =>
+    record.snapshot !== undefined || !gate.allowedPrefixes(search.principal, record).includes('')
+  for (let { repositories, after } = question; repositories[0]; after = undefined) {
+    const firstScanned = findFiles ? repositories.findIndex(needsScan) : 0
+    const count = firstScanned < 0 ? repositories.length : Math.max(1, firstScanned)
+    if (!findFiles || firstScanned === 0) yield* scanned(search, repositories[0], { ...question, after })
+    else yield* indexed(search, findFiles, { ...question, repositories: repositories.slice(0, count), after })
+    repositories = repositories.slice(count)
+  }
+}
+
+async function* scanned(
+  { over: { gate, open }, principal, signal }: RunningSearch,
+  record: RepositoryRecord,
+  { terms, after }: FileQuestion,
+): AsyncGenerator<SearchHit[]> {
+  const prefix = terms.path?.split('*', 1)[0] ?? ''
+  const request = { prefix, after, allowedPrefixes: gate.allowedPrefixes(principal, record), signal }
+  const maySee = (path: string) => gate.maySeeMetadata(principal, record, path)
+  for await (const files of readVisible(open(record, principal), request, maySee))
+    yield files.map((file) => ({ key: record.key, file }))
+}
+
+async function* indexed(search: RunningSearch, findFiles: FindFiles, first: FileQuestion): AsyncGenerator<SearchHit[]> {
+  for (let question = first; ; ) {
+    const { repositories, limit: asked } = question
+    const places = await findFiles(question)
+    yield* visibleAt(search, repositories, places)
+    const last = places.at(-1)
+    if (!last || places.length < asked) return
+    const left = repositories.slice(repositories.findIndex(({ scope }) => scope === last.scope))
+    question = { ...question, repositories: left, after: last.path, limit: FURTHER_PLACES }
+  }
+}
+
+/** Looks the files up as a listing would, without asking an origin. */
+async function* visibleAt(
+  { over: { gate, open }, principal, signal }: RunningSearch,
+  repositories: readonly RepositoryRecord[],
+  places: readonly FilePlace[],
+): AsyncGenerator<SearchHit[]> {
+  const records = new Map(repositories.map((record) => [record.scope, record]))
+  const lookUp = async ({ scope, path }: FilePlace): Promise<SearchHit[]> => {
+    const record = records.get(scope)
+    if (!record || !gate.maySeeMetadata(principal, record, path)) return []
+    const [file] = await open(record, principal).files({ prefix: path, limit: 1 })
+    return file?.path === path ? [{ key: record.key, file }] : []
+  }
+  for (let at = 0; at < places.length; at += PLACES_AT_ONCE) {
+    signal?.throwIfAborted()
+    yield (await Promise.all(places.slice(at, at + PLACES_AT_ONCE).map(lookUp))).flat()
+  }
+}
+
+function termsOf({ name, version, path, checksum }: SearchQuery): FileQuestion['terms'] {
   const part = name?.toLowerCase()
-  const glob = part?.includes('*') ? part : `*${part}*`
-  const pathGlob = path?.includes('*') ? path : `${path}*`
-  const sum = checksum?.toLowerCase().replace(/^\w+:/, '')
+  return {
+    name: part === undefined || part.includes('*') ? part : `*${part}*`,
+    version,
+    path: path === undefined || path.includes('*') ? path : `${path}*`,
+    checksum: checksum?.toLowerCase().replace(/^\w+:/, ''),
+  }
+}
+
+function filterOf({ name, version, path, checksum }: FileQuestion['terms']): (file: FileRecord) => boolean {
   return (file) =>
-    (part === undefined || matches(glob, file.package.toLowerCase())) &&
+    (name === undefined || matches(name, file.package.toLowerCase())) &&
     (version === undefined || file.version === version) &&
-    (path === undefined || matches(pathGlob, file.path)) &&
-    (sum === undefined || [file.digest, file.hashes.sha1, file.hashes.sha512, file.hashes.md5].includes(sum))
+    (path === undefined || matches(path, file.path)) &&
+    (checksum === undefined || [file.digest, file.hashes.sha1, file.hashes.sha512, file.hashes.md5].includes(checksum))
 }
 
 function digestOf(checksum: string | undefined): Digest | undefined {

@@ -17,7 +17,7 @@ export interface AuditRow extends AuditEntry {
 /** `at`: when it happened, if not now. */
 export type DatedEntry = AuditEntry & { at?: string }
 
-/** Selects the rows that were read from the log. The index of migration 0031 repeats these words. */
+/** Selects the rows that were read from the log. The index of migration 0036 repeats these words. */
 export const IS_ABOUT_PACKAGE =
   "action in ('version.published', 'version.removed', 'version.restored', 'files.added', 'files.removed', 'tag.moved', 'version.held', 'version.released', 'version.rejected')"
 
@@ -159,7 +159,7 @@ export class Audit {
   ): Promise<AuditRow[]> {
     const values: unknown[] = [limit]
     const conditions = ['true']
-    const only = (value: string | string[] | number | undefined, condition: (value: string) => string) => {
+    const only = (value: string | number | undefined, condition: (value: string) => string) => {
       if (value !== undefined) conditions.push(condition(`$${values.push(value)}`))
     }
     only(who, (value) => `who = ${value}`)
@@ -169,11 +169,14 @@ export class Audit {
     only(until, (value) => `at < ${value}`)
     only(repository, (value) => `${IS_ABOUT_PACKAGE} and detail ->> 'repository' = ${value}`)
     only(name ? bounded(name) : undefined, (value) => `${IS_ABOUT_PACKAGE} and detail ->> 'package' = ${value}`)
-    const isIn = 'strpos(subject, spelling) > 0 or strpos(detail::text, spelling) > 0'
-    only(
-      subject ? spellingsOf(subject) : undefined,
-      (value) => `exists (select from unnest(${value}::text[]) spelling where ${isIn})`,
-    )
+    // No index finds a part of a text, so this filter reads rows until the page is full.
+    const isIn = (value: string) => `strpos(subject, ${value}) > 0 or strpos(detail::text, ${value}) > 0`
+    if (subject)
+      conditions.push(
+        `(${spellingsOf(subject)
+          .map((one) => isIn(`$${values.push(one)}`))
+          .join(' or ')})`,
+      )
     const isNext = order === 'asc' ? '>' : '<'
     only(past, (value) => `(at, id) ${isNext} (select at, id from audit where id = ${value})`)
     const { rows } = await this.#pool.query<Row>(
