@@ -76,6 +76,8 @@ export interface RowScan {
   after?: string
   /** Only names that differ from this one in capital letters at most. */
   anyCase?: string
+  /** The number of rows after which the reader will probably stop. A store may read that many first; the scan still has all rows. */
+  limit?: number
 }
 
 /** The read operations that a store must provide. Scans return rows ordered by the bytes of name, then of sub. */

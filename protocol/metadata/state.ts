@@ -40,6 +40,8 @@ export class MetadataState implements Metadata {
   #rows: Rows
   readonly #versionLists = new VersionLists(() => this.#rows)
   readonly #repositories = new Map<string, RepositoryRecord>()
+  /** The same records in the order of their keys; undefined after a change. */
+  #sorted: RepositoryRecord[] | undefined
   readonly #scopes = new Map<string, RepositoryRecord>()
   /** Log numbers of the changes that last configured each repository, by scope. */
   readonly #numbers = new Map<string, number>()
@@ -155,7 +157,8 @@ export class MetadataState implements Metadata {
   }
 
   repositories(): RepositoryRecord[] {
-    return [...this.#repositories.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
+    this.#sorted ??= [...this.#repositories.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
+    return [...this.#sorted]
   }
 
   access<K extends FleetRecordKind>(kind: K, id: string): FleetRecords[K] | undefined {
@@ -301,6 +304,7 @@ export class MetadataState implements Metadata {
     if (record && number !== undefined) this.#numbers.set(record.scope, number)
     if (record) this.#repositories.set(key, record)
     else this.#repositories.delete(key)
+    this.#sorted = undefined
     this.configured++
   }
 
@@ -312,6 +316,7 @@ export class MetadataState implements Metadata {
       this.#repositories.set(record.key, record)
       this.#scopes.set(record.scope, record)
     }
+    this.#sorted = undefined
   }
 
   #setAccess(kind: FleetRecordKind, id: string, record: FleetRecords[FleetRecordKind] | null): void {

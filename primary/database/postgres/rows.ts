@@ -16,6 +16,8 @@ import type { Position } from '../../../protocol/records/changes.js'
 import type { RecentRows } from './recent-rows.js'
 
 const PAGE = 1000
+/** A scan that goes on beyond its reader's limit has pages that grow by this factor. */
+const GROWTH = 8
 /** A page ends early with the row that brings it to this size. */
 const PAGE_BYTES = 2 * 1024 * 1024
 /** Rows of one name that are read together with those of other names. */
@@ -159,12 +161,12 @@ export class PostgresRows implements Rows {
       if (!isFull(first, FIRST_SUBS)) return
       ;[name, sub] = [scan.name, first.at(-1)?.sub ?? '']
     }
-    for (;;) {
-      const values = [table, scope, name, sub, least, most, PAGE]
+    for (let size = Math.max(1, Math.min(PAGE, scan.limit ?? PAGE)); ; size = Math.min(PAGE, GROWTH * size)) {
+      const values = [table, scope, name, sub, least, most, size]
       const { rows } = await this.#db.query<StoredRow>({ ...SCAN_QUERY, values })
       yield rows
       const last = rows.at(-1)
-      if (!last || !isFull(rows, PAGE)) return
+      if (!last || !isFull(rows, size)) return
       ;[name, sub] = [last.name, last.sub]
     }
   }
