@@ -59,6 +59,8 @@ interface KnownCredentials {
 }
 
 const HEADERS_REMEMBERED = 20_000
+/** Each list or search makes a rule for every repository, so without a limit the rules would grow with users times repositories. */
+const RULES_REMEMBERED = 60_000
 /** Precision with which a token's last use is recorded. */
 const NOTED_EVERY_MS = 60_000
 const HEADER_CHARACTERS_REMEMBERED = 512
@@ -84,6 +86,7 @@ export class Gate implements Access {
   readonly #headers = lru<KnownCredentials>(HEADERS_REMEMBERED)
   #byPassword = new WeakMap<UserRecord, Principal>()
   #rules = new WeakMap<Principal, Partial<Record<Action, Map<RuledRepository, AccessRule>>>>()
+  #ruleCount = 0
   #configured: number
 
   constructor(metadata: Metadata, passwords: PasswordVerifier, options: GateOptions = {}) {
@@ -363,7 +366,13 @@ export class Gate implements Access {
     if (known) return known
     const made = ruleFor(principal, action, repository, this.#context)
     rules[action].set(repository, made)
+    if (++this.#ruleCount >= RULES_REMEMBERED) this.#forgetRules()
     return made
+  }
+
+  #forgetRules(): void {
+    this.#rules = new WeakMap()
+    this.#ruleCount = 0
   }
 
   /** Drops all cached decisions when the configuration has changed. */
@@ -372,7 +381,7 @@ export class Gate implements Access {
     if (configured === this.#configured) return
     this.#configured = configured
     this.#headers.clear()
-    this.#rules = new WeakMap()
+    this.#forgetRules()
     this.#byPassword = new WeakMap()
   }
 }
