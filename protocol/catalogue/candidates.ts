@@ -12,11 +12,11 @@ import { type CatalogueMatch, fold } from './match.js'
 import { type CatalogueQuery, nameInFile } from './query.js'
 import { mayRefuse } from './refused.js'
 import { findEntries, findSimilar, matchDescribed } from './scan.js'
-import { SeenLines } from './seen-lines.js'
+import { type Blocks, SeenLines } from './seen-lines.js'
 import { CatalogueView, describeKnown, ignoreRefusal, type ViewParts } from './view.js'
 
 export interface CatalogueParts extends ViewParts {
-  catalogue: Pick<Catalogue, 'texts' | 'needs' | 'seen' | 'offers' | 'recorded' | 'isComplete'>
+  catalogue: Pick<Catalogue, 'texts' | 'needs' | 'seen' | 'largePackages' | 'offers' | 'recorded' | 'isComplete'>
 }
 
 export interface PackageHit {
@@ -51,6 +51,8 @@ interface Searched {
 /** Ways to find packages: as typed, by names in another spelling (1), by names with slips. */
 const TYPED = 0
 export const MISTYPED = 2
+/** A search in this many repositories reads the whole catalogue in one pass, and skips the others. */
+const MANY_REPOSITORIES = 100
 
 export interface SearchQuestion {
   /** Local and remote repositories. */
@@ -79,9 +81,10 @@ export class PackageSearch {
   }
 
   async eachCandidate(way: number, found: (candidate: SearchCandidate) => void): Promise<void> {
-    const { texts, needs, offers } = this.#catalogue
+    const { offers } = this.#catalogue
     const { licence } = this.#question
-    for (const { record, view, lines } of this.#searched) {
+    const queries = new Map<string, CatalogueQuery>()
+    await eachSearched(this.#catalogue, this.#searched, async ({ record, view, lines }, held) => {
       const { isWhole } = view
       const listed = new Set<string>()
       const add = (isFromIndex: boolean) => (name: string, line: string, match: CatalogueMatch) => {
@@ -91,15 +94,15 @@ export class PackageSearch {
         if (licence !== undefined && licenceOf(line) !== licence) return
         if (isWhole || view.maySee(name) !== false) found({ name, record, view, line, match, isFromIndex })
       }
-      const query = queryFor(this.#question.query, view)
-      const held = { texts: lines.texts(texts), needs: lines.needs(texts, needs) }
+      const query = queries.get(record.format) ?? queryFor(this.#question.query, view)
+      queries.set(record.format, query)
       const findIn = (all: typeof held, isFromIndex: boolean) =>
         way === TYPED
           ? findEntries(all, record.scope, query, add(isFromIndex))
           : findSimilar(all.texts, record.scope, query, way === MISTYPED, add(isFromIndex))
       if (record.type === 'remote') await findIn({ ...held, texts: lines.texts(offers.texts) }, true)
       await findIn(held, false)
-    }
+    })
   }
 
   /** Whether the catalogue alone can decide which packages match, among those that the principal may see completely. */
@@ -130,6 +133,22 @@ export function searchedIn(
       return [record, { record, view, lines: new SeenLines(view, parts.catalogue.seen) }]
     }),
   )
+}
+
+/** Calls `visit` for one repository after another, in no particular order, with its lines as the principal sees them. */
+export async function eachSearched(
+  catalogue: Pick<Catalogue, 'texts' | 'needs'>,
+  searched: Iterable<Searched>,
+  visit: (one: Searched, lines: Record<'texts' | 'needs', Blocks>) => Promise<void>,
+): Promise<void> {
+  const sorted = [...searched].sort((a, b) => (a.record.scope < b.record.scope ? -1 : 1))
+  const sweeps = sorted.length < MANY_REPOSITORIES ? [] : [catalogue.texts.sweep(), catalogue.needs.sweep()]
+  const [texts = catalogue.texts, needs = catalogue.needs] = sweeps
+  try {
+    for (const one of sorted) await visit(one, { texts: one.lines.texts(texts), needs: one.lines.needs(texts, needs) })
+  } finally {
+    await Promise.all(sweeps.map((sweep) => sweep.close()))
+  }
 }
 
 /** Names in the spelling of the format. */

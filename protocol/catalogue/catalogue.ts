@@ -18,6 +18,7 @@ import { byBytes } from '../runtime/byte-order.js'
 import { deadline } from '../runtime/deadline.js'
 import { ParallelQueue } from '../runtime/parallel.js'
 import { describePackage, unknownEntry, writeEntry } from './entry.js'
+import { LargePackages } from './large-packages.js'
 import { SortedLines } from './lines.js'
 import { OfferedPackages } from './offers.js'
 import { readAhead } from './read-ahead.js'
@@ -58,6 +59,7 @@ export class Catalogue {
   readonly needs: SortedLines
   /** Lines that were judged for principals who may see a part of a repository only. */
   readonly seen = seenBlocks()
+  readonly largePackages = new LargePackages()
   /** What upstreams list. */
   readonly offers: OfferedPackages
   readonly #options: CatalogueOptions

@@ -11,6 +11,10 @@ import type { CatalogueStore } from './store.js'
 const BLOCK_CHARACTERS = 32 * 1024
 const TAB = '\t'
 
+export interface LineSweep extends Pick<SortedLines, 'blocks'> {
+  close(): Promise<void>
+}
+
 export class SortedLines {
   readonly #store: CatalogueStore
   readonly #table: string
@@ -29,6 +33,33 @@ export class SortedLines {
     const start = from === '' ? undefined : await this.#blockOf(scope, from)
     for await (const [, text] of this.#store.entries({ from: start ?? this.#key(scope, ''), to: this.#end(scope) }))
       yield text
+  }
+
+  /**
+   * Reads many scopes in one pass over the store, since opening a range costs far more than reading a small one. Scopes that are not asked
+   * for in ascending order are read by themselves. Only one scope may be read at a time.
+   */
+  sweep(): LineSweep {
+    let entries: AsyncIterator<readonly [string, string]> | undefined
+    let ahead: IteratorResult<readonly [string, string]> | undefined
+    let reached = ''
+    const alone = this.blocks.bind(this)
+    const startOf = (scope: string) => this.#key(scope, '')
+    const open = (from: string) => this.#store.entries({ from, to: `${this.#table}\x01` })[Symbol.asyncIterator]()
+    return {
+      async *blocks(scope, from) {
+        const start = startOf(scope)
+        if (from || start <= reached) return yield* alone(scope, from)
+        reached = start
+        entries ??= open(start)
+        for (ahead ??= await entries.next(); !ahead.done; ahead = await entries.next()) {
+          const [key, text] = ahead.value
+          if (key.startsWith(start)) yield text
+          else if (key > start) return
+        }
+      },
+      close: async () => void (await entries?.return?.()),
+    }
   }
 
   /** The line of one package. */

@@ -31,6 +31,11 @@ export interface ReadPackage {
   unknownTags: readonly string[]
 }
 
+export interface ShownPackage extends ReadPackage {
+  /** It is not abridged. */
+  newest: ShownVersion
+}
+
 type MaybeRemote = PackageRecords & Partial<Pick<Repository, 'held'>>
 
 /** In characters: the entries that are kept in full for one package. */
@@ -94,7 +99,7 @@ async function versionsOf(
 ): Promise<ShownVersion[]> {
   const together = new Abridger(format, isNeeded)
   // Entries from the list of an upstream lack what says which versions belong together.
-  const whole = await format?.retainable?.(repository, name, together.keep).catch(() => undefined)
+  const whole = await format?.retainable?.(withTags(repository, name, tags), name, together.keep).catch(() => undefined)
   if (whole)
     return whole.versions
       .filter(({ record }) => isVersion(format, record))
@@ -110,6 +115,16 @@ async function versionsOf(
   for await (const record of eachUsableVersion(repository, name))
     if (isVersion(format, record)) versions.push(each.shown(each.keep(record), tagged.get(record.version) ?? []))
   return versions
+}
+
+/** The same records, which do not read the tags of this package again. */
+function withTags(repository: PackageRecords, name: string, tags: Readonly<Record<string, string>>): PackageRecords {
+  return {
+    package: (asked) => repository.package(asked),
+    versions: (asked) => repository.versions(asked),
+    version: (asked, version) => repository.version(asked, version),
+    tags: async (asked) => (asked === name ? tags : repository.tags(asked)),
+  }
 }
 
 /** The paths of the other files that a version needs. No upstream is asked. */

@@ -6,6 +6,7 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import { Best } from './best.js'
 import {
   type CatalogueParts,
+  eachSearched,
   MISTYPED,
   type PackageHit,
   type PackageSearch,
@@ -93,21 +94,20 @@ export async function searchDependents(
   name: string,
   { after, limit }: SearchPage,
 ): Promise<{ found: Dependent[]; next: string | null }> {
-  const { texts, needs } = parts.catalogue
   const start = after === undefined ? undefined : placeOf(after, placeShape)
   const searched = searchedIn(parts, principal, records)
   const place = (one: Dependent): Place => [0, 0, one.name, one.record.key]
   const find = async (last: Dependent | undefined, most: number) => {
     const best = new Best<Dependent>(most, (a, b) => compare(place(a), place(b)))
     const from = last ? place(last) : start
-    for (const { record, view, lines } of searched.values()) {
+    await eachSearched(parts.catalogue, searched.values(), async ({ record, view }, { needs }) => {
       const { isWhole } = view
-      await findDependents(lines.needs(texts, needs), record.scope, name, (found) => {
+      await findDependents(needs, record.scope, name, (found) => {
         const one = { record, ...found }
         const isBefore = from !== undefined && compare(place(one), from) <= 0
         if (!isBefore && (isWhole || view.maySee(one.name) !== false)) best.add(one)
       })
-    }
+    })
     return best
   }
   const show = async (one: Dependent) => {

@@ -13,6 +13,7 @@ import type { RepositoryRecord } from '../records/repositories.js'
 import type { Repository, SingleRepository } from '../repository.js'
 import type { VersionRefusal } from '../rules/reason.js'
 import { type DescribedPackage, describePackage } from './entry.js'
+import type { LargePackages } from './large-packages.js'
 import { newestOf } from './newest.js'
 import { withOffers } from './offers.js'
 import {
@@ -20,6 +21,7 @@ import {
   isVersion,
   type ReadPackage,
   readPackage,
+  type ShownPackage,
   type ShownVersion,
   shownVersion,
   withNewestInFull,
@@ -32,12 +34,7 @@ export interface ViewParts {
   /** Opens a repository as the principal sees it. */
   open: (record: RepositoryRecord, principal: Principal) => Repository
   /** Finds packages that only indexes of upstreams list, and versions that rules refuse. Default: they are not shown. */
-  catalogue?: RefusedParts
-}
-
-export interface ShownPackage extends ReadPackage {
-  /** It is not abridged. */
-  newest: ShownVersion
+  catalogue?: RefusedParts & { largePackages: LargePackages }
 }
 
 export interface KnownPackage extends ShownPackage {
@@ -50,7 +47,7 @@ export class CatalogueView {
   readonly repository: Repository
   readonly #gate: Gate
   readonly #principal: Principal
-  readonly #catalogue: RefusedParts | undefined
+  readonly #catalogue: ViewParts['catalogue']
 
   constructor({ gate, formats, catalogue }: Omit<ViewParts, 'open'>, repository: Repository, principal: Principal) {
     this.format = formats.find(({ name }) => name === repository.record.format)
@@ -107,7 +104,14 @@ export class CatalogueView {
   /** undefined: there is no such package that the principal may see. */
   async package(name: string): Promise<ShownPackage | undefined> {
     const sees = this.maySee(name)
-    const read = sees === false ? undefined : await this.#read(name)
+    if (sees === false) return undefined
+    const large = sees ? this.#catalogue?.largePackages : undefined
+    const read = () => this.#shown(name, sees)
+    return large ? large.get(this.repository, name, read) : read()
+  }
+
+  async #shown(name: string, sees: true | undefined): Promise<ShownPackage | undefined> {
+    const read = await this.#read(name)
     if (!read) return undefined
     const seen = sees ? read.versions : read.versions.filter(({ record }) => this.#sees(record))
     const versions = await withNewestInFull(this.format, this.repository, seen)
@@ -120,8 +124,10 @@ export class CatalogueView {
   async knownPackage(name: string): Promise<KnownPackage | undefined> {
     const found = await this.package(name)
     if (!found) return this.refusedPackage(name)
+    const judged = await this.#refused(name)
+    if (judged.length === 0) return { ...found, refused: [] }
     const usable = new Set(found.versions.map(({ record }) => record.version))
-    const refused = (await this.#refused(name)).filter(({ record }) => !usable.has(record.version))
+    const refused = judged.filter(({ record }) => !usable.has(record.version))
     // For clients, the tag for the newest version names one that may be used.
     const moved = new Set(found.versions.flatMap(({ tags }) => tags))
     const own = (tags: readonly string[]) => tags.filter((tag) => !moved.has(tag))
@@ -145,8 +151,10 @@ export class CatalogueView {
     const sees = this.maySee(name)
     if (!this.#catalogue || sees === false) return []
     const refused: ShownVersion[] = []
-    for (const member of await answeringFor(this.repository, name))
+    for (const member of await answeringFor(this.repository, name)) {
+      if (member.concerns?.(name) === false && !member.reserves?.(name)) continue
       refused.push(...((await judgedVersions(this.#catalogue, this.format, member, name))?.refused ?? []))
+    }
     return sees ? refused : refused.filter(({ record }) => this.#sees(record))
   }
 

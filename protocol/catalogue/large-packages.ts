@@ -1,0 +1,54 @@
+/**
+ * Keeps packages with many versions in memory for a while, as people know them. A page about a package asks several questions, and each
+ * would read all its versions. A package is kept under its stamp, so a change or another set of rules or members reads it again. Packages
+ * that an upstream could have a part in are not kept, since asking for their stamp may ask the upstream.
+ */
+import { LRUCache } from 'lru-cache'
+import type { Repository } from '../repository.js'
+import type { ShownPackage } from './reader.js'
+
+/** Smaller packages are read again quickly enough. */
+const LEAST_VERSIONS = 200
+/** A version takes about a kilobyte. */
+const KEPT_VERSIONS = 40_000
+const KEPT_MS = 300_000
+
+interface StampedPackage {
+  stamp: string
+  shown: ShownPackage
+}
+
+export class LargePackages {
+  readonly #kept = new LRUCache<string, StampedPackage>({
+    maxSize: KEPT_VERSIONS,
+    sizeCalculation: ({ shown }) => shown.versions.length,
+    ttl: KEPT_MS,
+    ttlAutopurge: true,
+  })
+  /** Reads that are under way, by key and stamp. */
+  readonly #reading = new Map<string, Promise<ShownPackage | undefined>>()
+
+  /** `read` must return the whole package, as everybody sees it who may see all its files. */
+  async get(
+    repository: Repository,
+    name: string,
+    read: () => Promise<ShownPackage | undefined>,
+  ): Promise<ShownPackage | undefined> {
+    if (repository.record.type === 'remote' || repository.hasRemoteMember) return read()
+    if (((await repository.package(name))?.versions ?? 0) < LEAST_VERSIONS) return read()
+    const key = `${repository.record.scope}\0${name}`
+    // The stamp is taken first, so that what is kept is never older than its stamp.
+    const stamp = await repository.stamp(name)
+    const known = this.#kept.get(key)
+    if (known?.stamp === stamp) return known.shown
+    const shown = await this.#shared(`${key}\0${stamp}`, read)
+    if (shown) this.#kept.set(key, { stamp, shown })
+    return shown
+  }
+
+  #shared(key: string, read: () => Promise<ShownPackage | undefined>): Promise<ShownPackage | undefined> {
+    const running = this.#reading.get(key) ?? read().finally(() => this.#reading.delete(key))
+    this.#reading.set(key, running)
+    return running
+  }
+}
