@@ -25,6 +25,8 @@ export class Relations {
   readonly #indexes = new Map<string, string[]>()
   /** The digests of the manifests that refer to another one by their subject or by a tag, by the digest of that one. */
   readonly #about = new Map<string, string[]>()
+  /** Counted when they are first needed, so that asking about each of many images does not go through all manifests again. */
+  #referenceCounts: ReadonlyMap<string, number> | undefined
 
   private constructor(manifests: ReadonlyMap<string, Related>) {
     this.#manifests = manifests
@@ -105,11 +107,18 @@ export class Relations {
 
   /** The digests that only these manifests refer to. */
   onlyNamedBy(manifests: ReadonlySet<string>): Set<string> {
-    const named = new Set<string>()
-    for (const digest of manifests) for (const one of this.#manifests.get(digest)?.references ?? []) named.add(one)
-    for (const [digest, { references }] of this.#manifests)
-      if (!manifests.has(digest)) for (const one of references) named.delete(one)
-    return named
+    this.#referenceCounts ??= this.#countReferences(this.#manifests.keys())
+    const all = this.#referenceCounts
+    const own = [...this.#countReferences(manifests)]
+    return new Set(own.flatMap(([digest, count]) => (all.get(digest) === count ? digest : [])))
+  }
+
+  /** How often these manifests refer to each digest. */
+  #countReferences(manifests: Iterable<string>): Map<string, number> {
+    const counts = new Map<string, number>()
+    for (const digest of manifests)
+      for (const one of this.references(digest)) counts.set(one, (counts.get(one) ?? 0) + 1)
+    return counts
   }
 
   /** The digests that any manifest refers to. */

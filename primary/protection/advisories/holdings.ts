@@ -13,6 +13,7 @@ import type { FileRecord, Manifest, VersionKey } from '../../../protocol/records
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import type { SingleRepository } from '../../../protocol/repository.js'
 import type { LoggedChange } from '../../database/log/entries.js'
+import type { ProjectionProgress } from '../../events/projection.js'
 import { keyText, type StoredSubject, type SubjectKey } from './subject-table.js'
 
 export interface HoldingsParts {
@@ -27,6 +28,7 @@ export interface HoldingsPage {
 }
 
 const PAGE = 2000
+const SAVE_NOTES_MS = 2000
 
 export class Holdings {
   readonly #record: RepositoryRecord
@@ -136,6 +138,27 @@ export class Holdings {
 /** Returns the repositories that these changes have touched. `byScope`: the repositories that the follower has already read. */
 export function touchedBy<T>(changes: readonly LoggedChange[], byScope: ReadonlyMap<string, T>): T[] {
   return [...new Set(changes.map(({ change }) => change.scope))].flatMap((scope) => byScope.get(scope) ?? [])
+}
+
+/**
+ * Lets a follower read whole repositories, and then stores the position `number`. `read` returns the follower's note for a repository, and
+ * may be repeated after a crash. The notes name every repository, so they are stored after some work, not after each small repository.
+ */
+export async function readRepositories<Source extends { record: RepositoryRecord }>(
+  progress: ProjectionProgress<Record<string, string>>,
+  number: number,
+  sources: readonly Source[],
+  read: (source: Source) => Promise<string>,
+): Promise<void> {
+  const notes = { ...progress.notes }
+  let savedAtMs = performance.now()
+  for (const source of sources) {
+    notes[source.record.scope] = await read(source)
+    if (performance.now() - savedAtMs < SAVE_NOTES_MS) continue
+    await progress.save(number, { notes: { ...notes } })
+    savedAtMs = performance.now()
+  }
+  await progress.save(number, sources.length > 0 ? { notes } : {})
 }
 
 function versionIn(change: Change): VersionKey | undefined {

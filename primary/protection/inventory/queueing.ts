@@ -14,7 +14,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
-import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
+import { Holdings, type HoldingsParts, readRepositories, touchedBy } from '../advisories/holdings.js'
 import { columnsOf, type StoredSubject, type SubjectKey } from '../advisories/subject-table.js'
 import { readersOf } from './layers.js'
 
@@ -108,14 +108,14 @@ async function update(parts: QueueingParts, progress: ProjectionProgress<QueuedS
     if (entries.length + removed.length + digests.length > 0) await progress.save(number, { write })
     if (touched.length + digests.length > 0) onQueued()
   }
-  for (const source of sources.filter(({ record }) => progress.notes[record.scope] !== readers)) {
+  const unread = sources.filter(({ record }) => progress.notes[record.scope] !== readers)
+  await readRepositories(progress, number, unread, async (source) => {
     for await (const stored of source.holdings.all()) {
       await enqueue(pool, await entriesOf(parts, source, stored))
       onQueued()
     }
-    await progress.save(number, { notes: { ...progress.notes, [source.record.scope]: readers } })
-  }
-  await progress.save(number)
+    return readers
+  })
 }
 
 function sourcesOf(parts: QueueingParts): QueuedSource[] {

@@ -13,7 +13,7 @@ import type { RepositoryRecord } from '../../../protocol/records/repositories.js
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
-import { Holdings, type HoldingsParts, touchedBy } from '../advisories/holdings.js'
+import { Holdings, type HoldingsParts, readRepositories, touchedBy } from '../advisories/holdings.js'
 import { keyText, type SubjectKey } from '../advisories/subject-table.js'
 import { AWAITS_RETRY, declaredRows } from './declared.js'
 import {
@@ -92,9 +92,9 @@ export class DependencyIndex {
       const notes = Object.fromEntries(Object.entries(progress.notes).filter(([scope]) => !gone.includes(scope)))
       await progress.save(progress.number, { notes })
     }
-    const sources = this.#sources()
+    const sources = new Map(this.#sources().map((one) => [one.record.scope, one]))
     const isRead = ({ record }: IndexedSource) => Object.hasOwn(progress.notes, record.scope)
-    const read = new Map(sources.filter(isRead).map((one) => [one.record.scope, one]))
+    const read = new Map([...sources].filter(([, source]) => isRead(source)))
     let number = read.size === 0 ? metadata.head.number : progress.number
     for await (const { changes, end } of read.size === 0 ? [] : progress.pages()) {
       const touched = touchedBy(changes, read)
@@ -109,17 +109,16 @@ export class DependencyIndex {
       const waiting = await this.#readAwaiting(sources, versions, removed)
       await this.#replace(progress, number, [...versions, ...waiting], removed)
     }
-    for (const source of sources.filter(({ record }) => !read.has(record.scope))) {
-      const { scope } = source.record
-      await forgetScopes(pool, [scope])
+    const unread = [...sources.values()].filter((source) => !isRead(source))
+    await readRepositories(progress, number, unread, async (source) => {
+      await forgetScopes(pool, [source.record.scope])
       for await (const stored of source.holdings.all()) {
         const versions = await this.#readAll(source, stored)
         const waiting = await this.#readAwaiting(sources, versions, [])
         await this.#replace(progress, progress.number, [...versions, ...waiting], [])
       }
-      await progress.save(number, { notes: { ...progress.notes, [scope]: '' } })
-    }
-    await progress.save(number)
+      return ''
+    })
   }
 
   #sources(): IndexedSource[] {
@@ -152,23 +151,26 @@ export class DependencyIndex {
    * those whose files could not be reached.
    */
   async #readAwaiting(
-    sources: readonly IndexedSource[],
+    sources: ReadonlyMap<string, IndexedSource>,
     arrived: readonly ReadVersion[],
     removed: readonly SubjectKey[],
   ): Promise<ReadVersion[]> {
     const { pool, nowMs } = this.#parts
     const isRetried = nowMs() >= this.#retryAtMs
     if (isRetried) this.#retryAtMs = nowMs() + RETRY_MS
-    const reading = sources.filter(({ format }) => format.dependencies)
-    const names = reading.flatMap(({ record, format }) => {
-      const own = arrived.flatMap(({ stored }) => (stored.scope === record.scope ? stored.package : []))
-      return [...new Set(isRetried ? [...own, AWAITS_RETRY] : own)].map((name) => ({ format: format.name, name }))
-    })
+    const names = this.#parts.formats
+      .filter((format) => format.dependencies)
+      .flatMap((format) => {
+        const own = arrived.flatMap(({ stored }) =>
+          sources.get(stored.scope)?.format === format ? stored.package : [],
+        )
+        return [...new Set(isRetried ? [...own, AWAITS_RETRY] : own)].map((name) => ({ format: format.name, name }))
+      })
     const placeOf = (key: SubjectKey) => `${key.scope}\0${keyText(key)}`
     const done = new Set([...arrived.map(({ stored }) => stored), ...removed].map(placeOf))
     const waiting = (await versionsAwaiting(pool, names)).filter((one) => !done.has(placeOf(one)))
     const read: ReadVersion[] = []
-    for (const source of reading) {
+    for (const source of new Set(waiting.flatMap(({ scope }) => sources.get(scope) ?? []))) {
       const own = waiting.filter(({ scope }) => scope === source.record.scope)
       const stored = own.map(({ details, ...key }) => ({ ...key, subject: details }))
       for (const one of await this.#readAll(source, stored)) read.push(one)

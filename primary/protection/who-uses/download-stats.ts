@@ -30,11 +30,13 @@ export interface VersionDownloader {
 /** The scopes under which a repository's downloads are counted: its own, and those of virtual repositories. */
 export type CountedScopes = (use: FoundUse) => string[]
 
+/** The files of each package are read once, however many of its versions are asked about. */
 const FILES = `unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, counted, i)
-  cross join lateral (
-    select name as path, digest from record
-    where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p and value::json ->> 'version' = v offset 0
-  ) as file`
+  join (
+    select * from (select distinct s, p from unnest($1::text[], $2::text[]) as t(s, p)) as package cross join lateral (
+      select name as path, digest, value::json ->> 'version' as v from record
+      where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p offset 0) as file offset 0
+  ) as file using (s, p, v)`
 const COUNTED = `scope = any(string_to_array(counted, ' ')) and path = file.path`
 /** The maximum number of blobs in one query to the nodes. */
 const MOST_DIGESTS = 100

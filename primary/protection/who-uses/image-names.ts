@@ -37,19 +37,23 @@ export async function imageNamesOf(parts: ImageNameParts, uses: readonly FoundUs
 
 async function tagsOf(pool: ImageNameParts['pool'], images: readonly FoundUse[]): Promise<string[][]> {
   if (images.length === 0) return []
-  const { rows } = await pool.query<{ tags: string[] }>(
-    `select array(
-       with recursive around(digest, level) as (
-         select v collate "C", 0
-         union
-         select version, level + 1 from around, ingredient
-         where key = k and kind = 'includes' and wanted = digest and scope = s and level < ${MOST_LEVELS})
-       select sub from record where kind = 'tag' and scope = s and name = p and until is null
-         and value::json ->> 'version' in (select digest from around) order by sub limit ${MOST_TAGS}) as tags
-     from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, k, i) order by i`,
+  // The tags of each name are read once, however many of its images are asked about.
+  const { rows } = await pool.query<{ i: string; tags: string[] }>(
+    `with recursive around(i, s, p, k, digest, level) as (
+       select i, s, p, k, v collate "C", 0 from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, k, i)
+       union
+       select i, s, p, k, version, level + 1 from around cross join lateral (
+         select version from ingredient where key = k and kind = 'includes' and wanted = digest and scope = s offset 0) as including
+       where level < ${MOST_LEVELS}
+     ), tag as materialized (
+       select * from (select distinct s, p from around) as image cross join lateral (
+         select sub, (value::json ->> 'version') collate "C" as digest from record
+         where kind = 'tag' and scope = s and name = p and until is null offset 0) as found)
+     select i, (array_agg(distinct sub order by sub))[:${MOST_TAGS}] as tags from around join tag using (s, p, digest) group by i`,
     [...columnsOf(images), images.map((one) => packageKey(one.repository.format, one.package))],
   )
-  return rows.map(({ tags }) => tags)
+  const tagsAt = new Map(rows.map(({ i, tags }) => [Number(i) - 1, tags]))
+  return images.map((_, i) => tagsAt.get(i) ?? [])
 }
 
 /** An index has no platform of its own. */
