@@ -4,9 +4,11 @@
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { BEHIND } from '../../primary/protection/who-uses/gaps.js'
 import type { Context, Row } from '../bench.js'
 import { type Cairn, resumeCairn, startCairn } from '../rig/cairn.js'
-import { metric } from '../rig/rest.js'
+import { get, metric } from '../rig/rest.js'
+import { queryStopped } from '../rig/stopped-database.js'
 import { until } from '../rig/until.js'
 import { fleetSteps } from './people.js'
 import { type CompanyPlan, type CompanySizes, history, planCompany } from './plan.js'
@@ -60,8 +62,19 @@ export async function openCompany(context: Context, dir: string, sizes: CompanyS
       await cairn.process.stop()
       await writeInto(join(cairn.dir, 'primary'), work)
       cairn = await start()
+      await cairn.process.stop()
+      await skipInventory(cairn)
+      cairn = await start()
     },
   }
+}
+
+/**
+ * The primary looks inside each new version for bundled packages, and rests between two of them. For a generated company that would go on
+ * for hours beside every measurement, so the queue of the stopped primary is emptied.
+ */
+async function skipInventory(cairn: Cairn): Promise<void> {
+  await queryStopped(cairn, 'truncate unread_image')
 }
 
 async function readGenerated(dir: string): Promise<GeneratedCompany | undefined> {
@@ -72,6 +85,7 @@ async function readGenerated(dir: string): Promise<GeneratedCompany | undefined>
 async function generate({ rig, say }: Context, dir: string, sizes: CompanySizes): Promise<GeneratedCompany> {
   await mkdir(dir, { recursive: true })
   const empty = await startCairn(rig, { nodes: 0, dir: join(dir, 'data') })
+  await removeMirrors(empty)
   await empty.process.stop()
   say(`generating ${sizes.versions.toLocaleString('en-US')} versions`)
   const plan = planCompany(sizes)
@@ -79,14 +93,43 @@ async function generate({ rig, say }: Context, dir: string, sizes: CompanySizes)
     await writer.configure(fleetSteps(plan))
     await writer.publish(history(plan))
   })
+  say('letting the primary sign and follow the log')
+  const primary = await resumeCairn(rig, { nodes: 0, env: {}, dir: empty.dir, password: empty.password })
+  await untilCaughtUp(primary)
+  await primary.process.stop()
+  await skipInventory(primary)
   const generated = { sizes, password: empty.password }
   await writeFile(join(dir, 'company.json'), JSON.stringify(generated), { mode: 0o600 })
   return generated
 }
 
+/** `cairn up` has made repositories for this machine's upstreams. No request of a bench may leave the machine through them. */
+async function removeMirrors({ primary, rest }: Cairn): Promise<void> {
+  for (const type of ['virtual', 'remote']) {
+    const { body } = await get(`${primary}/api/v1/repositories?repo_type=${type}`, {
+      authorization: rest.authorization,
+    })
+    for (const { key } of (JSON.parse(body.toString('utf8')) as { items: { key: string }[] }).items)
+      await rest.send('DELETE', `/api/v1/repositories/${key}`, new Uint8Array())
+  }
+}
+
 /** Waits until the node and the primary's followers have taken in the whole log. */
 async function untilCaughtUp(cairn: Cairn): Promise<void> {
   await cairn.settled(CATCH_UP_MS)
-  const isFollowed = async () => (await metric(cairn.primary, 'cairn_log_follower_lag')) === 0
-  await until(isFollowed, { what: 'the followers reaching the end of the log', deadlineMs: CATCH_UP_MS, everyMs: 500 })
+  const isFollowed = async () => {
+    if ((await metric(cairn.primary, 'cairn_log_follower_lag')) !== 0) return false
+    // Two followers read new repositories as a whole, and their lag does not show that.
+    const { authorization } = cairn.rest
+    const { body } = await get(`${cairn.primary}/api/v1/who-uses?q=anything&format=npm`, { authorization })
+    return !body.includes(BEHIND.reason)
+  }
+  let hasEnded = false
+  void cairn.process.ended.then(() => {
+    hasEnded = true
+  })
+  const alive = () => {
+    if (hasEnded) throw new Error(`Cairn has ended: ${cairn.process.lastWords()}`)
+  }
+  await until(isFollowed, { what: 'the followers catching up', deadlineMs: CATCH_UP_MS, everyMs: 500, alive })
 }

@@ -10,6 +10,8 @@ import type { Bench, Row } from '../bench.js'
 import { coldFiles } from '../company/cold-files.js'
 import { type CompanyPart, openCompany } from '../company/company.js'
 import { databaseSize } from '../company/database.js'
+import { lists } from '../company/lists.js'
+import { peakMemory } from '../company/memory.js'
 import { newNode } from '../company/new-node.js'
 import { sizesAt } from '../company/plan.js'
 
@@ -19,6 +21,8 @@ const PARTS: readonly CompanyPart[] = [
   databaseSize,
   coldFiles,
   newNode,
+  lists,
+  peakMemory,
 ]
 
 export const company: Bench = {

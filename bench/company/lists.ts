@@ -1,0 +1,129 @@
+/**
+ * Times every list, search and page (list-requests.ts) as the administrator, as an ordinary user and without a log-in, at the primary and
+ * at the node. Each request is sent once, and the slowest ones are repeated for their 95th percentile.
+ */
+import { consoleSession } from '../../test/support/console-session.js'
+import type { Row } from '../bench.js'
+import { percentile } from '../statistics.js'
+import type { Company, CompanyPart } from './company.js'
+import { clientRequests, pageRequests, restRequests } from './list-requests.js'
+import { tokenText } from './people.js'
+import { userName } from './plan.js'
+
+const MOST_MS = 300
+/** The number of the slowest requests that are repeated and named. */
+const NAMED = 8
+const DEADLINE_MS = 120_000
+/** A page's links to itself with other parameters that are followed. */
+const MOST_LINKS = 10
+
+interface ListCaller {
+  name: string
+  headers: Record<string, string>
+}
+
+interface TimedRequest {
+  url: string
+  caller: ListCaller
+  firstMs: number
+}
+
+export const lists: CompanyPart = {
+  name: 'lists',
+  async run(company, { quick }) {
+    const { cairn, plan } = company
+    const [node = ''] = cairn.edges
+    const { withTokens, inBrowsers, anonymous } = await callersOf(company)
+    const subjects: [what: string, url: string, paths: string[], callers: ListCaller[]][] = [
+      ['REST at the primary', cairn.primary, await restRequests(cairn.primary, plan), withTokens],
+      ['pages at the primary', cairn.primary, pageRequests(plan), inBrowsers],
+      ["clients' lists at the primary", cairn.primary, clientRequests(plan), withTokens],
+      ['REST at a node', node, await restRequests(node, plan), withTokens],
+      ['pages at a node', node, pageRequests(plan), [anonymous]],
+      ["clients' lists at a node", node, clientRequests(plan), withTokens],
+    ]
+    const rows: Row[] = []
+    for (const [what, url, paths, callers] of subjects) {
+      const timed: TimedRequest[] = []
+      for (const caller of callers) timed.push(...(await sendEach(url, paths, caller)))
+      rows.push(await slowestRow(what, timed, quick ? 3 : 20))
+    }
+    return rows
+  },
+}
+
+async function callersOf({ cairn: { primary, password, rest } }: Company) {
+  const user = userName(0)
+  await rest.send(
+    'PUT',
+    `/api/v1/users/${user}/password`,
+    Buffer.from(JSON.stringify({ password })),
+    'application/json',
+  )
+  const inBrowser = async (name: string) => ({
+    name,
+    headers: { cookie: (await consoleSession(primary, name, password)).cookie },
+  })
+  const anonymous: ListCaller = { name: 'anonymous', headers: {} }
+  const withTokens: ListCaller[] = [
+    { name: 'admin', headers: { authorization: rest.authorization } },
+    { name: user, headers: { authorization: `Bearer ${tokenText(0)}` } },
+    anonymous,
+  ]
+  return { withTokens, inBrowsers: [await inBrowser('admin'), await inBrowser(user), anonymous], anonymous }
+}
+
+async function sendEach(site: string, paths: readonly string[], caller: ListCaller): Promise<TimedRequest[]> {
+  const timed: TimedRequest[] = []
+  for (const path of paths) {
+    const { ms, body } = await send(site + path, caller)
+    timed.push({ url: site + path, caller, firstMs: ms })
+    for (const link of linksToItself(path, body))
+      timed.push({ url: site + link, caller, firstMs: (await send(site + link, caller)).ms })
+  }
+  return timed
+}
+
+/** One link for each tab, order or filter. Links that differ only in a version or a cursor count as one. */
+function linksToItself(path: string, page: Buffer): string[] {
+  if (path.startsWith('/api/') || path.includes('?')) return []
+  const links = [...page.toString('utf8').matchAll(/href="([^"?#]{0,300})(\?[^"#]{1,500})/g)]
+    .filter(([, target = '']) => target === '' || decodeURIComponent(target) === path)
+    .map(([, , query = '']) => path + query.replaceAll('&amp;', '&'))
+  const kinds = new Map(links.map((link) => [link.replace(/\b(version|after|from|to|entry)=[^&]*/g, '$1'), link]))
+  return [...kinds.values()].slice(0, MOST_LINKS)
+}
+
+/** A refusal is an answer too, and must come as quickly. A failure of the server is not. */
+async function send(url: string, { headers }: ListCaller): Promise<{ ms: number; body: Buffer }> {
+  const startedAt = performance.now()
+  const reply = await fetch(url, { headers, redirect: 'manual', signal: AbortSignal.timeout(DEADLINE_MS) })
+  const body = Buffer.from(await reply.arrayBuffer())
+  if (reply.status >= 500 || reply.status === 429)
+    throw new Error(`${url} answered ${reply.status}: ${body.toString('utf8', 0, 300)}`)
+  return { ms: performance.now() - startedAt, body }
+}
+
+async function slowestRow(what: string, timed: readonly TimedRequest[], repeats: number): Promise<Row> {
+  const slowest = timed.toSorted((a, b) => b.firstMs - a.firstMs).slice(0, NAMED)
+  const results: { name: string; times: number[]; p95: number }[] = []
+  for (const { url, caller, firstMs } of slowest) {
+    const times = [firstMs]
+    while (times.length < repeats) times.push((await send(url, caller)).ms)
+    results.push({
+      name: `${url.replace(/^http:\/\/[^/]+/, '')} as ${caller.name}`,
+      times,
+      p95: percentile(times, 0.95),
+    })
+  }
+  results.sort((a, b) => b.p95 - a.p95)
+  const late = timed.filter(({ firstMs }) => firstMs > MOST_MS).length
+  return {
+    what: `${what}, p95 of the slowest request`,
+    value: results[0]?.p95 ?? Number.NaN,
+    unit: 'ms',
+    must: { be: 'at most', value: MOST_MS },
+    raw: Object.fromEntries(results.map(({ name, times }) => [name, times])),
+    notes: [`Of ${timed.length} different requests, ${late} took more than ${MOST_MS} ms when they were first sent.`],
+  }
+}
