@@ -4,7 +4,8 @@
  * A publish, from beginning to end:
  *
  * 1. The request finds its repository and route, and the gate checks the principal (protocol/serving/registry.ts).
- * 2. The body is streamed into the content store, hashed in one pass, and synced before it gets its name (protocol/blobs/disk.ts).
+ * 2. The body is streamed into the content store, hashed in one pass, and synced. Small bodies that arrive together share one sync
+ *    (protocol/blobs/writing.ts).
  * 3. The format checks it (formats/npm/publish.ts).
  * 4. The steps go to the ledger, which decides about proposals that arrive together in one batch, by rows in memory where possible
  *    (primary/database/postgres/ledger.ts).

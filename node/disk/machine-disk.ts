@@ -24,7 +24,8 @@ export const machineDisk: Disk = {
     await mkdir(dirname(path), { recursive: true })
     return ResilientDatabase.open(() => LevelDatabase.open(path))
   },
-  blobs: (path) => new DiskBlobs(path),
+  // Pending publishes exist nowhere else, so they are stored in a way that an earlier release can read.
+  blobs: (path) => new DiskBlobs(path, { usesPacks: false }),
 }
 
 async function replace(path: string, content: string | Iterable<Uint8Array>): Promise<void> {

@@ -2,6 +2,9 @@
 import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
 import { BlobLayout } from '../../protocol/blobs/layout.js'
+import { PackDescriptors } from '../../protocol/blobs/packs/descriptors.js'
+import type { PackedPlace } from '../../protocol/blobs/packs/folder.js'
+import { HEADER_BYTES, isZeros } from '../../protocol/blobs/packs/format.js'
 import { BufferPool, READ_BYTES } from '../../protocol/blobs/writing.js'
 import { RegistryError } from '../../protocol/errors.js'
 import type { Digest } from '../../protocol/records/files.js'
@@ -12,9 +15,9 @@ import { BlobTable } from '../storage/s3/blob-table.js'
 import { S3Bucket } from '../storage/s3/bucket.js'
 import { bucketLocation } from '../storage/s3/location.js'
 import { BlobPlaces } from '../storage/s3/places.js'
-import type { RecordedBlob } from './contents/backup-contents.js'
 import { COPY, copiedBlob } from './contents/earlier-copy.js'
 import { FileSealer } from './contents/sealed-file.js'
+import type { LocatedBlob } from './packed-places.js'
 import { chunksOf } from './place/disk.js'
 import type { SealingAnswer, SealingOrder, SealingOutcome, SealingThreadData, StoredContent } from './sealing.js'
 import { begun, verified } from './streams.js'
@@ -29,11 +32,13 @@ interface OpenedContent {
 const { place, allow, content, key, sealing, stop } = workerData as SealingThreadData
 const sealer = new FileSealer(Buffer.from(sealing, 'base64url'))
 const vault = await Vault.open(place, allow)
+const packs = new PackDescriptors()
 const hasCopy = await vault.files.has(COPY)
 const { read, close } = content.place === DISK ? onDisk(content) : await inBucket(content)
 parentPort?.on('message', async (order: SealingOrder) => {
   parentPort?.postMessage(await answer(order))
   if (order !== 'end') return
+  packs.close()
   await close()
   await vault.close()
   parentPort?.close()
@@ -74,11 +79,12 @@ async function answer(order: SealingOrder): Promise<SealingAnswer> {
   }
 }
 
-async function add({ digest, size }: RecordedBlob): Promise<SealingOutcome> {
+async function add({ digest, size, places }: LocatedBlob): Promise<SealingOutcome> {
   const path = blobPath(key, digest)
   let outcome: SealingOutcome = 'absent'
+  const inPacks = places.map((packed) => () => readPacked(packed))
   // An unencrypted copy that is about to be replaced may have what the primary has lost.
-  for (const source of hasCopy ? [read, readCopy] : [read])
+  for (const source of [...inPacks, read, ...(hasCopy ? [readCopy] : [])])
     try {
       const bytes = await begun(verified(untilStopped(source(digest)), digest))
       await vault.files.write(path, sealer.seal(path, bytes, size))
@@ -89,6 +95,22 @@ async function add({ digest, size }: RecordedBlob): Promise<SealingOutcome> {
       else if (kind !== 'missing') throw error
     }
   return outcome
+}
+
+/** The zeros of an erased record count as absent bytes, not as damaged ones. */
+async function* readPacked({ path, position, size }: PackedPlace): AsyncGenerator<Uint8Array, void, undefined> {
+  const record = readRecord(path, position - HEADER_BYTES, HEADER_BYTES + size)
+  if (!record || isZeros(record)) throw new RegistryError('missing', `A record of ${path} is missing`)
+  yield record.subarray(HEADER_BYTES)
+}
+
+function readRecord(path: string, position: number, length: number): Uint8Array | undefined {
+  try {
+    return packs.readNow(path, position, length)
+  } catch (error) {
+    if (!(error instanceof RegistryError && error.code === 'disk_failed')) throw error
+    throw new RegistryError('corrupt', `A record of ${path} cannot be read`, { cause: error })
+  }
 }
 
 function readCopy(digest: Digest): AsyncIterable<Uint8Array> {

@@ -4,10 +4,13 @@
  */
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
+import { isDeepStrictEqual } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { type ErrorKind, RegistryError } from '../../protocol/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { DISK } from '../storage/content/place.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
+import { type LocatedBlob, PackedPlaces } from './packed-places.js'
 
 /** What became of a blob; `absent`: the content store lacks it. */
 export type SealingOutcome = 'added' | 'absent' | 'damaged'
@@ -37,7 +40,7 @@ export interface SealingSetup {
 /** `stop`: one number, which is not 0 once the thread should give up. */
 export type SealingThreadData = SealingSetup & { stop: Int32Array }
 /** `end`: makes everything durable, after which the thread ends. */
-export type SealingOrder = readonly RecordedBlob[] | 'end'
+export type SealingOrder = readonly LocatedBlob[] | 'end'
 export type SealingAnswer = SealingOutcome[] | { message: string; kind?: ErrorKind; code?: string }
 
 const THREADS = Math.min(4, availableParallelism())
@@ -46,17 +49,32 @@ export class Sealing {
   /** Number of calls of `add` that should run at the same time, so that one with large blobs does not keep other threads waiting. */
   readonly atOnce = 2 * THREADS
   readonly #setup: SealingSetup
+  readonly #packed: PackedPlaces | undefined
   readonly #queue = new ParallelQueue(THREADS)
   readonly #idle: Worker[] = []
   readonly #stop = new Int32Array(new SharedArrayBuffer(4))
 
   constructor(setup: SealingSetup) {
     this.#setup = setup
+    this.#packed = setup.content.place === DISK ? new PackedPlaces(setup.content.data) : undefined
   }
 
   /** The blobs are durable after `end`. */
   async add(blobs: readonly RecordedBlob[]): Promise<SealingOutcome[]> {
-    return await this.#queue.run(() => this.#ask(this.#idle.pop() ?? this.#start(), blobs))
+    return await this.#addLocated((await this.#packed?.locate(blobs)) ?? blobs.map((blob) => ({ ...blob, places: [] })))
+  }
+
+  /** A packed blob that could not be read may have been moved by the primary, and is followed for as long as its places change. */
+  async #addLocated(blobs: readonly LocatedBlob[]): Promise<SealingOutcome[]> {
+    const outcomes = await this.#queue.run(() => this.#ask(this.#idle.pop() ?? this.#start(), blobs))
+    const failed = blobs.filter(({ places }, at) => places.length > 0 && outcomes[at] !== 'added')
+    if (!this.#packed || failed.length === 0) return outcomes
+    this.#packed.forget()
+    const located = await this.#packed.locate(failed)
+    const moved = located.filter(({ places }, at) => !isDeepStrictEqual(places, failed[at]?.places))
+    const later = moved.length > 0 ? await this.#addLocated(moved) : []
+    const outcomeOf = new Map(moved.map(({ digest }, at) => [digest, later[at]]))
+    return blobs.map(({ digest }, at) => outcomeOf.get(digest) ?? outcomes[at] ?? 'absent')
   }
 
   /** Makes all blobs durable, and ends the threads. Call it when no `add` runs. */

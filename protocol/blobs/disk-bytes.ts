@@ -6,11 +6,12 @@ import { RegistryError } from '../errors.js'
 import { hashAt, isRoot, LEAF_BYTES, leafHash, MerkleTree } from '../log/merkle.js'
 import type { StoredBlob } from '../records/files.js'
 import { closeFile, closeNow, openFile, readFully, statOf } from './descriptor.js'
+import { leavesOf } from './hashing.js'
 import type { Healing } from './healing.js'
 import type { OpenFile, OpenFiles } from './open-files.js'
 import type { Shelf } from './shelf.js'
 import type { Bytes } from './store.js'
-import { corrupt, leavesOf, missing, type Trees } from './trees.js'
+import { corrupt, missing, type Trees } from './trees.js'
 import type { Trust } from './trust.js'
 import { type BufferPool, READ_BYTES } from './writing.js'
 
@@ -33,9 +34,18 @@ const BUFFERED_BYTES = 256 * 1024
 /** Parts up to this size are read from files that stay open. */
 const KEPT_OPEN_BYTES = 1024 * 1024
 
-/** Throws `unavailable` if the store does not hold the blob, and `corrupt` if it is damaged and cannot be healed. */
-export async function openBytes(reading: Reading, stored: StoredBlob, scope: string): Promise<Bytes> {
-  if (stored.size <= BUFFERED_BYTES) return new BufferedBytes(await readWhole(reading, stored, scope), reading.source)
+/**
+ * Throws `unavailable` if the store does not hold the blob, and `corrupt` if it is damaged and cannot be healed. `isThorough`: a packed blob
+ * is hashed even if it was recently.
+ */
+export async function openBytes(
+  reading: Reading,
+  stored: StoredBlob,
+  scope: string,
+  isThorough = false,
+): Promise<Bytes> {
+  if (stored.size <= BUFFERED_BYTES)
+    return new BufferedBytes(await readWhole(reading, stored, scope, isThorough), reading.source)
   await checkFile(reading, stored, scope)
   return new DiskBytes(reading, stored, scope)
 }
@@ -235,19 +245,31 @@ class AheadReader {
 }
 
 /** Reads a small blob into memory, verified and if necessary healed. */
-async function readWhole(reading: Reading, stored: StoredBlob, scope: string): Promise<Uint8Array> {
-  const bytes = await readChecked(reading, stored)
+async function readWhole(
+  reading: Reading,
+  stored: StoredBlob,
+  scope: string,
+  isThorough: boolean,
+): Promise<Uint8Array> {
+  const bytes = await readChecked(reading, stored, isThorough)
   if (bytes) return bytes
   if (!reading.healing.possible) throw corrupt(stored)
   await reading.healing.whole(stored, scope)
-  const healed = await readChecked(reading, stored)
+  const healed = await readChecked(reading, stored, isThorough)
   if (!healed) throw corrupt(stored)
   return healed
 }
 
 /** undefined: the bytes are damaged. */
-async function readChecked({ shelf, trust }: Reading, stored: StoredBlob): Promise<Uint8Array | undefined> {
+async function readChecked(
+  { shelf, trust }: Reading,
+  stored: StoredBlob,
+  isThorough: boolean,
+): Promise<Uint8Array | undefined> {
+  const packed = await shelf.packs.read(stored, isThorough)
+  if (packed instanceof Uint8Array) return packed
   const descriptor = await openFile(shelf.layout.blob(stored.digest), 'read')
+  if (descriptor === undefined && packed === 'damaged') return undefined
   if (descriptor === undefined) throw missing(stored)
   try {
     const check = trust.begin(statOf(descriptor))

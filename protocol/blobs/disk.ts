@@ -6,9 +6,10 @@
 
 import { LEAF_BYTES, leafCount, pieceLevel } from '../log/merkle.js'
 import type { Digest, RecordedFile, StoredBlob } from '../records/files.js'
-import { closeFile, openFile, readFully, type Sync } from './descriptor.js'
-import { openBytes, type Reading, readyBytes } from './disk-bytes.js'
+import { closeFile, openFile, readFully, type Sync, syncToDisk } from './descriptor.js'
+import { BufferedBytes, openBytes, type Reading, readyBytes } from './disk-bytes.js'
 import { type BlobDamage, Healing, type Repair } from './healing.js'
+import { PACKED_BYTES } from './layout.js'
 import { OpenFiles } from './open-files.js'
 import { PartialBlob } from './partial.js'
 import type { BlobPiece } from './piece.js'
@@ -18,6 +19,7 @@ import { Shelf } from './shelf.js'
 import type { Bytes, ContentStore, ListedBlob, Upload, WriteOptions } from './store.js'
 import { absent, Trees } from './trees.js'
 import { Trust } from './trust.js'
+import { unpack } from './unpack.js'
 import { Uploads } from './uploads.js'
 import { BufferPool, READ_BYTES, storeBody, storeVerified, WRITE_BYTES } from './writing.js'
 
@@ -36,10 +38,14 @@ export interface DiskBlobsOptions {
   treeBytes?: number
   /** Memory for small blobs that were read recently. Default 32 MiB. */
   recentBytes?: number
-  /** Milliseconds since 1970, by the clock that sets the times of files. */
+  /** Milliseconds since 1970, by the clock that sets the times of files. It also dates packed blobs. */
   now?: () => number
   /** Makes bytes and names durable. Tests replace it to simulate failures. */
   sync?: Sync
+  /** With false, every blob gets a file of its own, which releases without packs can read. Default true. */
+  usesPacks?: boolean
+  /** Receives errors of background work. */
+  onFault?: (error: unknown) => void
 }
 
 /** Number of files kept open for clients that read parts of them. */
@@ -55,8 +61,15 @@ export class DiskBlobs implements ContentStore {
 
   /** Only one process at a time may use the folder. */
   constructor(folder: string, options: DiskBlobsOptions = {}) {
-    this.#shelf = new Shelf(folder, options.sync)
-    const trust = new Trust({ reverifyMs: options.reverifyMs ?? 3_600_000, now: options.now ?? Date.now })
+    const {
+      reverifyMs = 3_600_000,
+      now = Date.now,
+      sync = syncToDisk,
+      usesPacks = true,
+      onFault = () => undefined,
+    } = options
+    this.#shelf = new Shelf(folder, { sync, usesPacks, onFault, reverifyMs, now })
+    const trust = new Trust({ reverifyMs, now })
     this.#recent = new RecentBlobs(trust, options.recentBytes ?? 32 * 1024 * 1024)
     this.#reading = {
       shelf: this.#shelf,
@@ -92,15 +105,15 @@ export class DiskBlobs implements ContentStore {
     return bytes
   }
 
-  /** Bytes in memory were verified when they were read. Bytes of an open file are verified as usual. */
+  /** Bytes in memory were verified when they were read. Bytes of a pack or of an open file are verified as usual. */
   ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
-    return this.#recent.get(file) ?? readyBytes(this.#reading, file, scope)
+    return this.#recent.get(file) ?? this.#readyInPack(file) ?? readyBytes(this.#reading, file, scope)
   }
 
   async *check(stored: StoredBlob, scope: string, signal?: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     this.#reading.trust.forget(stored.root)
     this.#reading.files.forget(stored.digest)
-    const bytes = await openBytes(this.#reading, stored, scope)
+    const bytes = await openBytes(this.#reading, stored, scope, true)
     yield* bytes.read(undefined, signal)
   }
 
@@ -137,7 +150,12 @@ export class DiskBlobs implements ContentStore {
 
   async *unverified(digest: Digest, signal?: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     const descriptor = await openFile(this.#shelf.layout.blob(digest), 'read')
-    if (descriptor === undefined) throw absent(digest)
+    if (descriptor === undefined) {
+      const packed = await this.#shelf.packs.unverified(digest)
+      if (!packed) throw absent(digest)
+      if (packed.length > 0) yield packed
+      return
+    }
     const buffer = this.#reading.buffers.take()
     try {
       for (let at = 0; ; ) {
@@ -160,6 +178,21 @@ export class DiskBlobs implements ContentStore {
   /** Total size of all blobs and trees. Reads every folder, so callers that need it often should keep their own count. */
   async used(): Promise<number> {
     return this.#shelf.used()
+  }
+
+  /** Disk space that packs may go on taking beyond the size of their blobs. */
+  get overheadBytes(): number {
+    return this.#shelf.packs.usage.overheadBytes
+  }
+
+  /** Gives the space of deleted small blobs back now, instead of some seconds later. */
+  async compact(): Promise<void> {
+    await this.#shelf.packs.compact()
+  }
+
+  /** Gives every packed blob a file of its own, for a release without packs. It may be interrupted and repeated. Close the store next. */
+  async unpack(): Promise<void> {
+    await unpack(this.#shelf)
   }
 
   async leaves(stored: StoredBlob): Promise<Uint8Array> {
@@ -191,6 +224,13 @@ export class DiskBlobs implements ContentStore {
   /** Creates a blob that is filled piece by piece. The caller must close it. */
   async partial(stored: StoredBlob): Promise<PartialBlob> {
     return this.#running.run(() => PartialBlob.create(this.#shelf, stored))
+  }
+
+  #readyInPack(stored: StoredBlob): Bytes | undefined {
+    const whole = stored.size <= PACKED_BYTES ? this.#shelf.packs.readNow(stored) : undefined
+    const bytes = whole && new BufferedBytes(whole, this.#reading.source)
+    if (bytes) this.#recent.offer(stored, bytes)
+    return bytes
   }
 
   #forget(digest: Digest): void {

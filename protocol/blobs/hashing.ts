@@ -4,7 +4,7 @@
  */
 import { createHash, type Hash } from 'node:crypto'
 import { RegistryError } from '../errors.js'
-import { Frontier, HASH_BYTES, LEAF_BYTES, leafHash } from '../log/merkle.js'
+import { Frontier, HASH_BYTES, LEAF_BYTES, leafCount, leafHash } from '../log/merkle.js'
 import type { Digest, Hashes, HashName, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 
@@ -22,6 +22,14 @@ export async function hashBody(
   const hasher = new Hasher(options.hashes)
   for await (const chunk of bounded(body, options.limit, options.signal)) hasher.update(chunk)
   return hasher.finish()
+}
+
+/** Leaf hashes of bytes in memory that begin at a leaf boundary. */
+export function leavesOf(bytes: Uint8Array): Uint8Array {
+  const leaves = new Uint8Array(leafCount(bytes.length) * HASH_BYTES)
+  for (let at = 0; at < bytes.length; at += LEAF_BYTES)
+    leaves.set(leafHash(bytes.subarray(at, at + LEAF_BYTES)), (at / LEAF_BYTES) * HASH_BYTES)
+  return leaves
 }
 
 export class Hasher {

@@ -1,12 +1,15 @@
 /**
  * The folder structure of a blob store:
  *
- *     blobs/ab/ab12…           a blob, named by its SHA-256 (64 hex), in a folder named by the first two digits
+ *     packs/<number>-<16 hex>  many blobs of up to 256 KiB (packs/format.ts)
+ *     packs/spare              room for compacting packs on a full disk
+ *     blobs/ab/ab12…           any other blob, named by its SHA-256 (64 hex), in a folder named by the first two digits. Earlier
+ *                              releases kept small blobs here, too, and these stay
  *     blobs/ab/ab12….tree      its leaf hashes, 32 bytes each; only for blobs over 256 KiB, and created again when missing
  *     incoming/<32 hex>        bytes without a name yet, including incomplete transfers; emptied at start
  *     uploads/<1 to 64 hex>    an upload in several requests; survives a restart
  *
- * Files get their final names by rename, so all three folders must be in one file system. Only one process at a time may use them.
+ * Files get their final names by rename, so all these folders must be in one file system. Only one process at a time may use them.
  */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -16,7 +19,11 @@ import type { Digest } from '../records/files.js'
 /** Blobs up to this size are read as a whole to verify them, so they need no leaf hashes on disk. */
 export const TREE_ABOVE_BYTES = 256 * 1024
 
+/** Blobs up to this size are kept in packs. */
+export const PACKED_BYTES = TREE_ABOVE_BYTES
+
 export class BlobLayout {
+  readonly packs: string
   readonly blobs: string
   readonly incoming: string
   readonly uploads: string
@@ -24,6 +31,7 @@ export class BlobLayout {
   #count = 0
 
   constructor(root: string) {
+    this.packs = join(root, 'packs')
     this.blobs = join(root, 'blobs')
     this.incoming = join(root, 'incoming')
     this.uploads = join(root, 'uploads')

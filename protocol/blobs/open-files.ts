@@ -6,6 +6,7 @@
 import { LRUCache } from 'lru-cache'
 import { LEAF_BYTES, leafCount } from '../log/merkle.js'
 import type { Digest, StoredBlob } from '../records/files.js'
+import { BlockingReads } from './blocking-reads.js'
 import { closeFile, openFile, readNow, statOf } from './descriptor.js'
 import type { BlobLayout } from './layout.js'
 import { missing } from './trees.js'
@@ -15,12 +16,6 @@ import { type FileCheck, type FileState, isSettled, type Trust } from './trust.j
 const PART_BYTES = 256 * 1024
 /** Minimum time between two `fstat` calls on a file, which cost more than reading a part. */
 const LOOK_MS = 100
-/**
- * A synchronous read blocks the process if the data is not in the page cache. After one that took longer than `SLOW_MS`, parts are read in
- * the thread pool for ten times as long as it took, so a cold file blocks the process for a tenth of the time at most.
- */
-const SLOW_MS = 1
-const PAUSE = 10
 
 export class OpenFiles {
   readonly #layout: BlobLayout
@@ -88,7 +83,7 @@ export class OpenFile {
   /** Includes the cache that keeps the file open. */
   #users = 1
   #lookedMs = Number.NEGATIVE_INFINITY
-  #pausedUntilMs = 0
+  readonly #blocking = new BlockingReads()
 
   constructor(descriptor: number, { root, size }: StoredBlob, trust: Trust) {
     this.descriptor = descriptor
@@ -147,20 +142,7 @@ export class OpenFile {
   }
 
   readNow(start: number, end: number, into?: Uint8Array): Uint8Array | undefined {
-    const began = performance.now()
-    if (began < this.#pausedUntilMs || !this.isVerified(start, end)) return undefined
-    const bytes = readNow(this.descriptor, start, end - start, into)
-    const tookMs = performance.now() - began
-    if (tookMs > SLOW_MS && diskWasRead()) this.#pausedUntilMs = began + tookMs * PAUSE
-    return bytes
+    if (!this.isVerified(start, end)) return undefined
+    return this.#blocking.run(() => readNow(this.descriptor, start, end - start, into))
   }
-}
-
-let diskReads = 0
-
-/** Whether this process has read from the disk since the last call. If not, a read was slow because the processor was busy. */
-function diskWasRead(): boolean {
-  const before = diskReads
-  diskReads = process.resourceUsage().fsRead
-  return diskReads !== before
 }

@@ -2,7 +2,7 @@
 import { RegistryError } from '../errors.js'
 import { isRoot, LEAF_BYTES, leafCount, rootFromPiece } from '../log/merkle.js'
 import type { StoredBlob } from '../records/files.js'
-import { leavesOf } from './trees.js'
+import { leavesOf } from './hashing.js'
 
 export interface BlobPiece {
   bytes: Uint8Array

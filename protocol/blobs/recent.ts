@@ -4,6 +4,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { Digest, StoredBlob } from '../records/files.js'
+import { hexAt } from './packs/record-index.js'
 import type { Bytes } from './store.js'
 import type { Trust } from './trust.js'
 
@@ -11,6 +12,7 @@ import type { Trust } from './trust.js'
 const SMALL_BYTES = 256 * 1024
 /** Memory that an entry takes in addition to its bytes. */
 const OVERHEAD = 512
+const OFFERS = 256
 
 interface RecentBlob {
   /** The root that the bytes were verified against, and when. */
@@ -21,6 +23,8 @@ interface RecentBlob {
 
 export class RecentBlobs {
   readonly #trust: Trust
+  /** The beginnings of the digests that `offer` saw last. */
+  readonly #offered = new Int32Array(OFFERS)
   readonly #blobs: LRUCache<Digest, RecentBlob> | undefined
 
   constructor(trust: Trust, maxBytes: number) {
@@ -37,6 +41,13 @@ export class RecentBlobs {
   add({ digest, root }: StoredBlob, bytes: Bytes): void {
     if (bytes.size > SMALL_BYTES) return
     this.#blobs?.set(digest, { root, checkedMs: this.#trust.checkedMs(root), bytes })
+  }
+
+  /** Adds a blob that is cheap to read again only when it is asked for twice in short order, so that a long tail does not churn the cache. */
+  offer(stored: StoredBlob, bytes: Bytes): void {
+    const key = hexAt(stored.digest, 0, 8)
+    if (this.#offered[key & (OFFERS - 1)] === key) this.add(stored, bytes)
+    else this.#offered[key & (OFFERS - 1)] = key
   }
 
   forget(digest: Digest): void {

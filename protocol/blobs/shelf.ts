@@ -1,6 +1,8 @@
 /**
  * Manages the names of blobs on disk: how bytes get a name, keep it through a crash, and lose it. A name appears only after its bytes are
- * synced, and `place` returns only after the name is synced too. After a failed sync, nothing more is accepted until a restart: the system
+ * synced, and `place` returns only after the name is synced too. Small blobs lie in packs instead (packs/packs.ts).
+ *
+ * After a failed sync, nothing more is accepted until a restart: the system
  * may have dropped the bytes that it could not write, and another sync would succeed without them.
  */
 import { futimesSync, lstatSync, renameSync } from 'node:fs'
@@ -19,14 +21,22 @@ import {
   type Sync,
   SyncedFolder,
   statOf,
-  syncToDisk,
   TemporaryFile,
   writeFully,
 } from './descriptor.js'
-import { BlobLayout, isDigest, isFan, TREE_ABOVE_BYTES } from './layout.js'
+import { BlobLayout, isDigest, isFan, PACKED_BYTES, TREE_ABOVE_BYTES } from './layout.js'
+import { Packs, type PacksOptions } from './packs/packs.js'
 import type { ListedBlob } from './store.js'
 
+export interface ShelfOptions extends PacksOptions {
+  sync: Sync
+  /** Whether small blobs are written to packs. */
+  usesPacks: boolean
+}
+
 export class Shelf {
+  readonly packs: Packs
+  readonly #usesPacks: boolean
   readonly layout: BlobLayout
   readonly #root: string
   readonly #sync: Sync
@@ -35,32 +45,48 @@ export class Shelf {
   readonly #fans = new Set<string>()
   #failure: RegistryError | undefined
 
-  constructor(root: string, sync: Sync = syncToDisk) {
+  constructor(root: string, options: ShelfOptions) {
     this.#root = root
-    this.#sync = sync
+    this.#sync = options.sync
+    this.#usesPacks = options.usesPacks
     this.layout = new BlobLayout(root)
+    const durability = {
+      syncBytes: (descriptor: number) => this.syncBytes(descriptor),
+      syncNames: () => this.folder(this.layout.packs).sync(),
+      refuseAfterFailure: () => this.#refuseAfterFailure(),
+    }
+    this.packs = new Packs(this.layout.packs, durability, options)
   }
 
   /** Creates the folders and deletes files that a crash left in incoming/. */
   async start(): Promise<void> {
-    const { blobs, incoming, uploads } = this.layout
+    const { blobs, packs, incoming, uploads } = this.layout
     try {
       let made = false
-      for (const folder of [blobs, incoming, uploads])
+      for (const folder of this.#usesPacks ? [blobs, packs, incoming, uploads] : [blobs, incoming, uploads])
         made = (await mkdir(folder, { recursive: true, mode: 0o750 })) !== undefined || made
       // Sync even if nothing was created: a process that was killed may have created folders without syncing them.
       for (const folder of made ? [blobs, this.#root, dirname(this.#root)] : [blobs, this.#root])
         await this.#syncOnce(folder)
       for (const name of await readdir(blobs)) if (isFan(name)) this.#fans.add(`${blobs}/${name}`)
       for (const name of await readdir(incoming)) await removeFile(`${incoming}/${name}`)
+      await this.packs.start()
     } catch (error) {
       throw diskError(error)
     }
   }
 
   async close(): Promise<void> {
+    await this.packs.close()
     for (const folder of this.#folders.values()) await folder.close()
     this.#folders.clear()
+  }
+
+  /** Whether a blob belongs in a pack. One that has a file of its own keeps it. */
+  isForPack(digest: Digest, size: number): boolean {
+    if (!this.#usesPacks || size > PACKED_BYTES) return false
+    const path = this.layout.blob(digest)
+    return !this.#fans.has(this.layout.fan(digest)) || !lstatSync(path, { throwIfNoEntry: false })
   }
 
   /** Creates a file for bytes that have no name yet. */
@@ -100,12 +126,14 @@ export class Shelf {
 
   /** Throws if the disk fails, because a failure does not mean that the blob is absent. */
   async has(digest: Digest): Promise<boolean> {
-    const there = await lstat(this.layout.blob(digest)).catch(absent)
+    const path = this.layout.blob(digest)
+    if (await this.packs.has(digest)) return true
+    const there = await lstat(path).catch(absent)
     return there?.isFile() ?? false
   }
 
   /**
-   * Whether exactly these bytes are already stored. If so, they count as newly written and are durable when this returns. The bytes are
+   * Whether a file of their own already holds exactly these bytes. If so, they count as newly written and are durable when this returns. The bytes are
    * compared, not just their length, because acknowledging a damaged blob would lose the good copy that has just arrived.
    */
   async holds(digest: Digest, bytes: Uint8Array): Promise<boolean> {
@@ -140,6 +168,14 @@ export class Shelf {
 
   /** Returns false if the blob does not exist, or was written at or after `writtenBeforeMs`. */
   async remove(digest: Digest, writtenBeforeMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const removed = await Promise.all([
+      this.#removeFile(digest, writtenBeforeMs),
+      this.packs.delete(digest, writtenBeforeMs),
+    ])
+    return removed.includes(true)
+  }
+
+  async #removeFile(digest: Digest, writtenBeforeMs: number): Promise<boolean> {
     const names = [this.layout.blob(digest), this.layout.tree(digest)]
     const there = lstatSync(this.layout.blob(digest), { throwIfNoEntry: false })
     if (!there || there.mtimeMs >= writtenBeforeMs) return false
@@ -158,11 +194,12 @@ export class Shelf {
   async *list(): AsyncGenerator<ListedBlob, void, undefined> {
     for await (const { name, size, mtimeMs } of this.#files())
       if (isDigest(name)) yield { digest: name, size, writtenAtMs: mtimeMs }
+    yield* this.packs.list()
   }
 
   /** Total size of all blobs and their trees. Reads every folder. */
   async used(): Promise<number> {
-    let used = 0
+    let used = this.packs.usage.blobBytes
     for await (const { size } of this.#files()) used += size
     return used
   }

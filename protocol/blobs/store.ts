@@ -49,15 +49,12 @@ export interface Upload {
 export interface Blobs {
   /** Throws `corrupt` when the bytes do not match their digest and cannot be repaired, `unavailable` when no reachable machine has them. */
   open(file: RecordedFile | StoredBlob, scope: string): Promise<Bytes>
-  /** Like `open`, for bytes that were opened recently and are available without waiting. undefined: use `open`. */
+  /** Like `open`, for bytes that are available without waiting, such as small blobs on disk. undefined: use `open`. */
   ready?(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined
   has(digest: Digest): Promise<boolean>
   /** For stores that keep bytes as a side effect of reading them: resolves once the store has kept them, or has decided not to. */
   settled?(digest: Digest): Promise<void>
-  /**
-   * The blob is durable when this returns. Implementations write a temporary file, hash it in the same pass, sync it, rename it and sync
-   * its directory.
-   */
+  /** The blob is durable when this returns. */
   write(body: AsyncIterable<Uint8Array>, options: WriteOptions): Promise<StoredBlob>
   begin(id?: string): Promise<Upload>
   resume(id: string): Promise<Upload | undefined>
@@ -85,7 +82,7 @@ export interface ContentStore extends Blobs {
    * compare their digest. Throws `unavailable`.
    */
   unverified(digest: Digest, signal?: AbortSignal): AsyncIterable<Uint8Array>
-  /** Unordered. Blobs that are written or deleted meanwhile may be missed. */
+  /** Unordered. Blobs that are written or deleted meanwhile may be missed, and in rare cases a blob is listed twice. */
   list(): AsyncIterable<ListedBlob>
   /**
    * Returns false if the blob does not exist, or was written at or after `writtenBeforeMs`. A garbage collector that passes the start of

@@ -4,9 +4,10 @@
  */
 import { LRUCache } from 'lru-cache'
 import { RegistryError } from '../errors.js'
-import { HASH_BYTES, isRoot, LEAF_BYTES, leafCount, leafHash, MerkleTree } from '../log/merkle.js'
+import { HASH_BYTES, isRoot, LEAF_BYTES, leafCount, MerkleTree } from '../log/merkle.js'
 import type { Digest, StoredBlob } from '../records/files.js'
 import { closeFile, openFile, readFully, statOf } from './descriptor.js'
+import { leavesOf } from './hashing.js'
 import { TREE_ABOVE_BYTES } from './layout.js'
 import type { Shelf } from './shelf.js'
 import { READ_BYTES } from './writing.js'
@@ -54,8 +55,10 @@ export class Trees {
   }
 
   async #make(stored: StoredBlob): Promise<MerkleTree> {
+    const packed = await this.#shelf.packs.read(stored)
+    if (packed instanceof Uint8Array) return new MerkleTree(leavesOf(packed))
     const descriptor = await openFile(this.#shelf.layout.blob(stored.digest), 'read')
-    if (descriptor === undefined) throw missing(stored)
+    if (descriptor === undefined) throw packed ? corrupt(stored) : missing(stored)
     try {
       const tree = new MerkleTree(await hashLeaves(descriptor, stored.size))
       if (!isRoot(tree.root, stored.root)) throw corrupt(stored)
@@ -78,14 +81,6 @@ export function missing(stored: StoredBlob): RegistryError {
 
 export function absent(digest: Digest): RegistryError {
   return new RegistryError('unavailable', `The bytes of ${digest} are not held here`, { code: 'blob_missing' })
-}
-
-/** Leaf hashes of bytes in memory that begin at a leaf boundary. */
-export function leavesOf(bytes: Uint8Array): Uint8Array {
-  const leaves = new Uint8Array(leafCount(bytes.length) * HASH_BYTES)
-  for (let at = 0; at < bytes.length; at += LEAF_BYTES)
-    leaves.set(leafHash(bytes.subarray(at, at + LEAF_BYTES)), (at / LEAF_BYTES) * HASH_BYTES)
-  return leaves
 }
 
 /** If the file is too short, the missing hashes are zeros, which cannot match. */

@@ -97,7 +97,8 @@ export class Uploads {
       const file = new TemporaryFile(this.#shelf.layout.upload(id), await this.#open(id))
       try {
         const { stored, leaves } = (await this.#hasher(id, file.descriptor, hashes)).finish()
-        await this.#shelf.place(file, stored.digest, leaves)
+        if (this.#shelf.isForPack(stored.digest, stored.size)) await this.#pack(file, stored)
+        else await this.#shelf.place(file, stored.digest, leaves)
         return stored
       } finally {
         this.#hashers.delete(id)
@@ -123,6 +124,13 @@ export class Uploads {
       expired++
     }
     return expired
+  }
+
+  async #pack(file: TemporaryFile, { digest, size }: StoredBlob): Promise<void> {
+    const bytes = Buffer.alloc(size)
+    if (size > 0) await readFully(file.descriptor, bytes, 0)
+    await this.#shelf.packs.write(digest, bytes)
+    await removeFile(file.path)
   }
 
   /** Throws BrokenOff if the body failed. The bytes received before that are durable and included in the hash state. */

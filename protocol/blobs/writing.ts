@@ -1,12 +1,13 @@
 /**
- * Turns an incoming body into a blob: the bytes are hashed in one pass while they are written to a file, which gets its name once they are
- * durable.
+ * Turns an incoming body into a blob, and hashes its bytes in the same pass. A small body is collected in memory and appended to a pack. A
+ * larger one is written to a file, which gets its name once the bytes are durable.
  */
 
 import type { Digest, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 import { type TemporaryFile, writeFully } from './descriptor.js'
 import { Hasher } from './hashing.js'
+import { PACKED_BYTES } from './layout.js'
 import type { Shelf } from './shelf.js'
 import type { WriteOptions } from './store.js'
 
@@ -17,33 +18,46 @@ export async function storeBody(
   options: WriteOptions,
 ): Promise<StoredBlob> {
   const hasher = new Hasher(options.hashes, options.expected)
+  const first: Uint8Array[] = []
   let file: TemporaryFile | undefined
-  const staging = new Staging(buffers, async () => {
-    file = await shelf.create()
-    return file.descriptor
-  })
+  let staging: Staging | undefined
   try {
     for await (const chunk of bounded(body, options.limit, options.signal)) {
       hasher.update(chunk)
+      if (hasher.size <= PACKED_BYTES) {
+        first.push(Buffer.from(chunk))
+        continue
+      }
+      staging ??= new Staging(buffers, async () => {
+        file = await shelf.create()
+        return file.descriptor
+      })
+      for (const part of first.splice(0)) await staging.push(part)
       await staging.push(chunk)
     }
     const { stored, leaves } = hasher.finish()
-    if (!options.expected && staging.whole && (await shelf.holds(stored.digest, staging.whole))) return stored
-    await staging.end()
+    await staging?.end()
     if (file) await shelf.place(file, stored.digest, leaves)
+    else await storeVerified(shelf, stored.digest, (first.length === 1 && first[0]) || Buffer.concat(first))
     return stored
   } catch (error) {
-    await staging.release()
+    await staging?.release()
     await file?.discard()
     throw error
   } finally {
-    await staging.release()
+    await staging?.release()
     file?.close()
   }
 }
 
-/** Stores a small blob without leaf hashes (layout.ts). The caller must have verified the bytes. Replaces an existing blob. */
+/** Stores a small blob, which needs no leaf hashes (layout.ts). The caller must have verified the bytes. Replaces a damaged blob. */
 export async function storeVerified(shelf: Shelf, digest: Digest, bytes: Uint8Array): Promise<void> {
+  if (shelf.isForPack(digest, bytes.length)) await shelf.packs.write(digest, bytes)
+  else if (!(await shelf.holds(digest, bytes))) await storeAsFile(shelf, digest, bytes)
+}
+
+/** Gives a small blob a file of its own, replacing an existing one. */
+export async function storeAsFile(shelf: Shelf, digest: Digest, bytes: Uint8Array): Promise<void> {
   const file = await shelf.create()
   try {
     await writeFully(file.descriptor, bytes, 0)

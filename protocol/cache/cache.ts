@@ -3,7 +3,7 @@
  * recently used blobs that are neither pinned nor being read. Where the disk is smaller than the limit, the cache makes room for everything
  * else that is written there.
  *
- *     <folder>/blobs, incoming, …   DiskBlobs
+ *     <folder>/blobs, packs, …      DiskBlobs
  *     <folder>/recent               the order of last uses (use-order.ts); written once a minute after changes, and at close
  */
 
@@ -12,6 +12,7 @@ import { DiskBlobs, type DiskBlobsOptions } from '../blobs/disk.js'
 import type { Repair } from '../blobs/healing.js'
 import type { PartialBlob } from '../blobs/partial.js'
 import type { Bytes } from '../blobs/store.js'
+import { RegistryError } from '../errors.js'
 import { HASH_BYTES, leafCount } from '../log/merkle.js'
 import type { Digest, RecordedFile, StoredBlob } from '../records/files.js'
 import { InUse } from './in-use.js'
@@ -23,8 +24,6 @@ export interface CacheOptions extends Omit<DiskBlobsOptions, 'repair'> {
   limit: number
   /** Returns how many more bytes the disk has for the cache. Default: `spareRoom`. */
   spare?: () => number
-  /** Receives errors of background work. */
-  onFault?: (error: unknown) => void
 }
 
 /** Room for one blob. It ends with `keep` once the blob is stored, or with `release`. */
@@ -37,6 +36,8 @@ export interface Reservation {
 
 const SAVE_MS = 60_000
 const GIVE_WAY_MS = 5_000
+/** This much overhead of packs does not count against the limit, just as the file system's own does not. */
+const FREE_OVERHEAD_BYTES = 1024 * 1024
 
 export class Cache {
   readonly disk: DiskBlobs
@@ -126,12 +127,14 @@ export class Cache {
         return this.#readers.guarded(file.digest, await this.disk.open(file, scope))
       } catch (error) {
         this.#forget(file.digest)
+        // After a crash, a pack may list a blob that was evicted just before.
+        if (error instanceof RegistryError && error.code === 'blob_missing') return undefined
         throw error
       }
     })
   }
 
-  /** Like `open`, but synchronous, for blobs that were opened recently. */
+  /** Like `open`, but synchronous, for small blobs and those that were opened recently. */
   ready(file: RecordedFile | StoredBlob, scope: string): Bytes | undefined {
     if (!this.has(file.digest)) return undefined
     const bytes = this.disk.ready(file, scope)
@@ -200,7 +203,7 @@ export class Cache {
     }
   }
 
-  /** Removes a blob, whether it is in use or not. Resolves when its file is deleted. */
+  /** Removes a blob, whether it is in use or not. Resolves when it is deleted. */
   async remove(digest: Digest): Promise<void> {
     this.#forget(digest)
     await this.#evicting.get(digest)
@@ -224,7 +227,7 @@ export class Cache {
 
   /** Number of bytes that must be evicted to make room for `bytes`. */
   #missing(bytes: number): number {
-    const beyondLimit = this.#used + bytes - this.limit
+    const beyondLimit = this.#used + Math.max(0, this.disk.overheadBytes - FREE_OVERHEAD_BYTES) + bytes - this.limit
     const beyondDisk = this.#arriving + bytes - this.#spare() - this.#evictingBytes
     return Math.max(beyondLimit, beyondDisk)
   }
@@ -247,7 +250,7 @@ export class Cache {
     this.#forget(digest)
   }
 
-  /** Frees the blob's room at once; its file is deleted shortly after. */
+  /** Frees the blob's room at once; the disk has it back shortly after. */
   #forget(digest: Digest): void {
     const size = this.#sizes.get(digest)
     if (size === undefined) return
@@ -256,16 +259,21 @@ export class Cache {
     this.#used -= bytes
     this.#evictingBytes += bytes
     this.#changed = true
-    const eviction = this.disk
+    const deletion = this.disk
       .delete(digest)
       .then(() => undefined, this.#onFault)
       .finally(() => {
+        if (this.#evicting.get(digest) === deletion) this.#evicting.delete(digest)
+      })
+    const eviction = deletion
+      .then(() => this.disk.compact())
+      .catch(this.#onFault)
+      .finally(() => {
         this.#evictingBytes -= bytes
         this.#evictions.delete(eviction)
-        if (this.#evicting.get(digest) === eviction) this.#evicting.delete(digest)
       })
     this.#evictions.add(eviction)
-    this.#evicting.set(digest, eviction)
+    this.#evicting.set(digest, deletion)
   }
 
   #touch(digest: Digest): void {
@@ -283,6 +291,7 @@ export class Cache {
     const place = await this.#lastUses.read()
     found.sort((a, b) => place(a.digest) - place(b.digest) || a.writtenAtMs - b.writtenAtMs)
     for (const { digest, size } of found) {
+      if (this.#sizes.has(digest)) continue
       this.#sizes.set(digest, size)
       this.#used += bytesOnDisk(size)
     }

@@ -19,8 +19,15 @@ export const RESTORE_STEPS = [
   'restore-unmarked',
 ] as const
 
+/** Steps at which records in packs are destroyed (protocol/blobs/packs/): by deletion, by compaction, and for a downgrade. */
+export const PACK_UPKEEP_STEPS = ['records-erased', 'records-moved', 'pack-cut', 'pack-unpacked'] as const
+
 /** The steps between receiving a client's bytes and making them visible to everybody, in order. */
 export const FAILPOINTS = [
+  // A small blob takes the first three steps, and a large one the next three.
+  'pack-created',
+  'pack-written',
+  'pack-synced',
   'bytes-synced',
   'blob-renamed',
   'names-synced',
@@ -35,6 +42,7 @@ export const FAILPOINTS = [
   'copied',
   'taken',
   ...RESTORE_STEPS,
+  ...PACK_UPKEEP_STEPS,
 ] as const
 
 export type Failpoint = (typeof FAILPOINTS)[number]

@@ -3,7 +3,6 @@
  * blind, and must answer "unknown". The first row has no blindness, and shows that each place can answer "clean" at all.
  */
 import assert from 'node:assert/strict'
-import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { doctorShape } from '../../protocol/api/shapes/doctor.js'
@@ -14,6 +13,7 @@ import { type ConsoleSession, consoleSession } from '../support/console-session.
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { installing, pluginSource } from '../support/plugin.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
+import { loseBlob } from '../support/stored-blobs.js'
 import { tar } from '../support/tar-writer.js'
 import { zip } from '../support/zip-writer.js'
 import { affected, archiveOf, imported, type OsvDocument, osv, rated, wholeEcosystems } from './osv.js'
@@ -218,9 +218,7 @@ describe('a guard that cannot look', () => {
     if (fault === 'lost list') {
       const sql = `select value::json #>> '{list,blob,digest}' as digest from record where ${isSource}`
       const { rows } = await database.pool.query<{ digest: string }>(sql)
-      const folder = join(fleet.dir, 'primary/store')
-      const paths = await readdir(folder, { recursive: true })
-      await rm(join(folder, paths.find((path) => rows.some(({ digest }) => path.endsWith(digest))) ?? assert.fail()))
+      await loseBlob(join(fleet.dir, 'primary/store'), rows[0]?.digest ?? assert.fail())
     }
     await fleet.startPrimary({ readImages: fault !== 'reading off' })
   }

@@ -1,13 +1,13 @@
 /** The inventory beside links, eviction and removal: its tables stay small, and keep nothing of what is gone. */
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, it } from 'node:test'
 import { LayerStore } from '../../primary/protection/inventory/layer-store.js'
 import { retryUnread } from '../../primary/protection/inventory/queue.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
+import { isStored } from '../support/stored-blobs.js'
 import { type Entry, tar } from '../support/tar-writer.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 
@@ -51,15 +51,15 @@ it('a cached file whose bytes were evicted is a gap, and is read once they are b
     await send('GET', `cache/${name}.tar`)
   }
   const digest = digestOf(first)
-  const isStored = () => existsSync(join(fleet.dir, 'primary', 'store', 'blobs', digest.slice(0, 2), digest))
-  await until(async () => !isStored())
+  const store = join(fleet.dir, 'primary', 'store')
+  await until(async () => !(await isStored(store, digest)))
   await fleet.stopPrimary()
   await fleet.startPrimary({ readImages: true })
   await until(async () => (await placesOf('second')) === 1)
   assert.equal(await count(`unread_image where gaps like '%not in the cache%'`), 1)
 
   await send('GET', 'cache/first.tar')
-  await until(async () => isStored())
+  await until(() => isStored(store, digest))
   assert.equal(await retryUnread(database.pool), true)
   await fleet.api('POST', '/api/v1/repositories', { key: 'own', format: 'generic' })
   // A publish wakes the reader.

@@ -96,7 +96,8 @@ describe('backups in a bucket whose service fails at times', { ...s3Missing }, (
       await fleet.primary.start()
       book.attempts.splice(book.attempts.indexOf(later), 1)
       await book.check(fleet.primary.url)
-      assert.deepEqual(await readdir(join(data, 'store', 'blobs')).catch(() => []), [])
+      for (const folder of ['blobs', 'packs'])
+        assert.deepEqual(await readdir(join(data, 'store', folder)).catch(() => []), [])
       assert.deepEqual(rows, [{ name: 'file-10' }, { name: 'file-20000000' }])
     } finally {
       await fleet.close()

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
@@ -14,6 +14,7 @@ import { BOOK_REPOSITORIES, Book } from '../support/book.js'
 import { ADMIN_PASSWORD, until } from '../support/fleet.js'
 import { keepSecrets } from '../support/heard.js'
 import { freePort } from '../support/ports.js'
+import { damageBlob } from '../support/stored-blobs.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 const START_MS = 120_000
@@ -106,8 +107,7 @@ describe('a backup in a folder', () => {
   it('a further backup adds what is new, and names blobs that are damaged at the primary', async () => {
     original = await start('original')
     const { digest } = await book.put(original.url, 'later', randomBytes(5000))
-    const path = join(at('original'), 'store', 'blobs', digest.slice(0, 2), digest)
-    await writeFile(path, Buffer.concat([await readFile(path), Buffer.from('x')]))
+    await damageBlob(join(at('original'), 'store'), digest)
     const made = await run('create', 'backup', '--data', at('original'), '--json')
     assert.equal(made.code, 7, made.err)
     const { blobs, damaged } = JSON.parse(made.out) as { blobs: { count: number; added: number }; damaged: string[] }

@@ -4,15 +4,16 @@
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { withDatabase } from '../../primary/backups/database.js'
-import { FAILPOINTS, type Failpoint, RESTORE_STEPS } from '../../protocol/runtime/failpoint.js'
+import { FAILPOINTS, type Failpoint, PACK_UPKEEP_STEPS, RESTORE_STEPS } from '../../protocol/runtime/failpoint.js'
 import { Book, sha256 } from '../support/book.js'
 import { until } from '../support/fleet.js'
 import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import { storedBytes } from '../support/stored-blobs.js'
 
 /** Steps of a node that applies a publish which it forwarded. */
 const AT_NODE: Failpoint[] = ['before-apply', 'applied']
@@ -20,11 +21,11 @@ const AT_NODE: Failpoint[] = ['before-apply', 'applied']
 const ON_LEASE: Failpoint[] = ['copied', 'taken']
 /** Tested by interrupted-restore.test.ts. */
 const IN_RESTORE: readonly Failpoint[] = RESTORE_STEPS
-const AT_PRIMARY = FAILPOINTS.filter(
-  (name) => !AT_NODE.includes(name) && !ON_LEASE.includes(name) && !IN_RESTORE.includes(name),
-)
+/** Tested by packs.test.ts. */
+const IN_UPKEEP: readonly Failpoint[] = PACK_UPKEEP_STEPS
+const AT_PRIMARY = FAILPOINTS.filter((name) => ![...AT_NODE, ...ON_LEASE, ...IN_RESTORE, ...IN_UPKEEP].includes(name))
 /** Steps of a node that stores the bytes of a download in its cache. */
-const IN_CACHE: Failpoint[] = ['bytes-synced', 'blob-renamed', 'names-synced']
+const IN_CACHE: Failpoint[] = ['pack-created', 'pack-written', 'bytes-synced', 'blob-renamed', 'names-synced']
 const LARGE = 300_000
 
 describe('every acknowledged publish is readable, byte for byte, after any single crash', () => {
@@ -117,7 +118,7 @@ describe('every acknowledged publish is readable, byte for byte, after any singl
     const recorded = await withDatabase({ data, databaseUrl: undefined }, currentFiles)
     assert.ok(recorded.length >= book.acknowledged().length)
     for (const { path, digest, size } of recorded) {
-      const bytes = await readFile(join(data, 'store', 'blobs', digest.slice(0, 2), digest))
+      const bytes = await storedBytes(join(data, 'store'), digest)
       assert.deepEqual({ path, digest: sha256(bytes), size: bytes.length }, { path, digest, size })
     }
   })

@@ -1,11 +1,13 @@
 /** Flips bits on the disks of a primary and its nodes. Damaged bytes are never served, and are replaced by correct ones from elsewhere. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { access, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { BlobLayout } from '../../protocol/blobs/layout.js'
 import { BOOK_REPOSITORIES, Book, sha256 } from '../support/book.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { damageBlob, isStored, storedBytes } from '../support/stored-blobs.js'
 
 const SIZES = { small: 10_000, middling: 300_000, large: 3_000_000 }
 const PLACES = ['first', 'middle', 'last'] as const
@@ -38,29 +40,31 @@ describe('no response body is completed whose digest was not verified against a 
       return 'refused'
     }
   }
-  const blobAt = (part: string, folder: string, path: string): string => {
-    const digest = sha256(files.get(path) ?? Buffer.alloc(0))
-    return join(fleet.dir, part, folder, 'blobs', digest.slice(0, 2), digest)
+  const bytesOf = (path: string): Buffer => files.get(path) ?? assert.fail()
+  const storeOf = (part: string): string => join(fleet.dir, part, part === 'primary' ? 'store' : 'cache')
+  const isAt = (part: string, path: string) => isStored(storeOf(part), sha256(bytesOf(path)))
+  const isIntact = async (part: string, path: string) =>
+    (await storedBytes(storeOf(part), sha256(bytesOf(path)))).equals(bytesOf(path))
+  const flip = (part: string, path: string, place: (typeof PLACES)[number]) => {
+    const { length } = bytesOf(path)
+    return damageBlob(storeOf(part), sha256(bytesOf(path)), { first: 0, middle: length >> 1, last: length - 1 }[place])
   }
-  const cached = (part: string, path: string): string => blobAt(part, 'cache', path)
+  /** The file of a blob that is too large for a pack. */
+  const cached = (part: string, path: string): string => new BlobLayout(storeOf(part)).blob(sha256(bytesOf(path)))
 
   for (const place of PLACES)
     it(`a node repairs a cached file whose ${place} byte was damaged`, async () => {
       for (const path of files.keys()) {
-        await until(
-          async () => (await read(fleet.nodeUrls[0], path)) === 'right' && (await there(cached('node-1', path))),
-        )
-        await flip(cached('node-1', path), place)
+        await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right' && (await isAt('node-1', path)))
+        await flip('node-1', path, place)
         assert.equal(await read(fleet.nodeUrls[0], path), 'right', path)
-        await until(
-          async () => sha256(await readFile(cached('node-1', path))) === sha256(files.get(path) ?? Buffer.alloc(0)),
-        )
+        await until(() => isIntact('node-1', path))
       }
     })
 
   it('a node finds files that were damaged, truncated or extended while it was stopped', async () => {
     await fleet.stopNode(0)
-    await flip(cached('node-1', 'small'), 'middle')
+    await flip('node-1', 'small', 'middle')
     await writeFile(cached('node-1', 'middling'), (files.get('middling') ?? Buffer.alloc(0)).subarray(0, 200_000))
     await writeFile(cached('node-1', 'large'), Buffer.concat([files.get('large') ?? Buffer.alloc(0), Buffer.alloc(10)]))
     await fleet.startNode(0)
@@ -68,21 +72,20 @@ describe('no response body is completed whose digest was not verified against a 
   })
 
   it('cached files that were swapped are not served under the name of the other', async () => {
-    const [one, other] = [cached('node-1', 'small'), cached('node-1', 'middling')]
-    for (const path of ['small', 'middling']) await until(() => there(cached('node-1', path)))
+    const [one, other] = [cached('node-1', 'large'), cached('node-1', 'middling')]
+    for (const path of ['large', 'middling']) await until(() => isAt('node-1', path))
     await rename(one, `${one}.aside`)
     await rename(other, one)
     await rename(`${one}.aside`, other)
-    for (const path of ['small', 'middling']) await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
+    for (const path of ['large', 'middling']) await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
   })
 
   it('the primary repairs a damaged file with the bytes of a node', async () => {
     for (const path of files.keys())
       for (const place of PLACES) {
-        const blob = blobAt('primary', 'store', path)
-        await flip(blob, place)
+        await flip('primary', path, place)
         assert.equal(await read(fleet.primaryUrl, path), 'right', path)
-        await until(async () => sha256(await readFile(blob)) === sha256(files.get(path) ?? Buffer.alloc(0)))
+        await until(() => isIntact('primary', path))
       }
     await book.check(fleet.primaryUrl)
   })
@@ -92,13 +95,12 @@ describe('no response body is completed whose digest was not verified against a 
     for (const [path, bytes] of alone) {
       files.set(path, bytes)
       await book.put(fleet.primaryUrl, path, bytes)
-      const blob = blobAt('primary', 'store', path)
       for (const place of PLACES) {
-        await flip(blob, place)
+        const flipBack = await flip('primary', path, place)
         assert.equal(await read(fleet.primaryUrl, path), 'refused', path)
         // A node goes on looking for the rest of a large file for ten seconds.
         if (place === 'last') assert.equal(await read(fleet.nodeUrls[1], path), 'refused', path)
-        await flip(blob, place)
+        await flipBack()
         assert.equal(await read(fleet.primaryUrl, path), 'right', path)
       }
       files.delete(path)
@@ -109,10 +111,10 @@ describe('no response body is completed whose digest was not verified against a 
   it('a node repairs a damaged file with the bytes of a peer while the primary is away', async () => {
     for (const path of files.keys())
       for (const url of fleet.nodeUrls) await until(async () => (await read(url, path)) === 'right')
-    for (const path of files.keys()) await until(() => there(cached('node-2', path)))
+    for (const path of files.keys()) await until(() => isAt('node-2', path))
     await fleet.stopPrimary()
     for (const path of files.keys()) {
-      await flip(cached('node-1', path), 'middle')
+      await flip('node-1', path, 'middle')
       await until(async () => (await read(fleet.nodeUrls[0], path)) === 'right')
     }
   })
@@ -120,7 +122,7 @@ describe('no response body is completed whose digest was not verified against a 
   it('a damaged file is refused while no correct copy can be reached, and repaired afterwards', async () => {
     await fleet.stopNode(1)
     for (const path of files.keys()) {
-      await flip(cached('node-1', path), 'last')
+      await flip('node-1', path, 'last')
       assert.equal(await read(fleet.nodeUrls[0], path), 'refused', path)
     }
     await fleet.startPrimary()
@@ -179,21 +181,7 @@ async function whole(book: Book, url: string): Promise<boolean> {
   return missing === 0
 }
 
-async function flip(path: string, place: (typeof PLACES)[number]): Promise<void> {
-  const bytes = await readFile(path)
-  const at = { first: 0, middle: bytes.length >> 1, last: bytes.length - 1 }[place]
-  bytes.writeUInt8(bytes.readUInt8(at) ^ 0x10, at)
-  await writeFile(path, bytes)
-}
-
 function scatter(bytes: Buffer, step: number): Buffer {
   for (let at = step >> 1; at < bytes.length; at += step) bytes.writeUInt8(bytes.readUInt8(at) ^ 0x04, at)
   return bytes
-}
-
-async function there(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  )
 }

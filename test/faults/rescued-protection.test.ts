@@ -1,7 +1,7 @@
 /** What protects users and data goes on working after garbage collection, a restore and a rescue, or says that it cannot. */
 
 import assert from 'node:assert/strict'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
@@ -23,6 +23,7 @@ import { StagedFleet } from '../releases/staged-fleet.js'
 import { primaryAt, type TestFleet, until } from '../support/fleet.js'
 import { freePort } from '../support/ports.js'
 import { newDatabase } from '../support/shared-postgres.js'
+import { isStored, loseBlob } from '../support/stored-blobs.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 
 const DAY_MS = 86_400_000
@@ -47,18 +48,14 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     (await downloadNpm(url, 'own', name, '1.0.0')).startsWith('403')
   const ended = async ({ id }: { id: string }) =>
     until(async () => !['waiting', 'running'].includes((await api('GET', `jobs/${id}`)).state))
-  const fileIn = async (folder: string, digest: string) => {
-    const paths = await readdir(join(fleet.dir, folder), { recursive: true })
-    const found = paths.find((path) => path.endsWith(digest))
-    return found && join(fleet.dir, folder, found)
-  }
+  const store = () => join(fleet.dir, 'primary', 'store')
   const digestsOf = async (condition: string) => {
     const sql = `select coalesce(digest, listing_digest) as digest from record where until is null and ${condition}`
     return (await database.query<{ digest: string }>(sql)).rows.map(({ digest }) => digest)
   }
   const loseList = async (source: string) => {
     const [digest = ''] = await digestsOf(`name = 'advisories/${source}'`)
-    await rm((await fileIn('primary/store', digest)) ?? assert.fail())
+    await loseBlob(store(), digest)
   }
   const replaceWhileHeld = async (key: string) => {
     await api('POST', 'repositories', { key, format: 'generic', is_public: true, allow_redeploy: true })
@@ -149,7 +146,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     const words = ['backup', 'restore', '--recovery-key-file', 'key', '--in-place', '--discard']
     const restore = await cairn(words, { folder: fleet.dir, environment })
     assert.equal(restore.code, 0, restore.err)
-    assert.ok(await fileIn('primary/store', sha256('bytes of reed')))
+    assert.ok(await isStored(store(), sha256('bytes of reed')))
     await fleet.startPrimary()
     await run('held reject first f')
     assert.equal(await text('first/f'), '200 released in first')
@@ -157,7 +154,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
 
   it('a rejection is refused with the reason if the file that it would bring back is lost', async () => {
     await replaceWhileHeld('second')
-    await rm((await fileIn('primary/store', sha256('released in second'))) ?? assert.fail())
+    await loseBlob(store(), sha256('released in second'))
     assert.match(await staged.admin.refused('held reject second f'), /cannot return .* the bytes of f are lost/)
     await run('held release second f')
   })
@@ -228,7 +225,7 @@ describe('a registry with advisories, held versions, snapshots and retention rul
       }))
       await api('PATCH', `edge-nodes/${id}`, { sync_policies: policies })
       const wanted = [...indexes, ...(await digestsOf(`kind = 'listing' and name = 'far'`))]
-      for (const digest of wanted) await until(async () => (await fileIn('node-1', digest)) !== undefined, 30_000)
+      for (const digest of wanted) await until(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest), 30_000)
       // Parcels are sealed every few seconds. When this new one is, the earlier changes are, too.
       await api('PATCH', 'job-schedules/storage-move', { is_paused: true, input: { to: 'disk' } })
       await until(

@@ -7,7 +7,6 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { cp, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,6 +29,7 @@ import { BOOK_REPOSITORIES, Book } from '../support/book.js'
 import { contentsOf } from '../support/database-contents.js'
 import { until } from '../support/fleet.js'
 import { type Part, type ProcessFleet, processFleet } from '../support/processes.js'
+import { isStored, loseBlob } from '../support/stored-blobs.js'
 
 const ARMED = new URL('../support/armed.js', import.meta.url).href
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
@@ -139,7 +139,7 @@ describe('backups at a place', () => {
 
   it('backups are made by a job, too, and leave out a file that the primary has lost', async () => {
     const lost = await book.put(fleet.primary.url, 'lost', randomBytes(5000))
-    await rm(join(fleet.primary.settings.data, 'store', 'blobs', lost.digest.slice(0, 2), lost.digest))
+    await loseBlob(join(fleet.primary.settings.data, 'store'), lost.digest)
     const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind: 'backup' })) as { id: string }
     const job = async () =>
       (await fleet.api('GET', `/api/v1/jobs/${id}`)) as { state: string; result: Record<string, unknown> | null }
@@ -155,7 +155,7 @@ describe('backups at a place', () => {
   it('backups name a lost file until it has been uploaded again, and then have it', async () => {
     const bytes = randomBytes(5000)
     const { digest } = await book.put(fleet.primary.url, 'mislaid', bytes)
-    await rm(join(fleet.primary.settings.data, 'store', 'blobs', digest.slice(0, 2), digest))
+    await loseBlob(join(fleet.primary.settings.data, 'store'), digest)
     const { out, err } = await run('create', '--data', fleet.primary.settings.data)
     assert.match(out, /has lost these files.*\n {2}\S+\/lost\n {2}\S+\/mislaid\n/, err)
     await book.put(fleet.primary.url, 'mislaid', bytes)
@@ -280,8 +280,7 @@ describe('backups at a place', () => {
     // The primary and its backups lose a file that only the node has.
     assert.equal(await has(node(), 'early-2'), true)
     const { digest } = book.acknowledged().find(({ name }) => name === 'early-2') ?? assert.fail()
-    const lost = join(data, 'store', 'blobs', digest.slice(0, 2), digest)
-    await rm(lost)
+    await loseBlob(join(data, 'store'), digest)
     for (const path of await readdir(join(dir, 'place'), { recursive: true }))
       if (path.endsWith(digest)) await rm(join(dir, 'place', path))
     await fleet.primary.kill('SIGTERM')
@@ -300,7 +299,7 @@ describe('backups at a place', () => {
       assert.equal(await has(fleet.primary, 'early-1'), true, state)
       assert.equal(await has(fleet.primary, 'late-1'), state === 'old', state)
       if (state === 'new') {
-        await until(async () => existsSync(lost))
+        await until(() => isStored(join(data, 'store'), digest))
         continue
       }
       // The primary removes what the restore had prepared.

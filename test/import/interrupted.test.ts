@@ -11,7 +11,7 @@ import { type ProcessFleet, processFleet } from '../support/processes.js'
 import { newDatabase } from '../support/shared-postgres.js'
 
 const [PACKAGES, VERSIONS] = [10, 12]
-const STEPS: Failpoint[] = ['bytes-synced', 'blob-renamed', 'names-synced', 'before-commit', 'committed', 'before-sign']
+const STEPS: Failpoint[] = ['pack-created', 'pack-written', 'pack-synced', 'before-commit', 'committed', 'before-sign']
 /** A step of a publish, or the request to the source, counted from the start of the process, at which the primary is killed. */
 const POINTS: (Failpoint | { request: RegExp; number: number })[] = [
   { request: /ping/, number: 1 },

@@ -1,7 +1,6 @@
 /** Where blobs are stored: reports from the nodes' caches, and what the primary concludes from them. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { HoldingsSurvey } from '../../primary/fleet/holdings-survey.js'
@@ -9,6 +8,7 @@ import { type Whereabouts, whereabouts } from '../../primary/fleet/whereabouts.j
 import type { Digest } from '../../protocol/records/files.js'
 import { decodeHoldings, encodeHoldings, endOfSample, holdingsIn } from '../../protocol/wire/holdings.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
+import { loseBlob } from '../support/stored-blobs.js'
 
 const digestOf = (text: string) => createHash('sha256').update(text).digest('hex') as Digest
 const digests = Array.from({ length: 4_000 }, (_, i) => digestOf(String(i)))
@@ -122,9 +122,7 @@ describe('a report of where the bytes are', () => {
 
   it('lists what the primary lost, and what only one site has', async () => {
     const store = join(fleet.dir, 'primary', 'store')
-    const lost = [digestOf('lichen'), digestOf('fern')]
-    for (const entry of await readdir(store, { recursive: true }))
-      if (lost.some((digest) => entry.includes(digest))) await rm(join(store, entry))
+    for (const name of ['lichen', 'fern']) await loseBlob(store, digestOf(name))
     const { places, repositories } = await report()
     assert.deepEqual(
       places.map(({ place, only_here }) => [place, only_here.blobs]),

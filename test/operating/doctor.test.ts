@@ -1,7 +1,7 @@
 /** `cairn doctor` at running primaries and nodes. Each fault is really caused. */
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,6 +13,7 @@ import { freePort } from '../support/ports.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { S3Service, s3Missing } from '../support/s3-service.js'
 import { query, withDatabase } from '../support/shared-postgres.js'
+import { loseBlob } from '../support/stored-blobs.js'
 import { forbiddenUpstream, scriptedUpstream, status } from '../support/upstream.js'
 import { type DoctorRun, doctor, finds } from './doctor-run.js'
 
@@ -150,8 +151,7 @@ describe('the doctor of a running fleet', () => {
     const [body, headers] = [randomBytes(100_000), { authorization: fleet.admin }]
     assert.ok((await fetch(`${fleet.primaryUrl}/repository/files/a/1/a.bin`, { method: 'PUT', headers, body })).ok)
     const [store, digest] = [join(fleet.dir, 'primary', 'store'), createHash('sha256').update(body).digest('hex')]
-    for (const path of await readdir(store, { recursive: true }))
-      if (path.includes(digest.slice(8))) await rm(join(store, path))
+    await loseBlob(store, digest)
     const { id } = (await fleet.api('POST', '/api/v1/jobs', { kind: 'scrub' })) as { id: string }
     await until(async () => ((await fleet.api('GET', `/api/v1/jobs/${id}`)) as { state: string }).state === 'failed')
     const run = await doctorAt(fleet)

@@ -1,7 +1,8 @@
 /** The way back from an upgrade. The next release is this program with two more migrations, of which the second can be made to fail. */
 
 import assert from 'node:assert/strict'
-import { cp, readFile, writeFile } from 'node:fs/promises'
+import { createHash } from 'node:crypto'
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { claim } from '../../deploy/claim.js'
@@ -101,6 +102,25 @@ describe('a downgrade', () => {
     assert.match(done.out, /Start the earlier version now/, done.err)
     await fleet.primary.start()
     assert.deepEqual([await status(fleet.primary.url, 'old'), await status(fleet.primary.url, 'lost')], [200, 404])
+  })
+
+  it('gives every small file a file of its own for a release that does not know packs', async () => {
+    await fleet.primary.kill('SIGTERM')
+    // The copy is made as if the upgrade had brought the migration of packs.
+    await inDatabase(async (pool) => {
+      const client = await pool.connect()
+      await client.query("begin; delete from migration where name = '0060_packs.sql'")
+      await copyBeforeUpgrade(DECLARED, { warn: () => undefined })(client, [])
+      await client.query('commit')
+      client.release()
+    })
+    const done = await command('downgrade', '--data', settings.data)
+    assert.match(done.out, /Start the earlier version now/, done.err)
+    const [store, digest] = [join(settings.data, 'store'), createHash('sha256').update('old').digest('hex')]
+    assert.equal(await readFile(join(store, 'blobs', digest.slice(0, 2), digest), 'utf8'), 'old')
+    assert.deepEqual(await readdir(join(store, 'packs')), [])
+    await fleet.primary.start()
+    assert.equal(await (await fetch(`${fleet.primary.url}/repository/files/old`)).text(), 'old')
   })
 
   it('lets the earlier release go on, with nodes that take back what was published since', async () => {

@@ -1,7 +1,7 @@
 /** The daily check of all files, as a job that is interrupted. */
 
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it } from 'node:test'
@@ -11,7 +11,6 @@ import { DECLARED } from '../../primary/features.js'
 import { Jobs } from '../../primary/jobs/jobs.js'
 import { maintainStore } from '../../primary/packages/repositories/store-maintenance.js'
 import { DiskBlobs } from '../../protocol/blobs/disk.js'
-import { BlobLayout } from '../../protocol/blobs/layout.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import { FLEET, type Step } from '../../protocol/records/changes.js'
 import type { Digest } from '../../protocol/records/files.js'
@@ -19,6 +18,7 @@ import type { PrimarySettings } from '../../protocol/settings.js'
 import { repositoryRecord } from '../contracts/metadata.js'
 import { until } from '../support/fleet.js'
 import { testDatabase } from '../support/postgres.js'
+import { damageBlob } from '../support/stored-blobs.js'
 
 it('the check of all files goes on where it was interrupted, and fails if files are damaged or missing', async (t) => {
   const database = await testDatabase()
@@ -87,7 +87,7 @@ it('the check of all files goes on where it was interrupted, and fails if files 
   const { blobs: files } = (await second.get(id)).result as { blobs: number }
   assert.equal(files, checked.length, 'the files that were checked before the interruption count')
 
-  await writeFile(new BlobLayout(join(dir, 'store')).blob(digests[0] as Digest), 'other!')
+  await damageBlob(join(dir, 'store'), digests[0] as Digest)
   await blobs.delete(digests[1] as Digest)
   const again = await second.add('scrub', {}, 'admin')
   await until(async () => (await second.get(again.id)).state === 'failed')

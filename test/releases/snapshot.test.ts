@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
@@ -20,6 +20,7 @@ import { chart } from '../support/chart.js'
 import { debOf } from '../support/debian-package.js'
 import { primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
 import { newDatabase } from '../support/shared-postgres.js'
+import { damageBlob, isStored, storedBytes } from '../support/stored-blobs.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../support/upstream.js'
 import { caughtUp } from './snapshot-fleet.js'
 
@@ -374,18 +375,12 @@ describe('snapshots in a fleet', () => {
     await api('DELETE', 'repositories/fragile/artifacts/a')
     const [{ id }] = (await api('GET', 'edge-nodes')).items
     await api('PATCH', `edge-nodes/${id}`, { sync_policies: [{ repository: 'ahead', mode: 'eager' }] })
-    const fileIn = async (folder: string) => {
-      const paths = await readdir(join(fleet.dir, folder), { recursive: true })
-      const found = paths.find((path) => path.endsWith(sha256('only in a snapshot').slice(8)))
-      return found && join(fleet.dir, folder, found)
-    }
-    await until(async () => (await fileIn('node-1')) !== undefined)
-    const stored = (await fileIn('primary/store')) ?? assert.fail()
-    await rm(stored)
-    await writeFile(stored, 'ONLY IN A SNAPSHOT')
+    const [store, digest] = [join(fleet.dir, 'primary', 'store'), sha256('only in a snapshot')]
+    await until(() => isStored(join(fleet.dir, 'node-1', 'cache'), digest))
+    await damageBlob(store, digest)
     const job = await api('POST', 'jobs', { kind: 'scrub' })
     await until(async () => !['waiting', 'running'].includes((await api('GET', `jobs/${job.id}`)).state))
-    assert.equal(await readFile(stored, 'utf8'), 'only in a snapshot')
+    assert.equal(String(await storedBytes(store, digest)), 'only in a snapshot')
   })
 
   it('files stay through garbage collection and a restore while a snapshot keeps them, and go with it', async () => {

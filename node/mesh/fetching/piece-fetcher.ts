@@ -4,9 +4,9 @@
  * that may reach it.
  */
 
+import { leavesOf } from '../../../protocol/blobs/hashing.js'
 import { verifyPiece } from '../../../protocol/blobs/piece.js'
 import type { Bytes } from '../../../protocol/blobs/store.js'
-import { leavesOf } from '../../../protocol/blobs/trees.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, isRoot, rootOf } from '../../../protocol/log/merkle.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'

@@ -2,7 +2,7 @@
  * The primary as a source for a transfer: fetches runs of pieces, each run with one range request, and checks them against the blob's leaf
  * hashes.
  */
-import { leavesOf } from '../../../protocol/blobs/trees.js'
+import { leavesOf } from '../../../protocol/blobs/hashing.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES } from '../../../protocol/log/merkle.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'

@@ -1,11 +1,13 @@
 /**
  * Takes a stopped primary back to the moment before its last upgrade, with the tables of the earlier version. Like a restore, it prepares
- * them in a schema of their own and switches in one transaction, so an interrupted downgrade has changed nothing.
+ * them in a schema of their own and switches in one transaction, so an interrupted downgrade has changed nothing that matters. Small
+ * files are unpacked first if the earlier version does not know packs.
  */
 
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
+import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
@@ -44,6 +46,9 @@ export interface DowngradePlan extends ChangesSince {
   nodes: 'nothing' | 'recovery-key' | 'rejoin'
 }
 
+/** Versions without this migration cannot read packs. */
+const PACKS_MIGRATION = '0060_packs.sql'
+
 export async function downgrade(settings: PrimarySettings, options: DowngradeOptions): Promise<DowngradePlan> {
   if (!options.shareKeys) await demandPrimary(settings.data)
   return await withDatabase(settings, (url) =>
@@ -56,6 +61,7 @@ export async function downgrade(settings: PrimarySettings, options: DowngradeOpt
       if (options.isDryRun) return plan
       if (await isShared(pool)) throw new RegistryError('conflict', 'A primary runs on this database; stop all first')
       const recovery = nodes === 'recovery-key' ? demandKey(options.recovery, signing) : undefined
+      if (!copy.migrations.some(({ name }) => name === PACKS_MIGRATION)) await unpackFiles(settings.data)
       await prepareTables(url, copy, options)
       if (recovery) await options.onEpoch(await nextEpoch(settings.data, url, pool, recovery, options))
       // The primary would take the later changes for lost ones, and write them back.
@@ -64,6 +70,18 @@ export async function downgrade(settings: PrimarySettings, options: DowngradeOpt
       return plan
     }),
   )
+}
+
+async function unpackFiles(data: string): Promise<void> {
+  const blobs = new DiskBlobs(join(data, 'store'))
+  await blobs.start()
+  try {
+    await blobs.unpack()
+  } finally {
+    await blobs.close()
+  }
+  // The cache for a bucket is filled again.
+  await rm(join(data, 'cache', 'packs'), { recursive: true, force: true })
 }
 
 async function demandCopy(pool: pg.Pool, migrations: string): Promise<UpgradeCopy> {

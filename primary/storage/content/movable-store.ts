@@ -174,7 +174,11 @@ export class MovableStore implements ContentStore {
         onProgress(done)
       }
     }
-    await Promise.all(Array.from({ length: AT_ONCE }, work))
+    try {
+      await Promise.all(Array.from({ length: AT_ONCE }, work))
+    } finally {
+      await left.return?.()
+    }
   }
 }
 

@@ -51,6 +51,7 @@ export class ContentPlaces {
       repairTimeoutMs: REPAIR_MS,
       reverifyMs: settings.reverifySeconds * 1000,
       onDamage: (damage) => this.#onDamage(damage),
+      onFault: (error) => parts.log.error(errorFields(error), 'the upkeep of the packs of small files failed'),
     })
   }
 

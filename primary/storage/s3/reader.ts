@@ -3,8 +3,9 @@
  * from elsewhere, if anybody has it.
  */
 import { LRUCache } from 'lru-cache'
+import { leavesOf } from '../../../protocol/blobs/hashing.js'
 import type { BlobDamage, Repair } from '../../../protocol/blobs/healing.js'
-import { corrupt, leavesOf, missing } from '../../../protocol/blobs/trees.js'
+import { corrupt, missing } from '../../../protocol/blobs/trees.js'
 import { RegistryError } from '../../../protocol/errors.js'
 import { HASH_BYTES, hashAt, isRoot, LEAF_BYTES, leafCount, leafHash, rootOf } from '../../../protocol/log/merkle.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'

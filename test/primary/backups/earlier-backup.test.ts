@@ -21,6 +21,7 @@ import { logger } from '../../../protocol/observe/log.js'
 import { parseRecoveryKey, publicHalves, type RecoveryKey } from '../../../protocol/recovery/key.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import { type TestDatabase, testDatabase } from '../../support/postgres.js'
+import { storedBytes } from '../../support/stored-blobs.js'
 
 const FIXTURES = join(packageRoot(), 'test', 'primary', 'backups')
 let dir: string
@@ -63,7 +64,7 @@ async function restored(name: string, recovery: RecoveryKey | undefined, changes
     ['s/0/0', 's/1/1'],
   )
   for (const { digest } of rows) {
-    const bytes = await readFile(join(data, 'store', 'blobs', digest.slice(0, 2), digest))
+    const bytes = await storedBytes(join(data, 'store'), digest)
     assert.equal(createHash('sha256').update(bytes).digest('hex'), digest)
   }
   return settings

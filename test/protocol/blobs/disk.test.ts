@@ -1,4 +1,7 @@
-/** Behaviour specific to blobs on disk: damage, foreign files, a full disk, a failing disk, a killed process. */
+/**
+ * Behaviour specific to blobs on disk: damage, foreign files, a full disk, a failing disk, a killed process. Small blobs have files of their
+ * own here, as earlier releases wrote them; test/faults/packs.test.ts does the same to packs.
+ */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -95,7 +98,7 @@ for (const [name, size] of Object.entries(SIZES)) {
   })
 
   test(`two ${name} blobs in each other's place are corrupt`, async () => {
-    const { blobs, stored, place, folder } = await withBlob(size)
+    const { blobs, stored, place, folder } = await withBlob(size, { usesPacks: false })
     const other = await blobs.write(chunked(randomBytes(size)), { limit: LIMIT })
     await rm(place)
     await copyFile(placeOf(folder, other), place)
@@ -229,7 +232,7 @@ test('the list contains every blob with its size, and the used space includes th
     ]),
   )
   assert.equal(await blobs.used(), 500_010 + 8 * 32)
-  assert.equal(filesIn(folder).length, 3)
+  assert.equal(filesIn(folder).length, 2)
   await blobs.close()
 })
 
@@ -388,10 +391,13 @@ test('a process killed at any step of a write leaves files only in incoming, whi
 
 async function withBlob(size: number, options: DiskBlobsOptions = {}) {
   const folder = newFolder()
+  const earlier = new DiskBlobs(folder, { usesPacks: false })
+  await earlier.start()
+  const bytes = randomBytes(size)
+  const stored = await earlier.write(chunked(bytes), { limit: LIMIT })
+  await earlier.close()
   const blobs = new DiskBlobs(folder, options)
   await blobs.start()
-  const bytes = randomBytes(size)
-  const stored = await blobs.write(chunked(bytes), { limit: LIMIT })
   return { folder, blobs, bytes, stored, place: placeOf(folder, stored) }
 }
 

@@ -27,23 +27,26 @@ async function withDisk(options: string, use: (folder: string, blobs: DiskBlobs)
   }
 }
 
+/** A blob of this size gets a file of its own. */
+const LARGE = 300_000
+
 const write = (blobs: DiskBlobs, bytes: Uint8Array = randomBytes(1000)) =>
   blobs.write(singleChunk(bytes), { limit: 1e6 })
 
 test('a disk without room for another file is reported as full, and takes files again once one is gone', {
   skip,
 }, async () => {
-  await withDisk('size=8m,nr_inodes=40', async (folder, blobs) => {
+  await withDisk('size=16m,nr_inodes=40', async (folder, blobs) => {
     const stored: StoredBlob[] = []
     await assert.rejects(
       async () => {
-        for (;;) stored.push(await write(blobs))
+        for (;;) stored.push(await write(blobs, randomBytes(LARGE)))
       },
       { kind: 'unavailable', code: 'disk_full' },
     )
     assert.ok(stored.length > 5)
     assert.deepEqual(await readdir(join(folder, 'incoming')), [])
-    for (const { digest } of stored) assert.equal((await collect(blobs.unverified(digest))).length, 1000)
+    for (const { digest } of stored) assert.equal((await collect(blobs.unverified(digest))).length, LARGE)
     const [first, second] = stored
     assert.ok(first && second)
     const bytes = await collect(blobs.unverified(first.digest))

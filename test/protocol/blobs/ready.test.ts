@@ -42,10 +42,10 @@ async function partOf(bytes: Bytes, start: number, end: number): Promise<Buffer>
   }
 }
 
-test('a small blob is available from memory after it was opened, until it is deleted', async () => {
+test('a small blob is available without waiting, until it is deleted', async () => {
   const { blobs } = await store()
   const { stored, bytes } = await written(blobs, 10_000)
-  assert.equal(blobs.ready(stored, 's'), undefined)
+  assertSame(Buffer.from(blobs.ready(stored, 's')?.whole ?? []), bytes)
   await blobs.open(stored, 's')
   assertSame(Buffer.from(blobs.ready(stored, 's')?.whole ?? []), bytes)
   await blobs.delete(stored.digest)
@@ -63,7 +63,7 @@ test('cached bytes are not returned for a record with another root', async () =>
 
 test('cached bytes whose check is too old are read from disk again', async () => {
   let aheadMs = 1000
-  const { blobs } = await store({ now: () => Date.now() + aheadMs, reverifyMs: 3_600_000 })
+  const { blobs } = await store({ now: () => Date.now() + aheadMs, reverifyMs: 3_600_000, usesPacks: false })
   const { stored } = await written(blobs, 10_000)
   await blobs.open(stored, 's')
   assert.ok(blobs.ready(stored, 's'))
@@ -73,7 +73,7 @@ test('cached bytes whose check is too old are read from disk again', async () =>
 })
 
 test('small blobs that were read least recently are evicted first', async () => {
-  const { blobs } = await store({ recentBytes: 25_000 })
+  const { blobs } = await store({ recentBytes: 25_000, usesPacks: false })
   const all = [await written(blobs, 10_000), await written(blobs, 10_000), await written(blobs, 10_000)]
   for (const { stored } of all) await blobs.open(stored, 's')
   assert.deepEqual(

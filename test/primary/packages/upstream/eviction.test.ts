@@ -1,11 +1,11 @@
 /** The limit for the bytes of remote repositories, with a real primary and a node. */
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { type TestFleet, testFleet, until } from '../../../support/fleet.js'
 import { packed } from '../../../support/npm-package.js'
+import { placeOfBlob } from '../../../support/stored-blobs.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
 
 const LIMIT = 1_000_000
@@ -15,13 +15,9 @@ describe('limit for the bytes of remote repositories', () => {
   let upstream: ScriptedUpstream
   const get = (path: string, base = fleet.primaryUrl) => fetch(`${base}/repository/${path}`)
   const read = async (path: string, base?: string) => Buffer.from(await (await get(path, base)).arrayBuffer())
-  const isStored = (body: Buffer) => {
+  const isStored = async (body: Buffer) => {
     const digest = createHash('sha256').update(body).digest('hex')
-    const path = join(fleet.dir, 'primary', 'store', 'blobs', digest.slice(0, 2), digest)
-    return access(path).then(
-      () => true,
-      () => false,
-    )
+    return (await placeOfBlob(join(fleet.dir, 'primary', 'store'), digest)) !== undefined
   }
   const gone = (body: Buffer) => until(async () => !(await isStored(body)))
   /** Reads other files until every evictable blob is evicted. */

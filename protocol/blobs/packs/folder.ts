@@ -1,0 +1,86 @@
+/**
+ * The packs in a folder, with an index of their records. It only reads, so another process may use it beside the one that owns the store.
+ * Records move only to later places, and packs are read in that order, so loading misses no blob that exists all the while. A record may
+ * have moved since, which its reader notices by the digest.
+ */
+import { readdir } from 'node:fs/promises'
+import type { Digest } from '../../records/files.js'
+import { diskError } from '../descriptor.js'
+import { PackDescriptors } from './descriptors.js'
+import { HEADER_BYTES } from './format.js'
+import { isPackName, newPackName, Pack } from './pack.js'
+import { type PackedRecord, RecordIndex } from './record-index.js'
+
+/** Where the bytes of a blob lie. */
+export interface PackedPlace {
+  path: string
+  position: number
+  size: number
+}
+
+export interface PackLoading {
+  /** Leaves out records with wrong bytes in packs that are not sealed, since a crash may have torn them. */
+  verifies?: boolean
+  onUnreadable?: (path: string, cause?: unknown) => void
+}
+
+export class PackFolder {
+  readonly path: string
+  /** By number, in ascending order. */
+  readonly packs = new Map<number, Pack>()
+  readonly index = new RecordIndex(this.packs)
+  readonly #descriptors = new PackDescriptors()
+  #lastNumber = 0
+
+  constructor(path: string) {
+    this.path = path
+  }
+
+  /** A pack that cannot be read is left alone. */
+  async load({ verifies = false, onUnreadable = () => undefined }: PackLoading = {}): Promise<void> {
+    for (let names = await this.#newNames(); names.length > 0; names = await this.#newNames())
+      for (const name of names) {
+        const pack = new Pack(this.path, name, this.#descriptors)
+        if (pack.number === this.#lastNumber)
+          throw new Error(`Two packs in ${this.path} have the number ${pack.number}`)
+        this.#lastNumber = pack.number
+        try {
+          const table = await pack.load(verifies)
+          if (!table) onUnreadable(pack.path)
+          else {
+            this.packs.set(pack.number, pack)
+            this.index.add(pack, table, 0)
+          }
+        } catch (error) {
+          if ((diskError(error).cause as NodeJS.ErrnoException | undefined)?.code !== 'EIO') throw error
+          onUnreadable(pack.path, error)
+        }
+      }
+  }
+
+  close(): void {
+    this.#descriptors.close()
+  }
+
+  /** A pack that comes after all others. The caller creates its file, and adds it to `packs`. */
+  next(): Pack {
+    return new Pack(this.path, newPackName(++this.#lastNumber), this.#descriptors)
+  }
+
+  /** The places that may hold a blob. Their bytes must be compared with the digest. */
+  places(digest: Digest): PackedPlace[] {
+    return this.index.find(digest).map(placeOf)
+  }
+
+  async #newNames(): Promise<string[]> {
+    const names = await readdir(this.path).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return []
+      throw diskError(error)
+    })
+    return names.filter((name) => isPackName(name) && Number.parseInt(name, 10) > this.#lastNumber).sort()
+  }
+}
+
+function placeOf({ pack, ordinal }: PackedRecord): PackedPlace {
+  return { path: pack.path, position: pack.positionOf(ordinal) + HEADER_BYTES, size: pack.sizeOf(ordinal) }
+}

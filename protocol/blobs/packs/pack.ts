@@ -1,0 +1,294 @@
+/**
+ * One pack (format.ts), and what the process remembers of each record: its place, and whether it was erased. Digests stay on the disk once
+ * the pack is sealed with its table. Methods that change the pack must be called one at a time.
+ */
+import { randomBytes } from 'node:crypto'
+import { closeSync, constants, openSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { crc32 } from 'node:zlib'
+import { diskError, removeFile, truncateFile, writeFully } from '../descriptor.js'
+import type { ListedBlob } from '../store.js'
+import type { PackDescriptors } from './descriptors.js'
+import {
+  blobAt,
+  decodeFooter,
+  digestOfBytes,
+  ENTRY_BYTES,
+  ERASED,
+  encodeEntry,
+  encodeFooter,
+  encodeRecords,
+  entryAt,
+  entryOf,
+  footerLength,
+  HEADER_BYTES,
+  isZeros,
+  type NewRecord,
+  positionAt,
+  scanRecords,
+  sizeAt,
+  TRAILER_BYTES,
+} from './format.js'
+
+/** Makes the bytes of a file durable. */
+export type SyncBytes = (descriptor: number) => Promise<void>
+
+const NAME = /^\d{10}-[0-9a-f]{16}$/
+const SCAN_BYTES = 1024 * 1024
+
+export function isPackName(name: string): boolean {
+  return NAME.test(name)
+}
+
+export function newPackName(number: number): string {
+  return `${String(number).padStart(10, '0')}-${randomBytes(8).toString('hex')}`
+}
+
+export class Pack {
+  readonly path: string
+  /** Later packs have higher numbers. */
+  readonly number: number
+  /** Number of records, including erased ones. */
+  count = 0
+  /** Length of the file without table, marks and trailer. */
+  end = 0
+  liveCount = 0
+  /** Length of the records that are not erased. */
+  liveBytes = 0
+  /** For each record, a checksum of its bytes from when they were last verified (reading.ts). */
+  checks: Uint32Array = new Uint32Array(0)
+  readonly #salt: number
+  readonly #descriptors: PackDescriptors
+  #positions: Uint32Array = new Uint32Array(0)
+  #sizes: Uint32Array = new Uint32Array(0)
+  #marks: Uint8Array = new Uint8Array(0)
+  /** undefined: the pack is sealed, so the table is in the file. */
+  #table: Buffer | undefined = Buffer.alloc(0)
+  #hasNewMarks = false
+
+  constructor(folder: string, name: string, descriptors: PackDescriptors) {
+    this.path = `${folder}/${name}`
+    this.number = Number(name.slice(0, 10))
+    this.#salt = crc32(name.slice(11))
+    this.#descriptors = descriptors
+  }
+
+  /** Whether `seal` has nothing to write. */
+  get isSealed(): boolean {
+    return this.#table === undefined && !this.#hasNewMarks
+  }
+
+  /** Bytes that erased and torn records take. */
+  get wastedBytes(): number {
+    return this.end - this.liveBytes
+  }
+
+  isLive(ordinal: number): boolean {
+    return ordinal < this.count && this.#marks[ordinal] !== ERASED
+  }
+
+  sizeOf(ordinal: number): number {
+    return this.#sizes[ordinal] ?? 0
+  }
+
+  /** Where a record begins. */
+  positionOf(ordinal: number): number {
+    return this.#positions[ordinal] ?? 0
+  }
+
+  /** Reads an existing pack, and returns its table. undefined: the file holds something, but no record that can be read. */
+  async load(verifies: boolean): Promise<Buffer | undefined> {
+    const { size } = await stat(this.path).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return { size: 0 }
+      throw diskError(error)
+    })
+    const length =
+      size < TRAILER_BYTES ? undefined : footerLength(await this.#read(size - TRAILER_BYTES, TRAILER_BYTES))
+    const footer = length && length <= size && decodeFooter(await this.#read(size - length, length), this.#salt)
+    if (length && footer) {
+      this.#table = undefined
+      this.end = size - length
+      this.#note(footer.table)
+      for (let at = footer.marks.indexOf(ERASED); at >= 0; at = footer.marks.indexOf(ERASED, at + 1)) this.drop(at)
+      this.#hasNewMarks = false
+      return footer.table
+    }
+    const bytes = await this.#readAll()
+    const table = await scanRecords(bytes, this.#salt, verifies)
+    this.end = bytes.length
+    this.#note(table)
+    return table.length > 0 || isZeros(bytes) ? table : undefined
+  }
+
+  /** The bytes of a blob, unverified. They are shorter if the file is. */
+  bytesOf(ordinal: number): Promise<Buffer> {
+    return this.#read(this.positionOf(ordinal) + HEADER_BYTES, this.sizeOf(ordinal))
+  }
+
+  /** Like `bytesOf`, but blocks the process. */
+  bytesNow(ordinal: number): Uint8Array | undefined {
+    return this.#descriptors.readNow(this.path, this.positionOf(ordinal) + HEADER_BYTES, this.sizeOf(ordinal))
+  }
+
+  /** What the header of a record says, or the table if the header is damaged. undefined: the record is gone from the disk. */
+  async describe(ordinal: number): Promise<ListedBlob | undefined> {
+    const position = this.positionOf(ordinal)
+    const header = await this.#read(position, HEADER_BYTES)
+    const entry = entryOf(header, position, this.#salt)
+    if (entry) return blobAt(entry, 0)
+    return isZeros(header) ? undefined : this.listed(ordinal)
+  }
+
+  /** What the table says about a record. */
+  async listed(ordinal: number): Promise<ListedBlob | undefined> {
+    const entry = this.#table
+      ? entryAt(this.#table, ordinal)
+      : await this.#read(this.end + ordinal * ENTRY_BYTES, ENTRY_BYTES)
+    return entry.length === ENTRY_BYTES ? blobAt(entry, 0) : undefined
+  }
+
+  async table(): Promise<Buffer> {
+    if (this.#table) return this.#table.subarray(0, this.count * ENTRY_BYTES)
+    const footer = await this.#read(this.end, this.count * (ENTRY_BYTES + 1) + TRAILER_BYTES)
+    return decodeFooter(footer, this.#salt)?.table ?? this.#tableFromRecords()
+  }
+
+  /** The records are durable when this returns their entries. After an error they do not count, and `cut` removes what was written. */
+  async append(records: readonly NewRecord[], sync: SyncBytes): Promise<Buffer> {
+    const { bytes, entries } = encodeRecords(records, this.end, this.#salt)
+    await this.#writing(async (descriptor) => {
+      await writeFully(descriptor, bytes, this.end)
+      await sync(descriptor)
+    })
+    this.end += bytes.length
+    this.#note(entries)
+    return entries
+  }
+
+  /** Overwrites records with zeros. This is not synced, since a blob that comes back after a power failure is only deleted again. */
+  async erase(ordinals: readonly number[]): Promise<void> {
+    const runs: { start: number; end: number }[] = []
+    for (const ordinal of ordinals.toSorted((a, b) => a - b)) {
+      const start = this.positionOf(ordinal)
+      const end = start + HEADER_BYTES + this.sizeOf(ordinal)
+      const last = runs.at(-1)
+      if (last?.end === start) last.end = end
+      else runs.push({ start, end })
+    }
+    const zeros = Buffer.alloc(runs.reduce((most, { start, end }) => Math.max(most, end - start), 0))
+    await this.#writing(async (descriptor) => {
+      const writes = runs.map(({ start, end }) => writeFully(descriptor, zeros.subarray(0, end - start), start))
+      // The descriptor must stay open until every write has ended.
+      await Promise.allSettled(writes)
+      await Promise.all(writes)
+    })
+    for (const ordinal of ordinals) this.drop(ordinal)
+  }
+
+  /** Forgets a record. */
+  drop(ordinal: number): void {
+    if (!this.isLive(ordinal)) return
+    this.#marks[ordinal] = ERASED
+    this.#hasNewMarks = true
+    this.liveCount--
+    this.liveBytes -= HEADER_BYTES + this.sizeOf(ordinal)
+  }
+
+  /** Writes the table, or its newer marks. The records are synced first, so the table never says more than the disk holds. */
+  async seal(sync: SyncBytes): Promise<void> {
+    const marks = this.#marks.slice(0, this.count)
+    const table = this.#table?.subarray(0, this.count * ENTRY_BYTES)
+    await this.#writing(async (descriptor) => {
+      await sync(descriptor)
+      if (!table) return writeFully(descriptor, marks, this.end + this.count * ENTRY_BYTES)
+      await truncateFile(descriptor, this.end)
+      await writeFully(descriptor, encodeFooter(table, marks, this.#salt), this.end)
+    })
+    this.#table = undefined
+    this.#hasNewMarks = false
+    this.#resize(this.count)
+  }
+
+  /** Ends the file before a record, or after the last one. This removes the seal. */
+  async cut(count: number): Promise<void> {
+    this.#table = await this.table()
+    const end = count < this.count ? this.positionOf(count) : this.end
+    for (let ordinal = count; ordinal < this.count; ordinal++) this.drop(ordinal)
+    this.count = count
+    this.end = end
+    await this.#writing((descriptor) => truncateFile(descriptor, end))
+  }
+
+  async remove(): Promise<void> {
+    await removeFile(this.path)
+    this.#descriptors.forget(this.path)
+  }
+
+  #note(entries: Buffer): void {
+    const count = this.count + entries.length / ENTRY_BYTES
+    if (count > this.#marks.length) this.#resize(Math.max(count, 2 * this.count))
+    this.#table?.set(entries, this.count * ENTRY_BYTES)
+    for (let index = 0; this.count < count; index++, this.count++) {
+      const size = sizeAt(entries, index)
+      this.#positions[this.count] = positionAt(entries, index)
+      this.#sizes[this.count] = size
+      this.liveCount++
+      this.liveBytes += HEADER_BYTES + size
+    }
+  }
+
+  #resize(capacity: number): void {
+    if (capacity === this.#marks.length) return
+    const filled = <T extends Uint8Array | Uint32Array>(next: T, old: T, length = this.count): T => {
+      next.set(old.subarray(0, length))
+      return next
+    }
+    this.#positions = filled<Uint32Array>(new Uint32Array(capacity), this.#positions)
+    this.#sizes = filled<Uint32Array>(new Uint32Array(capacity), this.#sizes)
+    this.checks = filled<Uint32Array>(new Uint32Array(capacity), this.checks)
+    this.#marks = filled<Uint8Array>(new Uint8Array(capacity), this.#marks)
+    this.#table &&= filled<Buffer>(Buffer.alloc(capacity * ENTRY_BYTES), this.#table, this.count * ENTRY_BYTES)
+  }
+
+  /** Replaces a table that was damaged while the process ran. A record with a damaged header is named by its bytes. */
+  async #tableFromRecords(): Promise<Buffer> {
+    const table = Buffer.alloc(this.count * ENTRY_BYTES)
+    const pack = Buffer.alloc(this.end)
+    pack.set(await this.#read(0, this.end))
+    for (let ordinal = 0; ordinal < this.count; ordinal++) {
+      const position = this.positionOf(ordinal)
+      const record = pack.subarray(position, position + HEADER_BYTES + this.sizeOf(ordinal))
+      const [entry, bytes] = [entryOf(record, position, this.#salt), record.subarray(HEADER_BYTES)]
+      if (entry) table.set(entry, ordinal * ENTRY_BYTES)
+      else
+        encodeEntry(entryAt(table, ordinal), { digest: digestOfBytes(bytes), bytes, writtenAtMs: Date.now() }, position)
+    }
+    this.#table = table
+    return table
+  }
+
+  /** Reads until the file ends, since another process may be appending to it. */
+  async #readAll(): Promise<Buffer> {
+    const chunks: Buffer[] = []
+    do chunks.push(await this.#read(chunks.length * SCAN_BYTES, SCAN_BYTES))
+    while (chunks.at(-1)?.length === SCAN_BYTES)
+    return Buffer.concat(chunks)
+  }
+
+  #read(position: number, length: number): Promise<Buffer> {
+    return this.#descriptors.read(this.path, position, length)
+  }
+
+  /** Opens the file by its name each time, so that nothing is acknowledged in a file that somebody has removed. */
+  async #writing(work: (descriptor: number) => Promise<void>): Promise<void> {
+    let descriptor: number | undefined
+    try {
+      descriptor = openSync(this.path, constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
+      await work(descriptor)
+    } catch (error) {
+      throw diskError(error)
+    } finally {
+      if (descriptor !== undefined) closeSync(descriptor)
+    }
+  }
+}
