@@ -1,6 +1,11 @@
 /**
  * Fleets that are too large for one machine: the product's own transfer code on a simulated clock and network. Of 1,000 nodes, one in a hundred
  * knows few of those that want the same file, and has it seconds after the others.
+ *
+ * A single seed hides bad luck, so eight nodes, of which one is slow and one withholds its pieces, run with 24 seeds. The worst seeds miss
+ * the aim by far, mostly because the blob's home is one of those two. A slow home works alone for two seconds before its successor helps
+ * it, and the pieces that it has fetched by then leave it only through its slow link, while all other pieces have long arrived. A node that
+ * withholds pieces is given up only after timeouts, and if other nodes turn to the primary meanwhile, they share the primary's link.
  */
 import type { Bench, Context, Row } from '../bench.js'
 import { type FleetOutcome, type Scenario, simulate } from '../simulation/scenario.js'
@@ -15,6 +20,8 @@ const MIB = 1_048_576
 const BLOB = 64 * MIB
 /** Bytes per second of the scenarios' default link. */
 const RATE = 12_500_000
+const SEEDS = 24
+const AIM = 1.5
 
 async function run({ quick, full, say }: Context): Promise<Row[]> {
   const fleets = quick ? [8] : full ? [8, 64, 200] : [8, 64]
@@ -34,16 +41,37 @@ async function run({ quick, full, say }: Context): Promise<Row[]> {
     await measure(`${most} nodes, half cut off for half an hour`, { partition: { afterMs: 2000, forMs: 1_800_000 } })
     await measure('1,000 nodes, 16 MiB', { nodes: 1000, blobBytes: 16 * MIB })
   }
-  return measured.map(row)
+  say('8 nodes, many seeds')
+  return [...measured.map(row), await worstSeed(quick ? 3 : SEEDS)]
+}
+
+async function worstSeed(seeds: number): Promise<Row> {
+  const outcomes: FleetOutcome[] = []
+  for (let seed = 1; seed <= seeds; seed++)
+    outcomes.push(await simulate({ nodes: 8, seed, blobBytes: BLOB, slow: 0.05, hostile: 0.05 }))
+  const ratios = outcomes.map(lastOf)
+  const missed = ratios.filter((ratio) => !(ratio <= AIM)).length
+  return {
+    what: `simulated, 8 nodes, one slow and one hostile, the worst of ${seeds} seeds (${missed} miss): the last one's time ÷ the pipeline bound`,
+    value: Math.max(...ratios),
+    unit: 'x',
+    must: { be: 'at most', value: AIM },
+    raw: { 'by seed': ratios, 'copies out of the primary': outcomes.map(({ copies }) => copies) },
+    notes: ['The slow and the hostile node themselves are not counted.'],
+  }
+}
+
+function lastOf({ seconds, boundS }: FleetOutcome): number {
+  return (seconds.at(-1) ?? Number.NaN) / boundS
 }
 
 function row({ name, outcome }: { name: string; outcome: FleetOutcome }): Row {
   const { seconds, boundS, copies, messages, controlBytes, waste, unserved, errors } = outcome
   return {
     what: `simulated, ${name}: the last one's time ÷ the pipeline bound`,
-    value: (seconds.at(-1) ?? Number.NaN) / boundS,
+    value: lastOf(outcome),
     unit: 'x',
-    must: { be: 'at most', value: 1.5 },
+    must: { be: 'at most', value: AIM },
     raw: {
       'copies out of the primary': [copies],
       'median, 99 % ÷ bound': [0.5, 0.99].map(
