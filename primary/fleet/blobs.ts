@@ -44,26 +44,30 @@ export class FleetBlobs {
    * Several small blobs in one reply. Blobs that the node may not have are left out. The reply is sent in one piece, since sending each
    * part by itself costs more than waiting for the last.
    */
-  async bundle({ scope, digests }: BundleAsk, sees: ScopeFilter): Promise<Uint8Array> {
-    const recorded = sees(scope) ? await this.#recorded(digests, scope) : new Map<string, StoredBlob>()
-    const passing = digests.map(async (digest) => {
-      const stored = recorded.get(digest)
-      return stored && (await this.#passes(scope, digest, sees)) ? stored : undefined
+  async bundle({ scope, scopes, digests }: BundleAsk, sees: ScopeFilter): Promise<Uint8Array> {
+    const wanted = digests.map((digest, at) => ({ digest, scope: scopes?.[at] ?? scope }))
+    const recorded = await this.#recorded(wanted)
+    const scopeOf = new Map<StoredBlob, string>()
+    const passing = wanted.map(async ({ digest, scope }, at) => {
+      const stored = recorded[at]
+      if (!stored || !sees(scope) || !(await this.#passes(scope, digest, sees))) return undefined
+      scopeOf.set(stored, scope)
+      return stored
     })
     const found: BundledBlob[] = []
-    for await (const blobs of bundle(await Promise.all(passing), (stored) => this.#whole(stored, scope)))
-      found.push(...blobs)
+    const read = (stored: StoredBlob) => this.#whole(stored, scopeOf.get(stored) ?? scope)
+    for await (const blobs of bundle(await Promise.all(passing), read)) found.push(...blobs)
     return encodeBundled(found)
   }
 
   /** The blob as the scope records it, whatever the rules say. */
   async recordedIn(scope: string, digest: Digest): Promise<StoredBlob | undefined> {
-    return (await this.#recorded([digest], scope)).get(digest)
+    return (await this.#recorded([{ scope, digest }]))[0]
   }
 
   async #file(digest: string, scope: string, sees: ScopeFilter): Promise<StoredBlob> {
     if (!/^[0-9a-f]{64}$/.test(digest)) throw new RegistryError('invalid', 'That is no SHA-256 digest')
-    const stored = sees(scope) ? (await this.#recorded([digest], scope)).get(digest) : undefined
+    const stored = sees(scope) ? await this.recordedIn(scope, digest as Digest) : undefined
     if (!stored) throw new RegistryError('missing', `No repository that this node may hold has the blob ${digest}`)
     if (!(await this.#passes(scope, stored.digest, sees)))
       throw new RegistryError('forbidden', `The blob ${digest} is blocked there`, { code: 'blocked' })
@@ -75,33 +79,29 @@ export class FleetBlobs {
   }
 
   /**
-   * The blobs among `digests` that a file, a listing or the newest baseline of the scope names. Listings and indexes over the whole
-   * repository count after they were replaced, too: a node may be about to read one when the next one comes.
+   * Each wanted blob, if a file, a listing or the newest baseline of its scope names it. Listings and indexes over the whole repository
+   * count after they were replaced, too: a node may be about to read one when the next one comes.
    */
-  async #recorded(digests: readonly string[], scope: string): Promise<Map<string, StoredBlob>> {
-    const { rows } = await this.#parts.pool.query<{ value: string }>({
+  async #recorded(wanted: readonly { scope: string; digest: Digest }[]): Promise<(StoredBlob | undefined)[]> {
+    const { rows } = await this.#parts.pool.query<{ at: number; value: string }>({
       name: 'row_digests',
-      text: `select found.value from unnest($1::text[]) as wanted (digest) cross join lateral (
-               select value from record where kind = 'file' and digest = wanted.digest and scope = $2 and until is null and value::json ->> 'removedAt' is null
-               union all select value::json ->> 'blob' from record where kind = 'listing' and listing_digest = wanted.digest and scope = $2 and until is null
-               union all select value::json ->> 'blob' from record where kind = 'listing' and coalesce(digest, listing_digest) = wanted.digest and scope = $2
+      text: `select wanted.at::int, found.value from unnest($1::text[], $2::text[]) with ordinality as wanted (digest, scope, at) cross join lateral (
+               select value from record where kind = 'file' and digest = wanted.digest and scope = wanted.scope and until is null and value::json ->> 'removedAt' is null
+               union all select value::json ->> 'blob' from record where kind = 'listing' and listing_digest = wanted.digest and scope = wanted.scope and until is null
+               union all select value::json ->> 'blob' from record where kind = 'listing' and coalesce(digest, listing_digest) = wanted.digest and scope = wanted.scope
                  and until is not null
-               union all select value from record where kind = 'file' and coalesce(digest, listing_digest) = wanted.digest and scope = $2
+               union all select value from record where kind = 'file' and coalesce(digest, listing_digest) = wanted.digest and scope = wanted.scope
                  and until is not null and value::json ->> 'package' like '%/' limit 1) found`,
-      values: [digests, scope],
+      values: [wanted.map(({ digest }) => digest), wanted.map(({ scope }) => scope)],
     })
-    const found = new Map<string, StoredBlob>()
-    for (const stored of [
-      ...rows.map(({ value }) => JSON.parse(value) as StoredBlob),
-      ...digests.flatMap((digest) => this.#parts.baselines.held(scope, digest) ?? []),
-    ])
-      found.set(stored.digest, stored)
-    const frozen = this.#parts.metadata.snapshots.of(scope)
-    for (const digest of frozen ? digests : []) {
-      const stored = await frozen?.blob(digest as Digest)
-      if (stored) found.set(digest, stored)
-    }
-    return found
+    const found = new Map(rows.map(({ at, value }) => [at, JSON.parse(value) as StoredBlob]))
+    const { baselines, metadata } = this.#parts
+    return Promise.all(
+      wanted.map(
+        async ({ scope, digest }, at) =>
+          found.get(at + 1) ?? baselines.held(scope, digest) ?? metadata.snapshots.of(scope)?.blob(digest),
+      ),
+    )
   }
 
   async #whole(stored: StoredBlob, scope: string): Promise<Uint8Array> {

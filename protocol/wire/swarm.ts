@@ -5,7 +5,7 @@
  *             → u32 first | u16 n | n × 32 bytes proof, lowest sibling first | the bytes
  *     bundle  JSON {"scope","digests":["…"],"fetch"?,"cutOff"?}    small blobs, whole, at most MAX_BUNDLE_BLOBS
  *             → for each blob that the answerer has, as soon as it is ready: u16 index in digests | u32 length | the bytes
- *             The primary answers the same request at POST /fleet/v1/bundle.
+ *             The primary answers the same request at POST /fleet/v1/bundle. There, "scopes" may name a scope for each digest.
  *     swarm   JSON {"digest","scope","fetch"?,"cutOff"?}
  *             → JSON messages, one per part, for as long as the asker reads:
  *               {"pieceLeaves":4,"have":"<base64 bitmap>"}   first: the answerer's pieces (bitmap.ts); null: none
@@ -37,6 +37,8 @@ export interface PieceAsk extends SwarmAsk {
 
 export interface BundleAsk extends Omit<SwarmAsk, 'digest'> {
   digests: Digest[]
+  /** One for each digest, in place of `scope`. Peers and older primaries ignore it, and so leave out the blobs of other scopes. */
+  scopes?: string[] | undefined
 }
 
 export interface BundledBlob {
@@ -79,7 +81,10 @@ const swarmAsk = z.object({
   cutOff: z.boolean().optional(),
 })
 const pieceAsk = swarmAsk.extend({ first: z.int().min(0).max(MAX_LEAF), count: z.int().min(1).max(1024) })
-const bundleAsk = swarmAsk.omit({ digest: true }).extend({ digests: z.array(digest).min(1).max(MAX_BUNDLE_BLOBS) })
+const bundleAsk = swarmAsk.omit({ digest: true }).extend({
+  digests: z.array(digest).min(1).max(MAX_BUNDLE_BLOBS),
+  scopes: z.array(swarmAsk.shape.scope).max(MAX_BUNDLE_BLOBS).optional(),
+})
 const swarmNews = z.object({
   pieceLeaves: z.int().min(1).max(1024).optional(),
   have: z.base64().nullable().optional(),

@@ -55,9 +55,9 @@ describe('blobs that nodes request from the primary', () => {
   })
 
   const write = (size: number) => disk.write(singleChunk(randomBytes(size)), { limit: size })
-  const publish = async (name: string, stored: StoredBlob): Promise<StoredBlob> => {
+  const publish = async (name: string, stored: StoredBlob, into = scope): Promise<StoredBlob> => {
     const manifest = { package: name, version: '1', files: [{ path: name, ...stored }], meta: '{}', publishedAt: TIME }
-    await ledger.commit({ scope, steps: [{ kind: 'publish', manifest, tags: [] }], by: 'x', redeploy: true })
+    await ledger.commit({ scope: into, steps: [{ kind: 'publish', manifest, tags: [] }], by: 'x', redeploy: true })
     return stored
   }
   /** Blob sizes by index. */
@@ -90,6 +90,24 @@ describe('blobs that nodes request from the primary', () => {
       blobs.open(one.digest, scope, () => false),
       { kind: 'missing' },
     )
+  })
+
+  it('a bundle over several scopes judges each blob by its own scope', async () => {
+    const record = repositoryRecord('others')
+    await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'others', record }], by: 'admin' })
+    const [here, there] = [
+      await publish('here', await write(11)),
+      await publish('there', await write(12), record.scope),
+    ]
+    const digests = [here, there, there].map(({ digest }) => digest)
+    const places = async (sees: (scope: string) => boolean) => {
+      const answer = await blobs.bundle({ scope, scopes: [scope, record.scope, scope], digests, fetch: false }, sees)
+      const got: number[] = []
+      for await (const { place } of decodeBundle(singleChunk(answer))) got.push(place)
+      return got.sort()
+    }
+    assert.deepEqual(await places(() => true), [0, 1])
+    assert.deepEqual(await places((one) => one === scope), [0])
   })
 
   it('a replaced index over the repository is still sent, another replaced file is not', async () => {

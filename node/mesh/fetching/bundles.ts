@@ -33,20 +33,29 @@ export class BundledRequests {
     this.#send = send
   }
 
-  /** Returns the blob unverified. Throws `missing` if the peer does not have it. */
-  get(peer: string, ask: SwarmAsk, bytes: number, signal: AbortSignal): Promise<Uint8Array> {
+  /** Returns the blob unverified. Throws `missing` if the peer does not have it. `mixesScopes`: other scopes share the request. */
+  get(peer: string, ask: SwarmAsk, bytes: number, signal: AbortSignal, mixesScopes = false): Promise<Uint8Array> {
     const { digest, scope, fetch, cutOff } = ask
-    const key = `${peer} ${fetch} ${cutOff} ${scope}`
-    const send: Send = (digests, ...rest) => this.#send(peer, { scope, fetch, cutOff, digests }, ...rest)
+    const key = `${peer} ${fetch} ${cutOff} ${mixesScopes ? '' : scope}`
+    const send: Send = (wanted, ...rest) => {
+      const [digests, scopes] = [wanted.map((one) => one.digest), wanted.map((one) => one.scope)]
+      return this.#send(
+        peer,
+        { scope: scopes[0] ?? scope, fetch, cutOff, digests, ...(mixesScopes && { scopes }) },
+        ...rest,
+      )
+    }
     const line = this.#lines.get(key) ?? new BundleQueue(send, () => this.#lines.delete(key))
     this.#lines.set(key, line)
-    return new Promise((resolve, reject) => line.join(new WantedBlob({ digest, bytes, signal, resolve, reject })))
+    return new Promise((resolve, reject) =>
+      line.join(new WantedBlob({ digest, scope, bytes, signal, resolve, reject })),
+    )
   }
 }
 
-type Send = (digests: Digest[], bytes: number, signal: AbortSignal) => AsyncIterable<BundledBlob>
+type Send = (wanted: readonly WantedBlob[], bytes: number, signal: AbortSignal) => AsyncIterable<BundledBlob>
 
-/** Queue of small blobs wanted from one peer, in one scope. */
+/** Queue of small blobs wanted from one peer. */
 class BundleQueue {
   readonly #send: Send
   readonly #onEmpty: () => void
@@ -92,8 +101,7 @@ class BundleQueue {
     let failure: unknown
     try {
       const bytes = wanted.reduce((sum, each) => sum + each.bytes, 0)
-      const digests = wanted.map(({ digest }) => digest)
-      for await (const blob of this.#send(digests, bytes, stop.signal)) wanted[blob.place]?.arrive(blob.bytes)
+      for await (const blob of this.#send(wanted, bytes, stop.signal)) wanted[blob.place]?.arrive(blob.bytes)
     } catch (error) {
       failure = error
     }
@@ -104,6 +112,7 @@ class BundleQueue {
 
 interface WantedBlobParts {
   digest: Digest
+  scope: string
   bytes: number
   signal: AbortSignal
   resolve: (bytes: Uint8Array) => void
@@ -124,6 +133,10 @@ class WantedBlob {
 
   get digest(): Digest {
     return this.#parts.digest
+  }
+
+  get scope(): string {
+    return this.#parts.scope
   }
 
   get bytes(): number {

@@ -1,4 +1,5 @@
 /** The primary as one more source: its bytes count against the bandwidth limits, and small blobs come from it in bundles. */
+import { RegistryError } from '../../../protocol/errors.js'
 import type { StoredBlob } from '../../../protocol/records/files.js'
 import type { BandwidthLimits } from '../bandwidth-limits.js'
 import { BundledRequests } from './bundles.js'
@@ -24,8 +25,15 @@ export class LimitedPrimary implements PrimaryRanges {
   }
 
   /** Returns a whole small blob, unverified. Throws `unsupported` if the primary is too old for bundles. */
-  small({ digest, size }: StoredBlob, scope: string, signal: AbortSignal): Promise<Uint8Array> {
-    return this.#bundles.get(PRIMARY, { digest, scope, fetch: false }, size, signal)
+  async small({ digest, size }: StoredBlob, scope: string, signal: AbortSignal): Promise<Uint8Array> {
+    const ask = { digest, scope, fetch: false }
+    try {
+      return await this.#bundles.get(PRIMARY, ask, size, signal, true)
+    } catch (error) {
+      if (!(error instanceof RegistryError && error.kind === 'missing')) throw error
+      // An older primary looks for all blobs of a bundle in one scope.
+      return this.#bundles.get(PRIMARY, ask, size, signal)
+    }
   }
 
   leaves(stored: StoredBlob, scope: string, signal?: AbortSignal): Promise<Uint8Array> {

@@ -1,0 +1,40 @@
+/** Small blobs of several repositories that a node fetches from the primary at the same time. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { BandwidthLimits } from '../../../node/mesh/bandwidth-limits.js'
+import { LimitedPrimary } from '../../../node/mesh/fetching/limited-primary.js'
+import type { Digest } from '../../../protocol/records/files.js'
+import type { BundleAsk } from '../../../protocol/wire/swarm.js'
+
+const SCOPES = ['a', 'b', 'c']
+
+/** Each scope has one blob, whose digest and content repeat the scope's name. Returns the contents and the number of requests. */
+async function fetchAll(scopeAt: (ask: BundleAsk, place: number) => string | undefined): Promise<[string[], number]> {
+  let requests = 0
+  const primary = new LimitedPrimary(
+    {
+      reachable: true,
+      read: () => assert.fail(),
+      leaves: () => assert.fail(),
+      async *bundle(ask) {
+        requests++
+        for (const [place, digest] of ask.digests.entries())
+          if (digest[0] === scopeAt(ask, place)) yield { place, bytes: Buffer.from(digest.slice(0, 1)) }
+      },
+    },
+    new BandwidthLimits({}, Date.now),
+  )
+  const { signal } = new AbortController()
+  const fetched = SCOPES.map((scope) =>
+    primary.small({ digest: scope.repeat(64) as Digest, size: 1, root: '', hashes: {} }, scope, signal),
+  )
+  return [(await Promise.all(fetched)).map(String), requests]
+}
+
+test('small blobs of different repositories share one request to the primary', async () => {
+  assert.deepEqual(await fetchAll(({ scopes }, place) => scopes?.[place]), [SCOPES, 1])
+})
+
+test('an older primary, which knows one scope for each bundle, is asked again for the blobs of the others', async () => {
+  assert.deepEqual(await fetchAll(({ scope }) => scope), [SCOPES, 3])
+})
