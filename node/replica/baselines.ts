@@ -43,8 +43,8 @@ export interface NodeBaselinesOptions {
 
 export interface OfferedBaseline {
   start: BaselineStart
-  /** Fetches the rows. From then on, this node offers the baseline to its peers. */
-  rows: () => GivenRows
+  /** Fetches the rows. From then on, this node offers the baseline to its peers. `isNeeded`: default: every scope is. */
+  rows: (isNeeded?: (scope: string) => boolean) => GivenRows
 }
 
 interface FoundBaseline {
@@ -99,7 +99,8 @@ export class NodeBaselines {
         const found = await this.#ask(source, signal)
         const part = found?.parts.get(FLEET)?.part
         if (!found || !part) continue
-        yield { start: { epoch: part.epoch, frontier: frontierOf(part) }, rows: () => this.#rows(found, signal) }
+        const start = { epoch: part.epoch, frontier: frontierOf(part) }
+        yield { start, rows: (isNeeded = () => true) => this.#rows(found, isNeeded, signal) }
       } catch (error) {
         if (signal.aborted) return
         this.#options.onError(error)
@@ -124,7 +125,11 @@ export class NodeBaselines {
   }
 
   /** Rows of the fleet come first, because they say which other parts are needed. */
-  async *#rows(found: FoundBaseline, signal: AbortSignal): AsyncGenerator<BaselineRow[]> {
+  async *#rows(
+    found: FoundBaseline,
+    isNeeded: (scope: string) => boolean,
+    signal: AbortSignal,
+  ): AsyncGenerator<BaselineRow[]> {
     this.#known = found
     const { parts } = found
     const scopes: string[] = []
@@ -136,7 +141,7 @@ export class NodeBaselines {
       }
       yield rows
     }
-    for (const scope of scopes) yield* this.#part(parts, scope, signal)
+    for (const scope of scopes) if (isNeeded(scope)) yield* this.#part(parts, scope, signal)
   }
 
   async *#part(parts: FoundBaseline['parts'], scope: string, signal: AbortSignal): AsyncGenerator<BaselineRow[]> {

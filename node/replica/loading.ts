@@ -111,6 +111,11 @@ export class RecordLoading {
     if (start.epoch !== replica.head.epoch || !(await replica.reached({ epoch: start.epoch, number: from }, NEWER_MS)))
       throw new RegistryError('unavailable', 'The baseline is not one of the log that this node has')
     await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY, from }, signal)
-    await replica.load(start.frontier, rows(), signal)
+    // Nobody offers the part of a repository that has been deleted since the baseline was made.
+    await replica.load(
+      start.frontier,
+      rows((scope) => replica.state.scope(scope) !== undefined),
+      signal,
+    )
   }
 }

@@ -22,6 +22,8 @@ export interface LogSource {
   name: string
   /** Asked only if no other source is available. */
   isReserve?: boolean
+  /** The primary decides what this node may see, and hides the entries of deleted repositories from every node. */
+  mayHide?: boolean
   range(ask: RangeAsk, signal: AbortSignal): AsyncIterable<Uint8Array>
   /** Yields the parts of its newest baseline, encoded. */
   baseline?(signal: AbortSignal): AsyncIterable<Uint8Array>
@@ -32,7 +34,7 @@ export interface RangeFetchOptions {
   sources: () => LogSource[]
   /** Entries [start, end) as stored here, or the first of them; undefined for each missing one. */
   held: (start: number, end: number) => Promise<(LogItem | undefined)[]>
-  /** True if this node may see every repository. A source that hides an entry from it lacks or withholds it. */
+  /** True if this node may see every repository. A peer that hides an entry from it lacks or withholds it. */
   seesAll?: () => boolean
   /** Called for a source that sent something that no honest one sends. */
   blame: (name: string) => void
@@ -120,7 +122,7 @@ export class RangeFetch {
       { epoch: log.epoch, length: log.length, start, count: held.length, wanted },
       signal,
     )
-    if (this.#options.seesAll?.() && answer.items.some((item) => 'leaf' in item)) throw hidden()
+    if (!source.mayHide && this.#options.seesAll?.() && answer.items.some((item) => 'leaf' in item)) throw hidden()
     const items = filled(held.slice(0, answer.count), start, answer.items)
     try {
       return { range: ProvedRange.prove(log, start, items, answer.proof), note: answer.note }

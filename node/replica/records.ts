@@ -439,7 +439,9 @@ export class Records {
       const held = await this.#log.held(frontier.size, Math.min(frontier.size + LOAD_STEP, this.head.number))
       const items = held.filter((item) => item !== undefined)
       if (items.length < held.length) throw new RegistryError('unavailable', 'An entry after the baseline is missing')
-      const { changes, unknown } = understood(visible(items), stand)
+      // The baseline may lack the rows of repositories that have been deleted.
+      const existing = visible(items).filter(({ change: { scope } }) => scope === FLEET || this.state.scope(scope))
+      const { changes, unknown } = understood(existing, stand)
       const { operations, grown } = await reduced(rows, changes)
       await this.write(operations, false)
       frontier = frontier.with(items.map(leafOf))

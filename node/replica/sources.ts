@@ -46,6 +46,7 @@ export function logSources(
   const peers = logPeers(mesh, repositories)
   const primary: LogSource = {
     name: 'primary',
+    mayHide: true,
     range: (ask, signal) => {
       const headers = { 'content-type': 'application/json' }
       const body = encodeRangeAsk(ask).toString('utf8')

@@ -408,6 +408,24 @@ describe('a node that is far behind', () => {
     assert.equal(await db.get('stand').finally(() => db.close()), undefined)
   })
 
+  it('loads a baseline although one of its repositories has been deleted since', async () => {
+    const gone = repositoryRecord('gone')
+    await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'gone', record: gone }], by: 'x' })
+    await ledger.commit({ scope: gone.scope, steps: [publish('p', '1', ['p-1'])], by: 'x' })
+    await made.refresh({ epoch: 1, number: 2 * made.number })
+    await ledger.commit({ scope: gone.scope, steps: [{ kind: 'remove', package: 'p', version: '1' }], by: 'x' })
+    await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'gone', record: null }], by: 'x' })
+    await commit(0, 0)
+    const lacking = primary(undefined, (parts) => parts.filter(({ text }) => !text.includes(gone.scope)))
+    const { replica, loading, ranges, refused, loaded } = await node(lacking)
+    await loading(true).shorten(signal)
+    await catchUp(replica, ranges, signal)
+    loading(false).start()
+    await loaded
+    assert.deepEqual(refused, [])
+    assert.ok(await replica.state.file(open.scope, 'ü-3'))
+  })
+
   it('does not wait for the part of a repository that was removed in the meantime', async () => {
     await ledger.commit({ scope: FLEET, steps: [{ kind: 'repository', key: 'closed', record: null }], by: 'x' })
     await made.refresh(state.head)

@@ -169,7 +169,10 @@ describe('a new node of a large fleet', () => {
     assert.deepEqual(await versionsAt(again, 'left-pad'), ['1.0.0', '1.1.0'])
   })
 
-  it('serves and searches without the primary once it has loaded its records', async () => {
+  it('serves and searches without the primary once it has loaded its records, also if the log has a deleted repository', async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'stage', format: 'generic' })
+    await send(`${fleet.primaryUrl}/repository/stage/a.txt`, 'staged')
+    await fleet.api('DELETE', '/api/v1/repositories/stage')
     const node = await join({})
     await until(async () => (await recordsAt(node)) === 'complete')
     assert.deepEqual(await json(node.get('/ready')), { status: 'ready' })

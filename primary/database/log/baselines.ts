@@ -43,6 +43,11 @@ type Client = Pick<pg.PoolClient, 'query'>
 
 const LEAST = 20_000
 const GROWTH = 1.25
+/**
+ * Where making a baseline takes longer than a few seconds, it outlives the removal of a repository for 50 times as long as it took. Stage
+ * repositories come and go all day. New nodes skip the missing part, and others replay the log meanwhile.
+ */
+const [COSTLY_MS, REST_FACTOR] = [5_000, 50]
 /** Rows per query. Small, since parsing a page blocks the process. */
 const PAGE = 500
 
@@ -59,6 +64,7 @@ export class BaselinePublisher {
   #digests = new Set<Digest>()
   /** Public key that the parts are signed with. */
   #key: Uint8Array | undefined
+  #restsUntilMs = 0
 
   constructor(options: BaselinePublisherOptions) {
     this.#options = options
@@ -101,12 +107,16 @@ export class BaselinePublisher {
   async refresh(head: Position): Promise<void> {
     const { pool, signing, least = LEAST } = this.#options
     const { epoch, number = 0 } = this.#made[0]?.part ?? {}
+    const startMs = performance.now()
     // A baseline is replaced early if its epoch has ended, its key was replaced, or one of its repositories was removed.
-    const isGood = epoch === head.epoch && this.#key === signing.publicKeys.newest && this.#isWhole
+    const isGood =
+      epoch === head.epoch && this.#key === signing.publicKeys.newest && (startMs < this.#restsUntilMs || this.#isWhole)
     if (head.number < Math.max(least, isGood ? number * GROWTH : 0)) return
     const key = signing.publicKeys.newest
     this.#use(await inOneView(pool, (client) => this.#make(client)))
     this.#key = key
+    const tookMs = performance.now() - startMs
+    this.#restsUntilMs = tookMs < COSTLY_MS ? 0 : startMs + REST_FACTOR * tookMs
     await replaceFile(this.#path, encodeParts(this.#made.map(({ signed }) => signed)).toString('utf8'))
   }
 
