@@ -52,6 +52,12 @@ async function joining(company: Company, { rig, say }: Context): Promise<Row[]> 
   const env = { ...cairn.env, CAIRN_MDNS: 'no' }
   const node = await serve(rig, { command: process.execPath, args, env, ready: `${url}/ready`, deadlineMs: LOADING_MS })
   const ready = elapsed()
+  let own = 0
+  const sample = async () => {
+    own = Math.max(own, (await memory(node.pid)).own)
+  }
+  const sampling = setInterval(() => void sample().catch(() => undefined), 100)
+  rig.onClose(async () => clearInterval(sampling))
   await install(company, project, url)
   const installed = elapsed()
   say('the new node loads its records')
@@ -90,7 +96,14 @@ async function joining(company: Company, { rig, say }: Context): Promise<Row[]> 
       unit: 'MiB',
       must: { be: 'at most', value: MOST_MIB },
       raw: {},
-      notes: [],
+      notes: ['This includes the program, and the tables of LevelDB, which it maps into memory when it reads them.'],
+    },
+    {
+      what: 'the same without mapped files, which the system can take back',
+      value: own / MIB,
+      unit: 'MiB',
+      raw: {},
+      notes: ['The highest of ten samples a second.'],
     },
   ]
 }

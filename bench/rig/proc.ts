@@ -19,11 +19,11 @@ export async function threadSeconds(pid: number): Promise<number> {
   return Number((await readFile(`/proc/${pid}/task/${pid}/schedstat`, 'utf8')).split(' ')[0]) / 1e9
 }
 
-/** Resident memory in bytes, current and peak. */
-export async function memory(pid: number): Promise<{ rss: number; peak: number }> {
+/** Resident memory in bytes, current and peak. `own`: the current part that is not mapped files, which the system can take back. */
+export async function memory(pid: number): Promise<{ rss: number; peak: number; own: number }> {
   const text = await readFile(`/proc/${pid}/status`, 'utf8')
   const bytes = (field: string) => Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(text)?.[1] ?? 0) * 1024
-  return { rss: bytes('VmRSS'), peak: bytes('VmHWM') }
+  return { rss: bytes('VmRSS'), peak: bytes('VmHWM'), own: bytes('RssAnon') }
 }
 
 export async function commandLine(pid: number): Promise<string> {

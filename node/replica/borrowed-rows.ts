@@ -60,6 +60,7 @@ export class BorrowedRows implements RepositoryRows {
   readonly #asked = new Map<string, Promise<string>>()
   readonly #waiting: WaitingQuestion[] = []
   #running = 0
+  #askedMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: BorrowedRowsParts) {
     this.#parts = parts
@@ -74,6 +75,11 @@ export class BorrowedRows implements RepositoryRows {
     await replica.receive([], statement.note)
     const start = { epoch: statement.epoch, frontier: Frontier.fromJSON(statement.frontier) }
     await replica.borrow(start, decodeRows(singleChunk(rest)))
+  }
+
+  /** True if the primary had to be asked within the last second. */
+  get isInDemand(): boolean {
+    return performance.now() - this.#askedMs < 1000
   }
 
   /** Releases the memory of the answers. */
@@ -132,6 +138,7 @@ export class BorrowedRows implements RepositoryRows {
   }
 
   #ask(json: string): Promise<string> {
+    this.#askedMs = performance.now()
     return new Promise((resolve, reject) => {
       this.#waiting.push({ json, resolve, reject })
       const isFirstOfRequest = this.#waiting.length % MAX_QUESTIONS === 1

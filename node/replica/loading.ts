@@ -5,6 +5,7 @@
  * half-loaded rows, and a node that is restarted meanwhile answers at once and loads again.
  */
 import { RegistryError } from '../../protocol/errors.js'
+import type { BaselineRow } from '../../protocol/log/baseline.js'
 import { Frontier } from '../../protocol/log/merkle.js'
 import { pause, wallClock } from '../../protocol/runtime/clock.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
@@ -12,11 +13,12 @@ import { FAR, type NodeBaselines, type OfferedBaseline } from './baselines.js'
 import type { BorrowedRows } from './borrowed-rows.js'
 import { repairLog } from './log-repair.js'
 import type { RangeFetch } from './range-fetch.js'
+import type { GivenRows } from './records.js'
 import type { Replica } from './replica.js'
 
 export interface RecordLoadingParts {
   replica: Replica
-  borrowed: Pick<BorrowedRows, 'begin' | 'forget'>
+  borrowed: Pick<BorrowedRows, 'begin' | 'forget' | 'isInDemand'>
   baselines: Pick<NodeBaselines, 'shorten' | 'offered'>
   ranges: Pick<RangeFetch, 'fetch'>
   /** False while publishes under a lease wait here, since they need the node's own rows below them. */
@@ -32,6 +34,8 @@ export interface RecordLoadingParts {
 }
 
 const RETRY_MS = 5_000
+/** About four times as long as a batch of rows takes. */
+const YIELD_MS = 20
 /** How long the node waits for the changes that a baseline already includes. */
 const NEWER_MS = 10_000
 
@@ -112,10 +116,15 @@ export class RecordLoading {
       throw new RegistryError('unavailable', 'The baseline is not one of the log that this node has')
     await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY, from }, signal)
     // Nobody offers the part of a repository that has been deleted since the baseline was made.
-    await replica.load(
-      start.frontier,
-      rows((scope) => replica.state.scope(scope) !== undefined),
-      signal,
-    )
+    const existing = rows((scope) => replica.state.scope(scope) !== undefined)
+    await replica.load(start.frontier, this.#yielding(existing, signal), signal)
+  }
+
+  /** Leaves most of the time to clients while there are any. Their requests need many turns of the event loop. */
+  async *#yielding(rows: GivenRows, signal: AbortSignal): AsyncGenerator<readonly BaselineRow[], void, undefined> {
+    for await (const some of rows) {
+      yield some
+      if (this.#parts.borrowed.isInDemand) await pause(wallClock, YIELD_MS, signal)
+    }
   }
 }

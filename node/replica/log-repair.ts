@@ -13,7 +13,7 @@ import { type RangeFetch, rangeEnd } from './range-fetch.js'
 import type { Replica } from './replica.js'
 
 export interface LogRepairOptions {
-  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair'>
+  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair' | 'isBorrowing'>
   ranges: Pick<RangeFetch, 'fetch'>
   bytesPerSecond: number
   /** Number of entries at the beginning of the log that need not be checked. Default 0. */
@@ -61,7 +61,9 @@ export class LogRepairer {
 
   constructor(options: LogRepairOptions & { onError: (error: unknown) => void }) {
     this.#options = options
-    this.#periodic = new Periodic(() => this.#check(options.bytesPerSecond), EVERY_MS, options.onError)
+    // A node that borrows its rows loads those first, and calls `fill` afterwards.
+    const check = async () => (options.replica.isBorrowing ? undefined : this.#check(options.bytesPerSecond))
+    this.#periodic = new Periodic(check, EVERY_MS, options.onError)
   }
 
   start(): void {

@@ -43,7 +43,7 @@ export const MAX_PARTS_BYTES = 16_777_216
 
 const CONTEXT = 'cairn snapshot\n'
 /** Number of characters that are converted to rows at a time. */
-const LOT = 1_048_576
+const LOT = 262_144
 const hex = z.string().regex(/^[0-9a-f]{64}$/)
 const natural = z.int().nonnegative()
 const partShape = z.object({
