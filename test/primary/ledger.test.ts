@@ -42,6 +42,27 @@ describe('the ledger in Postgres', () => {
     assert.equal(await rows.get(key, one.number - 1), undefined)
   })
 
+  it('a scan for a prefix begins there, and does not walk through the files before it', async () => {
+    const client = await database.pool.connect()
+    try {
+      await client.query(`begin; insert into record (kind, scope, name, sub, since, value)
+        select 'file', 'wide', 'folder/' || n, '', 1, '{}' from generate_series(10000, 39999) as n; analyze record`)
+      const blocksRead = async () =>
+        Number((await client.query(`select pg_stat_get_xact_blocks_fetched('record_now'::regclass) as n`)).rows[0].n)
+      const before = await blocksRead()
+      const names: string[] = []
+      for await (const { key } of new PostgresRows(client).scan('file', 'wide', { prefix: 'folder/3999', limit: 2 }))
+        names.push(key.name)
+      assert.deepEqual(
+        names,
+        Array.from({ length: 10 }, (_, i) => `folder/3999${i}`),
+      )
+      assert.ok((await blocksRead()) - before < 50)
+    } finally {
+      await client.query('rollback').finally(() => client.release())
+    }
+  })
+
   it('a second process sees everything that the first one wrote before its start', async () => {
     const { state } = await open(database)
     assert.ok(state.repository('past'))

@@ -13,6 +13,7 @@ import {
 } from '../../../protocol/metadata/rows.js'
 import { pace } from '../../../protocol/reading/pace.js'
 import type { Position } from '../../../protocol/records/changes.js'
+import { byBytes } from '../../../protocol/runtime/byte-order.js'
 import type { RecentRows } from './recent-rows.js'
 
 const PAGE = 1000
@@ -24,6 +25,8 @@ const PAGE_BYTES = 2 * 1024 * 1024
 const FIRST_SUBS = 50
 /** Sorts after every sub, since U+10FFFF is in no version or tag. */
 const LAST = '\u{10ffff}'
+/** Added to a sub, this gives the next possible one, since none contains NUL. */
+const FIRST = '\x01'
 
 /** The rows of an ordered query that fit into a page. `through`: the bytes up to the end of each. */
 function withinPage(query: string): string {
@@ -36,11 +39,12 @@ function isFull(page: readonly StoredRow[], mostRows: number): boolean {
   return page.length === mostRows || (page.at(-1)?.through ?? 0) >= PAGE_BYTES
 }
 
+/** It has one lower bound. With a second one for the name, Postgres would walk through the index from the lower of the two. */
 const SCAN_QUERY = {
   name: 'row_scan',
   text: withinPage(`select name, sub, value from record
-                    where kind = $1 and scope = $2 and until is null and (name, sub) > ($3, $4) and name >= $5 and name <= $6
-                    order by name, sub limit $7`),
+                    where kind = $1 and scope = $2 and until is null and (name, sub) >= ($3, $4) and name <= $5
+                    order by name, sub limit $6`),
 }
 
 /** The first rows of each name, in order. */
@@ -150,24 +154,23 @@ export class PostgresRows implements Rows {
   async *#pages(table: Table, scope: string, scan: RowScan): AsyncIterable<StoredRow[]> {
     if (table === 'package' && scan.anyCase !== undefined)
       return yield (await this.#spellings.get(rowKey(table, scope, scan.anyCase))) ?? []
-    // To continue after a name, the scan begins after its last possible sub.
-    let [name, sub] = scan.after === undefined ? ['', ''] : [scan.after, LAST]
-    // With both bounds, only that part of the index is read.
-    const [least, most] =
-      scan.name === undefined ? [scan.prefix ?? '', (scan.prefix ?? '') + LAST] : [scan.name, scan.name]
+    const { prefix = '', after } = scan
+    // To continue after a name, the scan begins at its last possible sub.
+    let [name, sub] = after === undefined || byBytes(after, prefix) < 0 ? [prefix, ''] : [after, LAST]
+    const most = scan.name ?? prefix + LAST
     if (scan.name !== undefined) {
       const first = (await this.#subs.get(rowKey(table, scope, scan.name))) ?? []
       yield first
       if (!isFull(first, FIRST_SUBS)) return
-      ;[name, sub] = [scan.name, first.at(-1)?.sub ?? '']
+      ;[name, sub] = [scan.name, (first.at(-1)?.sub ?? '') + FIRST]
     }
     for (let size = Math.max(1, Math.min(PAGE, scan.limit ?? PAGE)); ; size = Math.min(PAGE, GROWTH * size)) {
-      const values = [table, scope, name, sub, least, most, size]
+      const values = [table, scope, name, sub, most, size]
       const { rows } = await this.#db.query<StoredRow>({ ...SCAN_QUERY, values })
       yield rows
       const last = rows.at(-1)
       if (!last || !isFull(rows, size)) return
-      ;[name, sub] = [last.name, last.sub]
+      ;[name, sub] = [last.name, last.sub + FIRST]
     }
   }
 
