@@ -1,5 +1,6 @@
 /** Finds the repositories that have the packages which another package needs. */
 import { z } from 'zod'
+import { MANY_REPOSITORIES } from '../catalogue/candidates.js'
 import { CatalogueView } from '../catalogue/view.js'
 import { RegistryError } from '../errors.js'
 import type { Principal } from '../ports.js'
@@ -21,12 +22,18 @@ export function placesEndpoint(reads: ReadOptions): ApiEndpoint {
     body: z.strictObject({ packages: z.array(z.string().min(1).max(1024)).max(MOST) }),
     reply: packagePlaceList,
     handle: async ({ repository, principal, body }) => {
-      const candidates = [repository, ...others(reads, repository, principal)]
-      const views = candidates.map((record) => CatalogueView.ofStored(reads, record, principal))
-      const items = await Promise.all(
-        body.packages.map(async (name) => ({ package: name, repository: await placeOf(views, name) })),
-      )
-      return { items }
+      const candidatesFor = await narrowed(reads, others(reads, repository, principal), body.packages)
+      const views = new Map<RepositoryRecord, CatalogueView>()
+      const placeOf = async (name: string) => {
+        for (const record of [repository, ...candidatesFor(name)]) {
+          const view = views.get(record) ?? CatalogueView.ofStored(reads, record, principal)
+          views.set(record, view)
+          if (await has(view, name)) return record.key
+        }
+        return null
+      }
+      const items = body.packages.map(async (name) => ({ package: name, repository: await placeOf(name) }))
+      return { items: await Promise.all(items) }
     },
   })
 }
@@ -45,9 +52,23 @@ function others({ metadata, gate }: ReadOptions, asked: RepositoryRecord, princi
     .sort((a, b) => Number(b.type === 'virtual') - Number(a.type === 'virtual'))
 }
 
-async function placeOf(views: readonly CatalogueView[], name: string): Promise<string | null> {
-  for (const view of views) if (await has(view, name)) return view.repository.key
-  return null
+/**
+ * Returns a function that names the repositories that may have a package. Among many, the catalogue chooses them, since a package that
+ * none has would otherwise cost a look-up in each. The catalogue may lack what was published in the last seconds.
+ */
+async function narrowed(
+  { catalogue, members, formats }: ReadOptions,
+  records: readonly RepositoryRecord[],
+  names: readonly string[],
+): Promise<(name: string) => readonly RepositoryRecord[]> {
+  if (records.length < MANY_REPOSITORIES || !catalogue.isComplete) return () => records
+  const spelled = formats.find(({ name }) => name === records[0]?.format)?.grammar?.name ?? ((name: string) => name)
+  const behind = records.map((record) => members(record).map((member) => member.record.scope))
+  const holders = await catalogue.texts.scopesOf(names.map(spelled), behind.flat())
+  return (name) => {
+    const scopes = holders.get(spelled(name))
+    return scopes ? records.filter((_, i) => behind[i]?.some((scope) => scopes.has(scope))) : []
+  }
 }
 
 /** Asks no upstream: what is not recorded on this machine counts as absent. */

@@ -52,7 +52,7 @@ interface Searched {
 const TYPED = 0
 export const MISTYPED = 2
 /** A search in this many repositories reads the whole catalogue in one pass, and skips the others. */
-const MANY_REPOSITORIES = 100
+export const MANY_REPOSITORIES = 100
 
 export interface SearchQuestion {
   /** Local and remote repositories. */

@@ -62,6 +62,20 @@ export class SortedLines {
     }
   }
 
+  /** Finds out, in one sweep, which of many scopes have a line for each name. */
+  async scopesOf(names: readonly string[], scopes: readonly string[]): Promise<Map<string, Set<string>>> {
+    const found = new Map(names.map((name) => [name, new Set<string>()]))
+    const sweep = this.sweep()
+    try {
+      for (const scope of [...new Set(scopes)].sort())
+        for await (const block of sweep.blocks(scope))
+          for (const line of linesOf(block)) found.get(nameOf(line))?.add(scope)
+    } finally {
+      await sweep.close()
+    }
+    return found
+  }
+
   /** The line of one package. */
   async find(scope: string, name: string): Promise<string | undefined> {
     const key = await this.#blockOf(scope, name)

@@ -25,6 +25,7 @@ export async function readAhead(
   const dropFrom = (name: string) => {
     for (const one of packages.keys()) if (byBytes(one, name) >= 0) packages.delete(one)
   }
+  const live = new Set<string>()
   let count = 0
   let characters = 0
   for await (const version of metadata.allVersions(scope, after)) {
@@ -35,6 +36,7 @@ export async function readAhead(
       break
     }
     packages.get(version.package)?.versions.push(version)
+    live.add(`${version.package}\0${version.version}`)
   }
   const tags = new Map([...packages.keys()].map((name) => [name, {} as Record<string, string>]))
   count = 0
@@ -45,7 +47,7 @@ export async function readAhead(
       break
     }
     // The tag of a removed version is kept for a restore, but not shown.
-    const isShown = packages.get(name)?.versions.some((one) => one.version === version)
+    const isShown = live.has(`${name}\0${version}`)
     const own = tags.get(name)
     if (isShown && own) own[tag] = version
   }

@@ -7,7 +7,8 @@ import type { Step } from '../../../protocol/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/records/repositories.js'
 import { publish } from '../../contracts/metadata.js'
 import { grant, MemoryFleet } from '../../support/memory-fleet.js'
-import { type AskedBy, type GetJson, restOver } from '../../support/memory-rest.js'
+import { type AskedBy, apisOver, type GetJson, restOver } from '../../support/memory-rest.js'
+import { bodyOf, requestOf } from '../../support/request.js'
 
 function npmVersion(name: string, version: string, dependencies: object = {}): Step {
   const step = publish(name, version, [`${name}/-/${name}-${version}.tgz`], ['latest'])
@@ -65,6 +66,25 @@ describe('a large registry by REST', () => {
     assert.deepEqual(await numbersIn('/search/packages?q=tool'), multiples(2))
     assert.deepEqual(await numbersIn('/search/packages?q=tool+depends:huge'), multiples(6))
     assert.deepEqual(await numbersIn('/search/dependents?format=npm&package=huge'), multiples(6))
+  })
+
+  it('dependencies are found among hundreds of repositories, without a look-up in each', async () => {
+    await fleet.repository('around', 'npm', { type: 'virtual', members: ['team-4'] })
+    const lookUps = mock.method(fleet.ledger.state, 'package')
+    const packages = ['huge', 'tool-2', 'tool-3', 'tool-4', 'absent']
+    const request = requestOf('POST', '/api/v1/repositories/large/places', {
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ packages }),
+    })
+    const reply = await apisOver(fleet).primary.api(request, fleet.gate.anonymous)
+    assert.ok(reply)
+    const { items } = JSON.parse(String(await bodyOf(reply))) as { items: { repository: string | null }[] }
+    assert.deepEqual(
+      items.map(({ repository }) => repository),
+      ['large', 'team-2', null, 'around', null],
+    )
+    assert.ok(lookUps.mock.callCount() < 20)
+    lookUps.mock.restore()
   })
 
   it('the versions of a large package are read once, and again after each change', async () => {
