@@ -246,6 +246,22 @@ describe('the space of packs', () => {
     assert.ok((await bytesOfPacks(folder)) <= 9 * MIB)
   })
 
+  it('a pack goes on after a write that did not fit on the disk', { skip: !mountable() }, async (t) => {
+    const folder = await smallDisk(await newFolder(t), 2 * MIB)
+    const blobs = new DiskBlobs(folder)
+    try {
+      await blobs.start()
+      for (const body of numbered(5)) await writeAll(blobs, [body])
+      await assert.rejects(writeAll(blobs, numbered(300).slice(10)), { code: 'disk_full' })
+      await writeAll(blobs, [numberedBlob(5)])
+      await assertHolds(blobs, numbered(6))
+      assert.equal((await listed(blobs)).length, 6)
+    } finally {
+      await blobs.close()
+      execFileSync('umount', ['-l', folder])
+    }
+  })
+
   it('a disk without a free byte refuses blobs, keeps the others, and gets the space of deleted ones back', {
     skip: !mountable(),
   }, async (t) => {

@@ -23,6 +23,11 @@ const MOST_SMALL_PACKS = 16
 const STEP_BYTES = 256 * 1024
 const SPARE_BYTES = 2 * STEP_BYTES
 
+/** The most steps that it takes to free so many bytes. */
+export function stepsToFree(bytes: number): number {
+  return Math.floor(bytes / WASTE_SHARE / STEP_BYTES)
+}
+
 export class Compaction {
   readonly #folder: PackFolder
   readonly #appender: PackAppender

@@ -211,7 +211,7 @@ export class Pack {
 
   /** Ends the file before a record, or after the last one. This removes the seal. */
   async cut(count: number): Promise<void> {
-    this.#table = await this.table()
+    this.#table ??= await this.table()
     const end = count < this.count ? this.positionOf(count) : this.end
     for (let ordinal = count; ordinal < this.count; ordinal++) this.drop(ordinal)
     this.count = count

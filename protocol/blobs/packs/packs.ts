@@ -14,7 +14,7 @@ import { SerialQueue } from '../../runtime/turn.js'
 import { BlockingReads } from '../blocking-reads.js'
 import type { ListedBlob } from '../store.js'
 import { type Durability, PackAppender } from './appending.js'
-import { Compaction } from './compaction.js'
+import { Compaction, stepsToFree } from './compaction.js'
 import { PackFolder } from './folder.js'
 import { blobAt, digestOfBytes, ENTRY_BYTES, HEADER_BYTES, OVERHEAD_BYTES } from './format.js'
 import type { Pack } from './pack.js'
@@ -207,6 +207,7 @@ export class Packs {
   }
 
   async #writeAll(writes: readonly [Digest, Uint8Array][]): Promise<void> {
+    if (this.#compacting) await this.#keepUp(writes).catch(this.#onFault)
     const writtenAtMs = this.#now()
     const records = [...new Map(writes)].map(([digest, bytes]) => ({ digest, bytes, writtenAtMs }))
     const earlier = records.flatMap(({ digest }) =>
@@ -218,6 +219,12 @@ export class Packs {
     await Promise.all(earlier.map(({ digest, record }) => ifBefore(record, digest, Number.POSITIVE_INFINITY)))
       .then((replaced) => eraseAll(replaced.flat()))
       .catch(this.#onFault)
+  }
+
+  /** While somebody waits for space, a large batch first frees as much as it takes, so that writes cannot outrun compaction. */
+  async #keepUp(writes: readonly [Digest, Uint8Array][]): Promise<void> {
+    let steps = stepsToFree(writes.reduce((sum, [, bytes]) => sum + bytes.length, 0))
+    while (steps-- > 0 && (await this.#compaction.step(true)));
   }
 
   async #deleteAll(deletions: readonly Deletion[]): Promise<boolean[]> {
