@@ -15,6 +15,7 @@ import type { Bytes } from '../blobs/store.js'
 import { RegistryError } from '../errors.js'
 import { HASH_BYTES, leafCount } from '../log/merkle.js'
 import type { Digest, RecordedFile, StoredBlob } from '../records/files.js'
+import { BlobsByUse } from './by-use.js'
 import { InUse } from './in-use.js'
 import { spareRoom } from './spare-room.js'
 import { BlobUseOrder } from './use-order.js'
@@ -45,8 +46,7 @@ export class Cache {
   readonly #spare: () => number
   readonly #lastUses: BlobUseOrder
   readonly #onFault: (error: unknown) => void
-  /** Size by digest, least recently used first. */
-  readonly #sizes = new Map<Digest, number>()
+  readonly #blobs = new BlobsByUse()
   readonly #pins = new InUse()
   readonly #readers = new InUse()
   readonly #evictions = new Set<Promise<void>>()
@@ -107,15 +107,15 @@ export class Cache {
   }
 
   get blobs(): number {
-    return this.#sizes.size
+    return this.#blobs.count
   }
 
   digests(): Iterable<Digest> {
-    return this.#sizes.keys()
+    return this.#blobs.digests()
   }
 
   has(digest: Digest): boolean {
-    return this.#sizes.has(digest)
+    return this.#blobs.sizeOf(digest) !== undefined
   }
 
   /** Returns undefined if the blob is not here. Throws `corrupt` if it is damaged beyond repair; it has then left the cache. */
@@ -173,8 +173,7 @@ export class Cache {
       size,
       keep: (stored) => {
         if (!end()) return
-        if (this.#sizes.has(stored.digest)) this.#used -= bytes
-        this.#sizes.set(stored.digest, stored.size)
+        if (!this.#blobs.add(stored.digest, stored.size)) this.#used -= bytes
         this.#changed = true
       },
       release: () => {
@@ -236,7 +235,7 @@ export class Cache {
   #victims(bytes: number): { digests: Digest[]; isEnough: boolean } {
     const digests: Digest[] = []
     let missing = bytes
-    for (const [digest, size] of this.#sizes) {
+    for (const [digest, size] of this.#blobs.inOrder()) {
       if (missing <= 0) break
       if (this.#pins.has(digest) || this.#readers.has(digest)) continue
       digests.push(digest)
@@ -252,10 +251,10 @@ export class Cache {
 
   /** Frees the blob's room at once; the disk has it back shortly after. */
   #forget(digest: Digest): void {
-    const size = this.#sizes.get(digest)
+    const size = this.#blobs.sizeOf(digest)
     if (size === undefined) return
     const bytes = bytesOnDisk(size)
-    this.#sizes.delete(digest)
+    this.#blobs.delete(digest)
     this.#used -= bytes
     this.#evictingBytes += bytes
     this.#changed = true
@@ -277,23 +276,21 @@ export class Cache {
   }
 
   #touch(digest: Digest): void {
-    const size = this.#sizes.get(digest)
-    if (size === undefined) return
-    this.#sizes.delete(digest)
-    this.#sizes.set(digest, size)
-    this.#changed = true
+    if (this.#blobs.touch(digest)) this.#changed = true
   }
 
-  /** Loads the blobs on disk in the order of last use, unknown ones after the others by age, and evicts what exceeds the limit. */
+  /** Loads the blobs on disk in the order of last use, unknown ones after the others, and evicts what exceeds the limit. */
   async #load(): Promise<void> {
-    const found: { digest: Digest; size: number; writtenAtMs: number }[] = []
-    for await (const entry of this.disk.list()) found.push(entry)
-    const place = await this.#lastUses.read()
-    found.sort((a, b) => place(a.digest) - place(b.digest) || a.writtenAtMs - b.writtenAtMs)
-    for (const { digest, size } of found) {
-      if (this.#sizes.has(digest)) continue
-      this.#sizes.set(digest, size)
-      this.#used += bytesOnDisk(size)
+    for await (const { digest, size } of this.disk.list())
+      if (this.#blobs.add(digest, size)) this.#used += bytesOnDisk(size)
+    let unknown = this.#blobs.count
+    await this.#lastUses.read((digest) => {
+      if (this.#blobs.touch(digest)) unknown--
+    })
+    // The blobs that the file does not name have stayed at the front.
+    for (; unknown > 0; unknown--) {
+      const [oldest] = this.#blobs.inOrder()
+      if (oldest) this.#blobs.touch(oldest[0])
     }
     this.#makeRoom(0)
     this.makeSpace()
@@ -303,7 +300,7 @@ export class Cache {
   async #save(): Promise<void> {
     if (!this.#changed) return
     this.#changed = false
-    await this.#lastUses.save(this.#sizes.keys())
+    await this.#lastUses.save(this.#blobs.snapshot())
   }
 }
 

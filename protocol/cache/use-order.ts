@@ -3,8 +3,12 @@
  * for this, since DiskBlobs trusts a verified file only while they do not change. The file is not synced, because losing it costs only a
  * few wrong evictions.
  */
-import { readFile, rename, writeFile } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
+import { rename, writeFile } from 'node:fs/promises'
 import type { Digest } from '../records/files.js'
+import { DIGEST_BYTES } from './by-use.js'
+
+const LINES_AT_ONCE = 1000
 
 export class BlobUseOrder {
   readonly #path: string
@@ -16,20 +20,36 @@ export class BlobUseOrder {
     this.#onFault = onFault
   }
 
-  /** Returns the position of a blob in the order. Unknown blobs come last. */
-  async read(): Promise<(digest: Digest) => number> {
-    const text = await readFile(this.#path, 'utf8').catch(() => '')
-    const order = new Map(text.split('\n').map((digest, at) => [digest, at]))
-    return (digest) => order.get(digest) ?? Number.MAX_SAFE_INTEGER
+  /** Calls `each` with the lines of the file, as far as it can be read. */
+  async read(each: (digest: Digest) => void): Promise<void> {
+    let rest = ''
+    try {
+      for await (const text of createReadStream(this.#path, 'latin1')) {
+        const lines = `${rest}${text}`.split('\n')
+        rest = lines.pop() ?? ''
+        for (const line of lines) each(line as Digest)
+      }
+    } catch {
+      // A new cache has no such file.
+    }
+    each(rest as Digest)
   }
 
-  /** Resolves when the file has been written or the attempt has failed. */
-  save(digests: Iterable<Digest>): Promise<void> {
-    const text = [...digests].join('\n')
+  /** `digests`: 32 bytes for each. Resolves when the file has been written or the attempt has failed. */
+  save(digests: Buffer): Promise<void> {
     this.#saving = this.#saving
-      .then(() => writeFile(`${this.#path}.new`, text))
+      .then(() => writeFile(`${this.#path}.new`, linesOf(digests)))
       .then(() => rename(`${this.#path}.new`, this.#path))
       .catch(this.#onFault)
     return this.#saving
+  }
+}
+
+function* linesOf(digests: Buffer): Generator<string, void, undefined> {
+  for (let at = 0; at < digests.length; ) {
+    let text = ''
+    for (let line = 0; line < LINES_AT_ONCE && at < digests.length; line++, at += DIGEST_BYTES)
+      text += `${digests.toString('hex', at, at + DIGEST_BYTES)}\n`
+    yield text
   }
 }
