@@ -2,6 +2,7 @@
 
 import type pg from 'pg'
 import type { Digest } from '../../protocol/records/files.js'
+import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import { Sealing, type SealingOutcome, type SealingSetup } from './sealing.js'
@@ -79,6 +80,7 @@ export async function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<
     leftOut: [],
   }
   const threads = new Sealing({ place: vault.place, allow: vault.allow, ...setup })
+  const pace = new GivingWay(signal)
   const add = async (batch: ComparedBlob[]): Promise<[RecordedBlob, SealingOutcome | 'known'][]> => {
     signal?.throwIfAborted()
     const unknown = batch.filter(({ isKnown }) => !isKnown).map(({ blob }) => blob)
@@ -95,6 +97,7 @@ export async function addBlobs(vault: Vault, options: AddBlobsOptions): Promise<
       const kept: RecordedBlob[] = []
       for await (const batch of ahead(inBatches(blobs, isKnown), threads.atOnce, add))
         for (const [blob, outcome] of batch) {
+          if (pace.isDue) await pace.pause()
           if (outcome === 'absent') done.absent++
           if (outcome === 'damaged') done.damaged.push(blob.digest)
           if (outcome === 'absent' || outcome === 'damaged') {

@@ -9,6 +9,7 @@ import type pg from 'pg'
 import { RegistryError } from '../../protocol/errors.js'
 import { MetadataState } from '../../protocol/metadata/state.js'
 import type { Digest } from '../../protocol/records/files.js'
+import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { PrimarySettings } from '../../protocol/settings.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import { fleetIn } from '../database/log/keys.js'
@@ -154,6 +155,7 @@ async function readDatabase(
   const hasBlobs = !without.includes('blobs')
   const base = isFull || !hasBlobs ? undefined : before
   const tables: VaultTable[] = []
+  const pace = new GivingWay(signal)
   let bytes = 0
   for (const table of shape.tables.filter(({ name }) => isBackedUp(declared, name, hasBlobs))) {
     signal?.throwIfAborted()
@@ -164,6 +166,7 @@ async function readDatabase(
     for await (const added of ahead(rowChunks(client, table, condition), ROWS_AT_ONCE, store)) {
       chunks.push(added.digest)
       bytes += added.bytes
+      if (pace.isDue) await pace.pause()
     }
     tables.push({ ...table, chunks })
     onProgress(tables.length, 'tables')

@@ -1,4 +1,5 @@
 /** Reads, encrypts and stores the blobs that the main thread names (sealing.ts). */
+import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
 import { BlobLayout } from '../../protocol/blobs/layout.js'
@@ -28,6 +29,9 @@ interface OpenedContent {
   read(digest: Digest): AsyncIterable<Uint8Array>
   close(): Promise<void>
 }
+
+// On Linux this lowers the priority of this thread alone, so requests come first.
+if (process.platform === 'linux') setPriority(constants.priority.PRIORITY_LOW)
 
 const { place, allow, content, key, sealing, stop } = workerData as SealingThreadData
 const sealer = new FileSealer(Buffer.from(sealing, 'base64url'))

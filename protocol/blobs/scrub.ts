@@ -6,6 +6,7 @@ import { setTimeout } from 'node:timers/promises'
 import { RegistryError } from '../errors.js'
 import type { Metadata } from '../ports.js'
 import type { Digest, StoredBlob } from '../records/files.js'
+import { GivingWay } from '../runtime/giving-way.js'
 import { Periodic } from '../runtime/periodic.js'
 import type { ContentStore } from './store.js'
 
@@ -15,12 +16,8 @@ const FIRST_MS = 600_000
 const EVERY_MS = 86_400_000
 
 export interface ScrubOptions {
-  store: Pick<ContentStore, 'list' | 'check'>
-  metadata: Pick<Metadata, 'file'>
-  /** Finds where a digest is recorded. Blobs without a record are skipped, because their correct hash tree is unknown. */
-  holders: (digest: Digest) => Promise<{ scope: string; path: string }[]>
-  /** Blobs that no record of a file names. They are read last. Default: none. */
-  others?: AsyncIterable<PlacedBlob>
+  store: Pick<ContentStore, 'check'>
+  blobs: AsyncIterable<PlacedBlob>
   bytesPerSecond: number
   /** Counts of an interrupted run that this one continues. They grow while it runs. Default: none. */
   done?: ScrubResult
@@ -29,7 +26,7 @@ export interface ScrubOptions {
   signal: AbortSignal
 }
 
-interface PlacedBlob {
+export interface PlacedBlob {
   stored: StoredBlob
   scope: string
 }
@@ -52,7 +49,9 @@ export async function scrub(options: ScrubOptions): Promise<ScrubResult> {
     const aheadMs = ((done.bytes - before) / bytesPerSecond) * 1000 - (performance.now() - begunMs)
     if (aheadMs > PAUSE_MS) await setTimeout(aheadMs, undefined, { signal })
   }
-  for await (const found of blobsToRead(options)) {
+  const pace = new GivingWay(signal)
+  for await (const found of options.blobs) {
+    if (pace.isDue) await pace.pause()
     signal.throwIfAborted()
     done.blobs++
     try {
@@ -66,25 +65,33 @@ export async function scrub(options: ScrubOptions): Promise<ScrubResult> {
   return done
 }
 
-export interface ScrubberOptions extends Omit<ScrubOptions, 'signal' | 'onBytes' | 'done'> {
+export interface RecordedBlobsOptions {
+  store: Pick<ContentStore, 'list'>
+  metadata: Pick<Metadata, 'file'>
+  /** Finds where a digest is recorded. */
+  holders: (digest: Digest) => Promise<{ scope: string; path: string }[]>
+}
+
+/** The blobs of a store with their records. Blobs without a record are skipped, because their correct hash tree is unknown. */
+export async function* withRecords({
+  store,
+  metadata,
+  holders,
+}: RecordedBlobsOptions): AsyncGenerator<PlacedBlob, void, undefined> {
+  for await (const { digest } of store.list())
+    for (const { scope, path } of await holders(digest)) {
+      const stored = await metadata.file(scope, path)
+      if (stored?.digest !== digest) continue
+      yield { stored, scope }
+      break
+    }
+}
+
+export interface ScrubberOptions extends RecordedBlobsOptions {
+  store: Pick<ContentStore, 'list' | 'check'>
+  bytesPerSecond: number
   onDone: (done: ScrubResult) => void
   onError: (error: unknown) => void
-}
-
-async function* blobsToRead(options: ScrubOptions): AsyncGenerator<PlacedBlob, void, undefined> {
-  for await (const { digest } of options.store.list()) {
-    const found = await recorded(options, digest)
-    if (found) yield found
-  }
-  yield* options.others ?? []
-}
-
-async function recorded({ metadata, holders }: ScrubOptions, digest: Digest): Promise<PlacedBlob | undefined> {
-  for (const { scope, path } of await holders(digest)) {
-    const stored = await metadata.file(scope, path)
-    if (stored?.digest === digest) return { stored, scope }
-  }
-  return undefined
 }
 
 /** Scrubs the store once a day, until it is closed. */
@@ -99,7 +106,7 @@ export class Scrubber {
       this.#bytes += bytes
     }
     this.#periodic = new Periodic(
-      async () => onDone(await scrub({ ...options, onBytes, signal })),
+      async () => onDone(await scrub({ ...options, blobs: withRecords(options), onBytes, signal })),
       EVERY_MS,
       (error) => signal.aborted || onError(error),
     )

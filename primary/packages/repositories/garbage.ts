@@ -13,6 +13,7 @@ import type { ContentStore } from '../../../protocol/blobs/store.js'
 import type { Metadata } from '../../../protocol/ports.js'
 import { FLEET } from '../../../protocol/records/changes.js'
 import type { Digest } from '../../../protocol/records/files.js'
+import { GivingWay } from '../../../protocol/runtime/giving-way.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 
 export interface GarbageOptions {
@@ -65,13 +66,14 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
   const scopes = await scopesWithFiles(options)
   const removedSince = new Date(nowMs() - options.restoreMs).toISOString()
   const isKept = await options.declared.keeper(options.pool, options.metadata, { scopes, removedSince })
+  const pace = new GivingWay(signal)
   let batch: Candidate[] = []
   const examine = async () => {
     signal?.throwIfAborted()
     const garbage = await unreferenced(options, scopes, batch, before)
+    const beganMs = performance.now()
     for (let i = 0; i < garbage.length; i += AT_ONCE) {
       const some = garbage.slice(i, i + AT_ONCE)
-      const endMs = performance.now() + (some.length * 1000) / options.perSecond
       // A blob stays if it was written again since it was listed.
       const gone = await Promise.all(some.map(async (one) => ((await blobs.delete(one.digest, before)) ? [one] : [])))
       for (const { size } of gone.flat()) {
@@ -80,7 +82,9 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
         collected.storedBytes -= size
       }
       onProgress?.(collected)
-      await delay(Math.max(0, endMs - performance.now()), undefined, { signal })
+      const aheadMs = beganMs + ((i + some.length) * 1000) / options.perSecond - performance.now()
+      if (aheadMs > 0) await delay(aheadMs, undefined, { signal })
+      else if (pace.isDue) await pace.pause()
     }
     batch = []
     onProgress?.(collected)
@@ -90,6 +94,7 @@ export async function collectGarbage(options: GarbageOptions): Promise<Collected
     collected.storedBytes += size
     if (writtenAtMs < before && !keeps(digest) && !isKept(digest)) batch.push({ digest, size })
     if (batch.length === BATCH) await examine()
+    if (pace.isDue) await pace.pause()
   }
   await examine()
   return collected

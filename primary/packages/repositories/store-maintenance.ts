@@ -10,12 +10,11 @@ import { RegistryError } from '../../../protocol/errors.js'
 import type { Digest } from '../../../protocol/records/files.js'
 import type { PrimarySettings } from '../../../protocol/settings.js'
 import type { DeclaredState } from '../../database/declared-state.js'
-import { holdersIn } from '../../database/postgres/holders.js'
 import { type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { type CollectedGarbage, collectGarbage } from './garbage.js'
-import { recordedDigests } from './recorded-digests.js'
+import { recordedBlobs } from './recorded-blobs.js'
 
 const HOUR_S = 3600
 const DAY_S = 24 * HOUR_S
@@ -129,15 +128,14 @@ function scrubJob(
         }
       }
       const onDone = (digest: Digest) => job.progress({ done: done.bytes, unit: 'bytes' }, { after: digest, ...done })
-      const others = async function* () {
+      const all = async function* () {
+        yield* recordedBlobs(pool, after, onDone)
         yield* declared.firstBlobs(state)
         yield* declared.otherBlobs(pool, state, { onUnreadable: (name) => job.log(`${name} cannot be read`) })
       }
       await scrub({
-        store: { list: () => recordedDigests(pool, after, onDone), check },
-        metadata: state,
-        holders: holdersIn(pool),
-        others: others(),
+        store: { check },
+        blobs: all(),
         bytesPerSecond: scrubRate,
         done,
         onBytes: count,

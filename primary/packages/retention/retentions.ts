@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { RegistryError } from '../../../protocol/errors.js'
 import type { Principal } from '../../../protocol/ports.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/records/repositories.js'
+import { GivingWay } from '../../../protocol/runtime/giving-way.js'
 import { type JobData, type JobKind, jobKind, type RunningJob } from '../../jobs/job.js'
 import { type RestoreParts, restoreVersion } from '../repositories/restore.js'
 import { CachedFiles, type CachedFilesParts } from './cached-files.js'
@@ -139,7 +140,9 @@ export class Retentions {
   ): Promise<void> {
     const search = await Victims.in({ ...this.#parts, removals: this.#removals }, record, policies)
     if (!search) return
-    for await (const first of search.all())
+    const pace = new GivingWay(job.signal)
+    for await (const first of search.all()) {
+      if (pace.isDue) await pace.pause()
       for (let found = first; found.victims.length > 0; found = await search.of(found.package)) {
         job.signal.throwIfAborted()
         const some = upTo(MAX_STEPS, found.victims)
@@ -148,6 +151,7 @@ export class Retentions {
         total.willFreeBytes += some.reduce((sum, { bytes }) => sum + bytes, 0)
         if (some.length === found.victims.length) break
       }
+    }
   }
 
   /** A package that changes meanwhile, or that a node has on lease, is left as it is until the next run. */

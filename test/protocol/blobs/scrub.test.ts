@@ -7,7 +7,7 @@ import { Readable } from 'node:stream'
 import { test } from 'node:test'
 import { DiskBlobs } from '../../../protocol/blobs/disk.js'
 import type { BlobDamage } from '../../../protocol/blobs/healing.js'
-import { scrub } from '../../../protocol/blobs/scrub.js'
+import { scrub, withRecords } from '../../../protocol/blobs/scrub.js'
 import type { Digest, StoredBlob } from '../../../protocol/records/files.js'
 import type { FileRecord } from '../../../protocol/records/packages.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
@@ -38,10 +38,13 @@ test('scrubbing finds damaged blobs, and repairs them if somebody has the correc
   const file = async (_: string, path: string) => known.find(({ digest }) => digest === path) as FileRecord | undefined
   const run = () =>
     scrub({
-      // The store's own list has a small blob again after it was healed.
-      store: { list: () => Readable.from([...known, unrecorded]), check: (...asked) => disk.check(...asked) },
-      metadata: { file },
-      holders: async (digest) => (digest === unrecorded.digest ? [] : [{ scope: 's', path: digest }]),
+      store: disk,
+      blobs: withRecords({
+        // The store's own list has a small blob again after it was healed.
+        store: { list: () => Readable.from([...known, unrecorded]) },
+        metadata: { file },
+        holders: async (digest) => (digest === unrecorded.digest ? [] : [{ scope: 's', path: digest }]),
+      }),
       bytesPerSecond: 1e9,
       signal: AbortSignal.timeout(60_000),
     })
