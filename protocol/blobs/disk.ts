@@ -96,6 +96,7 @@ export class DiskBlobs implements ContentStore {
   async close(): Promise<void> {
     this.#reading.files.close()
     await this.#running.close()
+    this.#uploads.close()
     await this.#shelf.close()
   }
 

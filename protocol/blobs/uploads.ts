@@ -20,7 +20,7 @@ import {
   TemporaryFile,
   truncateFile,
 } from './descriptor.js'
-import { Hasher } from './hashing.js'
+import { FileHasher, HASHED_AT_ONCE_BYTES } from './file-hasher.js'
 import { isUploadId } from './layout.js'
 import type { Shelf } from './shelf.js'
 import type { Upload, WriteOptions } from './store.js'
@@ -34,7 +34,10 @@ export class Uploads {
   readonly #shelf: Shelf
   readonly #buffers: BufferPool
   readonly #run: <T>(work: () => Promise<T>) => Promise<T>
-  readonly #hashers = new LRUCache<string, Hasher>({ max: STATES })
+  readonly #hashers = new LRUCache<string, FileHasher>({
+    max: STATES,
+    dispose: (hasher, _, reason) => reason === 'delete' || hasher.close(),
+  })
   /** Uploads that a request is currently working on, and how many of their bytes are durable. */
   readonly #busy = new Map<string, number>()
 
@@ -44,6 +47,12 @@ export class Uploads {
     this.#run = run
   }
 
+  /** Releases the hash states. Call it when no request works on an upload. */
+  close(): void {
+    for (const hasher of this.#hashers.values()) hasher.close()
+    this.#hashers.clear()
+  }
+
   /** Throws `conflict` if the id is taken. */
   async begin(id = randomBytes(16).toString('hex')): Promise<Upload> {
     return this.#alone(id, async () => {
@@ -51,7 +60,7 @@ export class Uploads {
       if (descriptor === undefined) throw new RegistryError('conflict', 'An upload of this name has already begun')
       await closeFile(descriptor)
       await this.#shelf.folder(this.#shelf.layout.uploads).sync()
-      this.#hashers.set(id, new Hasher())
+      this.#hashers.set(id, new FileHasher())
       return new UploadById(this, id, 0)
     })
   }
@@ -76,14 +85,16 @@ export class Uploads {
       const descriptor = await this.#open(id)
       const before = statOf(descriptor).size
       this.#busy.set(id, before)
+      let hasher: FileHasher | undefined
       try {
-        const hasher = await this.#hasher(id, descriptor, options.hashes ?? [], options.signal)
-        await this.#gather(descriptor, hasher, body, options)
+        hasher = await this.#takeHasher(id, descriptor, options.hashes ?? [])
+        const broken = await this.#gather(id, descriptor, hasher, body, options)
         this.#hashers.set(id, hasher)
+        if (broken) throw broken
         return hasher.size
       } catch (error) {
         if (error instanceof BrokenOff) throw error.cause
-        this.#hashers.delete(id)
+        hasher?.close()
         await truncateFile(descriptor, before)
         throw error
       } finally {
@@ -95,13 +106,15 @@ export class Uploads {
   async commit(id: string, hashes: readonly HashName[]): Promise<StoredBlob> {
     return this.#alone(id, async () => {
       const file = new TemporaryFile(this.#shelf.layout.upload(id), await this.#open(id))
+      let hasher: FileHasher | undefined
       try {
-        const { stored, leaves } = (await this.#hasher(id, file.descriptor, hashes)).finish()
+        hasher = await this.#takeHasher(id, file.descriptor, hashes)
+        const { stored, leaves } = await hasher.finish()
         if (this.#shelf.isForPack(stored.digest, stored.size)) await this.#pack(file, stored)
         else await this.#shelf.place(file, stored.digest, leaves)
         return stored
       } finally {
-        this.#hashers.delete(id)
+        hasher?.close()
         file.close()
       }
     })
@@ -109,6 +122,7 @@ export class Uploads {
 
   async abort(id: string): Promise<void> {
     await this.#alone(id, async () => {
+      this.#hashers.get(id)?.close()
       this.#hashers.delete(id)
       await removeFile(this.#shelf.layout.upload(id))
     })
@@ -133,13 +147,15 @@ export class Uploads {
     await removeFile(file.path)
   }
 
-  /** Throws BrokenOff if the body failed. The bytes received before that are durable and included in the hash state. */
+  /** Returns why the body broke off, if it did. The bytes received before that are durable and included in the hash state. */
   async #gather(
+    id: string,
     descriptor: number,
-    hasher: Hasher,
+    hasher: FileHasher,
     body: AsyncIterable<Uint8Array>,
     options: WriteOptions,
-  ): Promise<void> {
+  ): Promise<BrokenOff | undefined> {
+    const path = this.#shelf.layout.upload(id)
     const staging = new Staging(this.#buffers, async () => descriptor, hasher.size)
     let broken: BrokenOff | undefined
     try {
@@ -148,38 +164,36 @@ export class Uploads {
         else {
           hasher.update(chunk)
           await staging.push(chunk)
+          hasher.wrote(path, staging.written)
         }
       }
       await staging.end()
+      hasher.wrote(path, hasher.size)
       await this.#shelf.syncBytes(descriptor)
     } finally {
       await staging.release()
     }
-    if (broken) throw broken
+    return broken
   }
 
-  /** The hash state for the bytes in the file, from memory or computed again. */
-  async #hasher(id: string, descriptor: number, hashes: readonly HashName[], signal?: AbortSignal): Promise<Hasher> {
+  /** The hash state for the bytes in the file, from memory or computed again. The caller must put it back or close it. */
+  async #takeHasher(id: string, descriptor: number, hashes: readonly HashName[]): Promise<FileHasher> {
     const { size } = statOf(descriptor)
     const kept = this.#hashers.get(id)
+    this.#hashers.delete(id)
     if (kept?.size === size && kept.has(hashes)) return kept
-    const hasher = new Hasher(hashes)
-    const buffer = this.#buffers.take()
-    try {
-      while (hasher.size < size) {
-        signal?.throwIfAborted()
-        const filled = await readFully(
-          descriptor,
-          buffer.subarray(0, Math.min(buffer.length, size - hasher.size)),
-          hasher.size,
-        )
-        if (filled === 0) throw new RegistryError('corrupt', 'The bytes of an upload became fewer')
-        hasher.update(buffer.subarray(0, filled))
-      }
-      return hasher
-    } finally {
-      this.#buffers.give(buffer)
+    kept?.close()
+    const hasher = new FileHasher(hashes)
+    if (size > HASHED_AT_ONCE_BYTES) {
+      hasher.skip(size)
+      hasher.wrote(this.#shelf.layout.upload(id), size)
+    } else if (size > 0) {
+      const bytes = Buffer.allocUnsafeSlow(size)
+      if ((await readFully(descriptor, bytes, 0)) < size)
+        throw new RegistryError('corrupt', 'The bytes of an upload became fewer')
+      hasher.update(bytes)
     }
+    return hasher
   }
 
   async #open(id: string): Promise<number> {

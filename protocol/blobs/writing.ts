@@ -1,12 +1,13 @@
 /**
- * Turns an incoming body into a blob, and hashes its bytes in the same pass. A small body is collected in memory and appended to a pack. A
+ * Turns an incoming body into a blob, and hashes its bytes meanwhile. A small body is collected in memory and appended to a pack. A
  * larger one is written to a file, which gets its name once the bytes are durable.
  */
 
 import type { Digest, StoredBlob } from '../records/files.js'
 import { bounded } from './bounded.js'
 import { type TemporaryFile, writeFully } from './descriptor.js'
-import { Hasher } from './hashing.js'
+import { FileHasher, HASHED_AT_ONCE_BYTES } from './file-hasher.js'
+import type { HashedBlob } from './hashing.js'
 import { PACKED_BYTES } from './layout.js'
 import type { Shelf } from './shelf.js'
 import type { WriteOptions } from './store.js'
@@ -17,7 +18,7 @@ export async function storeBody(
   body: AsyncIterable<Uint8Array>,
   options: WriteOptions,
 ): Promise<StoredBlob> {
-  const hasher = new Hasher(options.hashes, options.expected)
+  const hasher = new FileHasher(options.hashes, options.expected)
   const first: Uint8Array[] = []
   let file: TemporaryFile | undefined
   let staging: Staging | undefined
@@ -34,9 +35,10 @@ export async function storeBody(
       })
       for (const part of first.splice(0)) await staging.push(part)
       await staging.push(chunk)
+      if (file) hasher.wrote(file.path, staging.written)
     }
-    const { stored, leaves } = hasher.finish()
     await staging?.end()
+    const { stored, leaves } = file ? await finishFile(shelf, file, hasher) : await hasher.finish()
     if (file) await shelf.place(file, stored.digest, leaves)
     else await storeVerified(shelf, stored.digest, (first.length === 1 && first[0]) || Buffer.concat(first))
     return stored
@@ -45,9 +47,20 @@ export async function storeBody(
     await file?.discard()
     throw error
   } finally {
+    hasher.close()
     await staging?.release()
     file?.close()
   }
+}
+
+/** The disk writes a long body while a thread hashes its rest. */
+async function finishFile(shelf: Shelf, file: TemporaryFile, hasher: FileHasher): Promise<HashedBlob> {
+  hasher.wrote(file.path, hasher.size)
+  const syncing = hasher.size > HASHED_AT_ONCE_BYTES ? shelf.syncBytes(file.descriptor) : undefined
+  const hashing = hasher.finish()
+  await Promise.allSettled([syncing, hashing])
+  await syncing
+  return hashing
 }
 
 /** Stores a small blob, which needs no leaf hashes (layout.ts). The caller must have verified the bytes. Replaces a damaged blob. */
@@ -78,6 +91,7 @@ export class Staging {
   readonly #buffers: BufferPool
   readonly #create: () => Promise<number>
   #position: number
+  #written: number
   #descriptor: number | undefined
   #buffer: Uint8Array
   #filled = 0
@@ -90,7 +104,13 @@ export class Staging {
     this.#buffers = buffers
     this.#create = create
     this.#position = position
+    this.#written = position
     this.#buffer = buffers.take()
+  }
+
+  /** The position up to which the file is known to be written. */
+  get written(): number {
+    return this.#written
   }
 
   /** The whole body, as long as nothing has been written. */
@@ -128,6 +148,7 @@ export class Staging {
   async #flush(): Promise<number> {
     this.#descriptor ??= await this.#create()
     await this.#writing
+    this.#written = this.#position
     const full = this.#buffer
     const written = writeFully(this.#descriptor, full.subarray(0, this.#filled), this.#position)
     // The next flush, `end` or `release` awaits this write. Until then, a failure must not end the process as an unhandled rejection.
