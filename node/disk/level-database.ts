@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Level } from 'level'
 import type { DatabaseOperation, KeyRange } from './disk.js'
 import { refusalOf } from './disk-refusal.js'
+import { entriesOf } from './level-entries.js'
 import { markDamagedBlocks } from './level-tables.js'
 import type { OpenDatabase } from './resilient-database.js'
 import { hasRoom } from './room.js'
@@ -65,7 +66,7 @@ export class LevelDatabase implements OpenDatabase {
   }
 
   iterator(range: KeyRange): AsyncIterable<[string, string]> {
-    return this.#level.iterator(range)
+    return entriesOf(this.#level.iterator(range), ([key, value]) => key.length + value.length)
   }
 
   bytes(range: KeyRange): AsyncIterable<[string, Uint8Array]> {
@@ -73,7 +74,7 @@ export class LevelDatabase implements OpenDatabase {
   }
 
   keys(range: KeyRange): AsyncIterable<string> {
-    return this.#level.keys(range)
+    return entriesOf(this.#level.keys(range), (key) => key.length)
   }
 
   clear(range: KeyRange): Promise<void> {
