@@ -132,7 +132,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     configCommand(terminal),
     versionCommand(terminal),
     completionCommand(terminal, () => cairn),
-    benchCommand(),
+    benchCommand(terminal),
   ]
   for (const command of commands) cairn.addCommand(command)
   for (const command of everyCommand(cairn))

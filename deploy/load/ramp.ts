@@ -1,0 +1,54 @@
+/** Finds the load that a registry holds: reads every address once, then raises the number of connections until replies fail or get slow. */
+import type { LoadAddress } from './addresses.js'
+import { type LoadResult, type LoadTarget, sendLoad } from './load.js'
+
+export interface RampLimits {
+  /** The duration of each step. */
+  seconds: number
+  /** The most connections. */
+  connections: number
+}
+
+export interface RampResult {
+  /** Each address once, so caches do not help. */
+  first: LoadResult
+  /** Only over the addresses that have answered. The last step may be one that the registry did not hold. */
+  steps: LoadResult[]
+}
+
+export const SLOW_P99_MS = 1000
+const FAILED_SHARE = 0.01
+const FIRST_CONNECTIONS = 4
+/** The first reads may take as long as this many steps. */
+const FIRST_STEPS = 6
+
+export async function rampUp(
+  target: LoadTarget,
+  addresses: readonly LoadAddress[],
+  { seconds, connections: most }: RampLimits,
+): Promise<RampResult> {
+  const unread = shuffled(addresses).values()
+  const firstLimits = { connections: Math.min(most, FIRST_CONNECTIONS), seconds: FIRST_STEPS * seconds }
+  const first = await sendLoad(target, () => unread.next().value, firstLimits)
+  const known = [...first.answered]
+  // A tenth of the addresses gets nearly half of the requests.
+  const draw = () => known[Math.floor(known.length * Math.random() ** 3)]
+  const steps: LoadResult[] = []
+  for (let connections = 1; known.length > 0; connections = Math.min(most, 4 * connections)) {
+    const step = await sendLoad(target, draw, { connections, seconds })
+    steps.push(step)
+    if (connections === most || !isHeld(step)) break
+  }
+  return { first, steps }
+}
+
+export function isHeld({ requestsPerSecond, failedShare, p99Ms }: LoadResult): boolean {
+  return requestsPerSecond > 0 && failedShare <= FAILED_SHARE && p99Ms <= SLOW_P99_MS
+}
+
+function shuffled<T>(items: readonly T[]): T[] {
+  return items
+    .map((item) => ({ item, place: Math.random() }))
+    .sort((a, b) => a.place - b.place)
+    .map(({ item }) => item)
+}

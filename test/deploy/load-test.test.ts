@@ -1,0 +1,77 @@
+/** `cairn bench --url` at a real primary. */
+import assert from 'node:assert/strict'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { after, before, describe, it } from 'node:test'
+import { PackageMaker } from '../../bench/load/npm-package.js'
+import { publishDocument } from '../../bench/rig/rest.js'
+import { isHeld, rampUp } from '../../deploy/load/ramp.js'
+import { signIn, type TestFleet, testFleet } from '../support/fleet.js'
+import { cairn } from './scripted.js'
+
+describe('cairn bench --url', () => {
+  let fleet: TestFleet
+  let token: string
+  let upstreamRequests = 0
+  const upstream = createServer((_, response) => {
+    upstreamRequests++
+    response.writeHead(503).end()
+  })
+  const upstreamUrl = () => `http://127.0.0.1:${(upstream.address() as AddressInfo).port}`
+  const bench = (environment: Record<string, string>, ...args: string[]) =>
+    cairn(['bench', '--url', fleet.primaryUrl, '--seconds', '1', '--connections', '1', ...args], {
+      folder: fleet.dir,
+      environment,
+    })
+
+  before(async () => {
+    await new Promise<void>((resolve) => upstream.listen(0, '127.0.0.1', resolve))
+    fleet = await testFleet({ nodes: 0, primary: { upstreamAllow: ['127.0.0.1'] } })
+    const create = (draft: object) => fleet.api('POST', '/api/v1/repositories', { format: 'npm', ...draft })
+    await create({ key: 'own', repo_type: 'local', is_public: false })
+    await create({ key: 'mirror', repo_type: 'remote', is_public: true, upstream_url: upstreamUrl() })
+    const maker = new PackageMaker(500)
+    for (const name of ['stone', '@quarry/slate'])
+      await publishDocument(fleet.primaryUrl, `/repository/own/${name}`, fleet.admin, maker.publish(name, '1.0.0'))
+    token = (await signIn(fleet.primaryUrl)).replace('Bearer ', '')
+  })
+  after(async () => {
+    upstream.close()
+    await fleet.close()
+  })
+
+  it('reads the files and documents of hosted repositories with the token, and asks no upstream', async () => {
+    const before = upstreamRequests
+    const { code, out } = await bench({ CAIRN_TOKEN: token }, '--json')
+    const result = JSON.parse(out)
+    assert.deepEqual([code, result.repositories, result.addresses, result.answered], [0, 1, 4, 4])
+    assert.deepEqual(result.steps[0].failures, {})
+    assert.ok(result.holds_requests_per_second > 0)
+    assert.equal(upstreamRequests, before)
+  })
+
+  it('says that there is nothing to read, instead of measuring refusals', async () => {
+    const { code, err } = await bench({})
+    assert.equal(code, 3)
+    assert.match(err, /There is nothing to read/)
+  })
+
+  it('refuses to put a load on a mirror', async () => {
+    const { code, err } = await bench({ CAIRN_TOKEN: token }, '--repository', 'mirror')
+    assert.equal(code, 2)
+    assert.match(err, /mirror is no hosted repository/)
+  })
+
+  it('stops at the first step in which requests fail, and counts no failure as a read', async (t) => {
+    let requests = 0
+    const failing = createServer((_, response) => response.writeHead(requests++ === 0 ? 200 : 429).end())
+    await new Promise<void>((resolve) => failing.listen(0, '127.0.0.1', resolve))
+    t.after(() => failing.close())
+    const target = { url: `http://127.0.0.1:${(failing.address() as AddressInfo).port}`, token: undefined }
+    const { steps } = await rampUp(target, [{ path: '/a', headers: {}, kind: 'file' }], { seconds: 1, connections: 64 })
+    assert.deepEqual(
+      steps.map((step) => [step.connections, step.requestsPerSecond, Object.keys(step.failures), isHeld(step)]),
+      [[1, 0, ['429'], false]],
+    )
+  })
+})
